@@ -1,8 +1,10 @@
 //! Uploads resume after the server or the client has ended, and evidence survives restarts.
 
-use std::{fs::File, io::Write};
+use std::{fs::File, io::Write, time::Duration};
 
-use custos_tests::{Cli, Content, DevCluster, Scratch, SourceFile, put_args};
+use custos_tests::{
+    Agency, Cli, Content, DevCluster, Scratch, SourceFile, number, put_args, text, wait_until,
+};
 
 const SIZE: u64 = 384 << 20;
 /// Server or client are ended when the client has read this part of the file.
@@ -57,6 +59,36 @@ fn expect_other_content_rejected(cli: &Cli, file: &SourceFile, evidence_id: &str
     let run = cli.run(put_args(&file.path, &[]));
     run.expect_exit(5).expect_message(&["other content", evidence_id]);
     assert!(run.stdout.is_empty(), "a receipt was printed");
+}
+
+#[test]
+fn r18_a_download_continues_after_a_crash_of_the_server_as_the_same_view() {
+    let scratch = Scratch::new("resume-get");
+    let mut cluster = DevCluster::start(&scratch);
+    let agency = Agency::register(&cluster, &scratch);
+    // More than fits into the buffers between a disk and a client that does not read.
+    let file = scratch.source_file("source.bin", Content { seed: 21, size: 256 << 20 });
+    let id = agency.officer.put(&file).evidence_id;
+    let apply = ["grant", "apply", "--scope", "view", "--evidence", &id, "--purpose", "appeal"];
+    let applied = agency.auditor.run_json(&apply);
+    let grant = text(&applied, "id");
+    let approve = ["grant", "approve", grant, "--reason", "party to the case", "--uses", "1"];
+    agency.head.run_json(&approve);
+
+    let views = || {
+        let entries = agency.head.run_json_lines(&["log", "show", &id]);
+        entries.iter().filter(|entry| entry["action"] == "viewed").count()
+    };
+    let download = agency.auditor.spawn_unread(["get", &id, "--grant", grant, "-o", "-"]);
+    wait_until("the entry of the view", Duration::from_secs(60), || views() == 1);
+    cluster.daemon.kill9();
+    cluster.daemon.restart();
+    let run = download.wait();
+    run.expect_exit(0);
+    assert!(run.stderr.contains("stream interrupted"), "not interrupted:\n{}", run.stderr);
+    assert!(run.stdout == file.content.bytes(0..file.content.size), "wrong bytes were received");
+    assert_eq!(views(), 1, "one viewing has one entry");
+    assert_eq!(number(&agency.head.run_json(&["grant", "show", grant]), "uses"), 1);
 }
 
 #[test]

@@ -88,7 +88,8 @@ impl LocalWorker {
     }
 
     async fn commit_pair(&mut self) -> Result<()> {
-        let Outcome::UploadOpen(session) = self.handle.submit(self.commands.open()).await? else {
+        let Outcome::UploadOpen { session, .. } = self.handle.submit(self.commands.open()).await?
+        else {
             bail!("the upload was not opened")
         };
         match self.handle.submit(self.commands.seal(session.evidence_id)).await? {

@@ -59,7 +59,7 @@ impl Worker for SealWorker {
         let outcome = Outcome::decode(&response.outcome).context("outcome of a commit")?;
         let latency = start.elapsed();
         self.open = match (self.open, outcome) {
-            (None, Outcome::UploadOpen(session)) => Some(session.evidence_id),
+            (None, Outcome::UploadOpen { session, .. }) => Some(session.evidence_id),
             (Some(open), Outcome::Sealed(record)) if record.evidence_id == open => {
                 self.sealed.fetch_add(1, Ordering::Relaxed);
                 None
@@ -167,7 +167,7 @@ mod tests {
         for number in 0..10 {
             let commands = &mut stations[number % 2];
             let opened = apply(&mut kv, &commands.open(), now);
-            let Ok(Outcome::UploadOpen(session)) = opened else { panic!("{opened:?}") };
+            let Ok(Outcome::UploadOpen { session, .. }) = opened else { panic!("{opened:?}") };
             let sealed = apply(&mut kv, &commands.seal(session.evidence_id), now);
             assert!(matches!(sealed, Ok(Outcome::Sealed(_))), "{sealed:?}");
         }

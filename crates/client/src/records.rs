@@ -95,7 +95,7 @@ impl Client {
 }
 
 /// Returns a random UUID.
-fn random_request_id() -> String {
+pub(crate) fn random_request_id() -> String {
     let mut bytes = [0; 16];
     aws_lc_rs::rand::fill(&mut bytes).expect("the system provides random bytes");
     uuid::Builder::from_random_bytes(bytes).into_uuid().to_string()

@@ -1,6 +1,6 @@
 use std::{collections::VecDeque, time::Duration};
 
-use backon::{BackoffBuilder, ExponentialBuilder};
+use backon::BackoffBuilder;
 use bytes::Bytes;
 use custos_codec::RangeVerifier;
 use custos_core::{Blake3Hash, EvidenceId, LogIndex, records::GrantScope};
@@ -11,16 +11,14 @@ use custos_wire::{
         stream_evidence_response::Message,
     },
 };
+use tokio::time::Instant;
 use tonic::Streaming;
 use tracing::warn;
 
-use crate::{Client, ClientError};
+use crate::{Client, ClientError, connection::RETRY_PAUSES, records::random_request_id};
 
-/// Retries of an interrupted stream that makes no progress.
-const REOPEN_RETRIES: ExponentialBuilder = ExponentialBuilder::new()
-    .with_min_delay(Duration::from_millis(200))
-    .with_max_delay(Duration::from_secs(1))
-    .with_max_times(5);
+/// How long an interrupted stream is reopened without progress. A server restarts within this time.
+const REOPEN_FOR: Duration = Duration::from_secs(60);
 
 /// What to stream.
 #[derive(Debug, Clone)]
@@ -61,7 +59,9 @@ impl StreamOptions {
 /// A stream of a byte range. It returns only verified bytes.
 pub struct VerifiedStream {
     client: Client,
-    options: StreamOptions,
+    evidence_id: EvidenceId,
+    /// Its request ID continues the recorded view.
+    request: StreamEvidenceRequest,
     root: Blake3Hash,
     size: u64,
     range: std::ops::Range<u64>,
@@ -86,7 +86,17 @@ impl Client {
     /// `NotFound`, a range outside the evidence, another hash than expected, or a server that does
     /// not respond.
     pub async fn open_stream(&self, options: StreamOptions) -> Result<VerifiedStream, ClientError> {
-        let (head, messages) = self.open_messages(&options, options.start, options.end).await?;
+        let request = StreamEvidenceRequest {
+            evidence: options.evidence_id.to_string(),
+            start: options.start,
+            end: options.end,
+            purpose: options.purpose,
+            scope: options.scope.to_proto(),
+            grant: options.grant,
+            request_id: Some(random_request_id()),
+            resume_offset: None,
+        };
+        let (head, messages) = self.open_messages(request.clone()).await?;
         let root = Blake3Hash::from_proto(head.blake3).map_err(|error| error.in_field("blake3"))?;
         if let Some(expected) = options.expected.filter(|expected| *expected != root) {
             return Err(ClientError::OtherHash {
@@ -103,6 +113,8 @@ impl Client {
         let open = OpenStream { messages, verifier, frames: VecDeque::new() };
         Ok(VerifiedStream {
             client: self.clone(),
+            evidence_id: options.evidence_id,
+            request,
             root,
             size: head.size,
             at: range.start,
@@ -110,24 +122,13 @@ impl Client {
             log_index: LogIndex(head.log_index),
             open: Some(open),
             is_complete: false,
-            options,
         })
     }
 
     async fn open_messages(
         &self,
-        options: &StreamOptions,
-        start: u64,
-        end: Option<u64>,
+        request: StreamEvidenceRequest,
     ) -> Result<(StreamHead, Streaming<StreamEvidenceResponse>), ClientError> {
-        let request = StreamEvidenceRequest {
-            evidence: options.evidence_id.to_string(),
-            start,
-            end,
-            purpose: options.purpose.clone(),
-            scope: options.scope.to_proto(),
-            grant: options.grant.clone(),
-        };
         let response = self.playback().stream_evidence(request).await;
         let mut messages = response.map_err(|error| self.error_of(error))?.into_inner();
         match messages.message().await.map_err(|error| self.error_of(error))? {
@@ -165,12 +166,13 @@ impl VerifiedStream {
     }
 
     /// Returns the next verified bytes, at most 64 KiB; `None` at the end of the range. Reconnects
-    /// after a failure and continues at the same offset.
+    /// after a failure, for up to a minute, and continues the same view at the same offset.
     ///
     /// # Errors
     /// Bytes that do not verify, or a server that stays unavailable.
     pub async fn next(&mut self) -> Result<Option<Bytes>, ClientError> {
-        let mut pauses = REOPEN_RETRIES.build();
+        let mut pauses = RETRY_PAUSES.build();
+        let began = Instant::now();
         loop {
             let error = match self.try_next().await {
                 Ok(bytes) => return Ok(bytes),
@@ -179,8 +181,9 @@ impl VerifiedStream {
             self.open = None;
             // An error of the first response, such as too few disks, is final. Later it can be
             // caused by a restart or a temporary shortage.
-            let is_temporary = matches!(error, ClientError::Connect { .. })
-                || (self.at > self.range.start && error.kind().is_retryable());
+            let is_temporary = began.elapsed() < REOPEN_FOR
+                && (matches!(error, ClientError::Connect { .. })
+                    || (self.at > self.range.start && error.kind().is_retryable()));
             let Some(pause) = pauses.next().filter(|_| is_temporary) else { return Err(error) };
             warn!(%error, at = self.at, "stream interrupted; reopening it");
             tokio::time::sleep(pause).await;
@@ -191,7 +194,7 @@ impl VerifiedStream {
         if self.is_complete {
             return Ok(None);
         }
-        let evidence_id = self.options.evidence_id;
+        let evidence_id = self.evidence_id;
         let unproven = |proof| ClientError::Unproven { evidence_id, proof };
         loop {
             if self.open.is_none() {
@@ -230,14 +233,14 @@ impl VerifiedStream {
     }
 
     async fn reopen(&self) -> Result<OpenStream, ClientError> {
-        let rest = self.at..self.range.end;
-        let opened = self.client.open_messages(&self.options, rest.start, Some(rest.end)).await;
-        let (head, messages) = opened?;
+        let request =
+            StreamEvidenceRequest { resume_offset: Some(self.at), ..self.request.clone() };
+        let (head, messages) = self.client.open_messages(request).await?;
         if head.size != self.size || head.blake3 != self.root.0 {
             let reason = "the evidence changed while the stream was interrupted";
             return Err(ClientError::protocol(reason));
         }
-        let verifier = RangeVerifier::new(self.root, self.size, rest);
+        let verifier = RangeVerifier::new(self.root, self.size, self.at..self.range.end);
         Ok(OpenStream { messages, verifier, frames: VecDeque::new() })
     }
 }

@@ -64,14 +64,6 @@ pub fn unwrap_key(
     Ok(DataKey::new(*key))
 }
 
-/// Returns the ID of the key encryption key of a wrapped key.
-///
-/// # Errors
-/// If the format is invalid.
-pub fn kek_id_of(wrapped: &[u8]) -> Result<[u8; 8], FormatError> {
-    read_head(wrapped).map(|(kek_id, _)| kek_id)
-}
-
 /// Returns the ID of the key encryption key, and a reader for the following fields.
 fn read_head(wrapped: &[u8]) -> Result<([u8; 8], FieldReader<'_>), FormatError> {
     if wrapped.len() != WRAPPED_KEY_BYTES {
@@ -116,7 +108,6 @@ mod tests {
     #[test]
     fn a_wrapped_key_can_be_decrypted_only_for_its_evidence() {
         let wrapped = wrapped();
-        assert_eq!(kek_id_of(&wrapped), Ok(KEK_ID));
         let key = unwrap_key(&KEK, KEK_ID, &wrapped, id()).expect("unaltered");
         assert_eq!(key.expose(), &[5; 32]);
         let other = EvidenceId::from_bytes([9; 16]);

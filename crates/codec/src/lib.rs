@@ -38,7 +38,7 @@ pub use decoder::{ChunkDecoder, ChunkProgress};
 pub use encoder::{ChunkEncoder, ChunkHash, SealedChunk};
 pub use erasure::{encode_parity, encode_shard, find_inconsistent, rebuild_data};
 pub use format_error::FormatError;
-pub use key_wrap::{WRAPPED_KEY_BYTES, kek_id_of, unwrap_key, wrap_key};
+pub use key_wrap::{WRAPPED_KEY_BYTES, unwrap_key, wrap_key};
 pub use layout::{ChunkLayout, FRAME_TAG_BYTES, SHARD_ALIGN_BYTES};
 pub use manifest::{EvidenceManifest, ManifestEntry, manifest_chunk_size};
 pub use open_error::OpenError;

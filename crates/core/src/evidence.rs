@@ -2,15 +2,15 @@ use serde::Serialize;
 
 use crate::{
     Actor, Blake3Hash, ChunkSize, Descriptor, ErasureProfile, EvidenceId, LogIndex,
-    PlacementGroupId, Salt, Sha256Hash, Timestamp, UploadKey,
+    PlacementGroupId, Salt, Sha256Hash, Timestamp,
     records::{Record, Revision},
 };
 
-/// An open upload, with everything that a gateway needs to resume it.
+/// An open upload. It has neither the data key nor the upload key, for which the ledger releases the
+/// data key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UploadSession {
     pub evidence_id: EvidenceId,
-    pub upload_key: UploadKey,
     pub actor: Actor,
     pub descriptor: Descriptor,
     /// In cluster time, as all times of evidence that the descriptor does not claim.
@@ -18,8 +18,6 @@ pub struct UploadSession {
     pub profile: ErasureProfile,
     pub chunk_size: ChunkSize,
     pub placement_group: PlacementGroupId,
-    /// Data key, encrypted with a key of the key ring.
-    pub wrapped_key: Vec<u8>,
     /// Retention written into the shards; sealing can only extend it.
     pub retain_until: Timestamp,
 }
@@ -37,7 +35,7 @@ pub struct SealedParts {
     pub missing_shards: u32,
 }
 
-/// Sealed evidence as the ledger stores it.
+/// Sealed evidence as the ledger stores it, without its data key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EvidenceRecord {
     pub evidence_id: EvidenceId,
@@ -51,10 +49,19 @@ pub struct EvidenceRecord {
     pub profile: ErasureProfile,
     pub chunk_size: ChunkSize,
     pub placement_group: PlacementGroupId,
-    /// Data key, encrypted with a key of the key ring.
-    pub wrapped_key: Vec<u8>,
     /// The evidence cannot be destroyed before this time (rule R10).
     pub retain_until: Timestamp,
+}
+
+/// A view, copy or handover that the custody log has recorded, with everything that a gateway needs
+/// to stream the evidence.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ViewSession {
+    /// Custody log entry of the view.
+    pub log_index: LogIndex,
+    pub record: EvidenceRecord,
+    /// Data key, encrypted with a key of the key ring.
+    pub wrapped_key: Vec<u8>,
 }
 
 /// Confirms that evidence is sealed. The recorder can then be erased.
@@ -90,7 +97,7 @@ impl EvidenceRecord {
     }
 }
 
-/// Sealed evidence as clients see it, without its key.
+/// Sealed evidence as clients see it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct EvidenceSummary {
     pub evidence_id: EvidenceId,

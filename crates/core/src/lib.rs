@@ -37,7 +37,9 @@ pub use custody::{
 };
 pub use descriptor::{Descriptor, EvidenceKind, Stage};
 pub use error::{ErrorKind, Rejection, RejectionCode, Rule, with_causes};
-pub use evidence::{EvidenceRecord, EvidenceSummary, Receipt, SealedParts, UploadSession};
+pub use evidence::{
+    EvidenceRecord, EvidenceSummary, Receipt, SealedParts, UploadSession, ViewSession,
+};
 pub use ids::{
     Blake3Hash, ChunkIndex, DiskGeneration, DiskId, Epoch, EvidenceId, LedgerMemberId, LogIndex,
     NodeId, PlacementGroupId, RunId, Salt, Sha256Hash, ShardSlot, UploadKey,

@@ -4,7 +4,8 @@ mod rig;
 
 use custos_codec::RangeVerifier;
 use custos_core::{
-    Actor, Descriptor, ErasureProfile, ErrorKind, EvidenceId, EvidenceKind, Role, Rule, UploadKey,
+    Actor, Descriptor, ErasureProfile, ErrorKind, EvidenceId, EvidenceKind, LogIndex, Role, Rule,
+    UploadKey,
     records::{
         ApproveGrant, Classification, CreateGrant, GrantScope, OrgUnit, Person, Record,
         RecordsCommand, RevokeGrant, Station, UpdateOrgUnit, UpdatePerson, UpdateStation,
@@ -12,10 +13,10 @@ use custos_core::{
 };
 use custos_gateway::{
     GatewayError,
-    playback::{View, ViewRequest},
+    playback::{StreamRequest, View},
     upload::{OpenUpload, Opened},
 };
-use custos_ledger::{Command, Envelope};
+use custos_ledger::{Command, Envelope, ViewRequest};
 use custos_ports::Ledger;
 use custos_wire::{CommandParts, WireError};
 use rig::{CHUNK, Rig, footage, hash, officer, push_from};
@@ -72,15 +73,30 @@ async fn view(
     evidence_id: EvidenceId,
     grant: &str,
 ) -> Result<View, GatewayError> {
-    let request = ViewRequest {
-        evidence_id,
-        start: 0,
-        end: None,
-        purpose: None,
-        scope: GrantScope::View,
-        grant: Some(grant.to_owned()),
-    };
-    rig.gateway.open_view(actor, request).await
+    rig.gateway.open_view(actor, under(evidence_id, grant)).await
+}
+
+fn under(evidence_id: EvidenceId, grant: &str) -> ViewRequest {
+    let (scope, grant) = (GrantScope::View, Some(grant.to_owned()));
+    ViewRequest { evidence_id, start: 0, end: None, purpose: None, scope, grant }
+}
+
+/// Continues a view from an offset on. Returns the number of streamed bytes.
+async fn resume(
+    rig: &Rig,
+    evidence_id: EvidenceId,
+    grant: &str,
+    offset: u64,
+) -> Result<(LogIndex, usize), GatewayError> {
+    let view = under(evidence_id, grant);
+    let request = StreamRequest { view, request_id: Some([77; 16]), resume_offset: Some(offset) };
+    let mut view = rig.gateway.open_view(&officer(), request).await?;
+    assert_eq!(view.range().start, offset);
+    let mut len = 0;
+    while let Some(frames) = view.next_frames().await? {
+        len += frames.iter().map(|frame| frame.data.len()).sum::<usize>();
+    }
+    Ok((view.log_index(), len))
 }
 
 #[track_caller]
@@ -171,6 +187,26 @@ async fn r18_the_last_use_of_a_grant_streams_all_bytes() {
     assert_eq!(len, bytes.len());
     let second = view(&rig, &officer(), evidence, &grant).await.err().expect("no uses left");
     check_rejected(second, Rule::R18, "grant");
+}
+
+#[tokio::test]
+async fn r18_a_view_continues_at_an_offset_as_the_same_use_of_its_grant() {
+    let rig = Rig::new(ErasureProfile::P2_1);
+    let evidence = rig.put(1, &footage(3 * CHUNK)).await.expect("uploaded").evidence_id;
+    let grant = grant(&rig, &officer(), evidence).await;
+    let all = resume(&rig, evidence, &grant, 0).await.expect("the only use");
+    assert_eq!(all.1, 3 * CHUNK);
+    let last_chunk = 2 * CHUNK as u64;
+    let rest = resume(&rig, evidence, &grant, last_chunk).await.expect("the same use");
+    assert_eq!(rest, (all.0, CHUNK));
+    let end = resume(&rig, evidence, &grant, 3 * CHUNK as u64).await.expect("the same use");
+    assert_eq!(end, (all.0, 0));
+    let error = resume(&rig, evidence, &grant, 3 * CHUNK as u64 + 1).await.expect_err("too far");
+    assert_eq!(WireError::from(error).field.as_deref(), Some("resume_offset"));
+    let reason = "withdrawn".to_owned();
+    execute(&rig, &approver(), 3, RevokeGrant { grant: grant.clone(), reason }).await;
+    let error = resume(&rig, evidence, &grant, last_chunk).await.expect_err("revoked");
+    check_rejected(error, Rule::R18, "grant");
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@ use custos_core::{
     Actor, ChunkSize, Descriptor, DiskGeneration, DiskId, Epoch, ErasureProfile, EvidenceId,
     EvidenceRecord, FailureDomain, Labels, LedgerMember, LedgerMemberId, LogIndex, NodeId,
     NodeIdentity, PlacementGroupId, RunId, SealedParts, ShardDamage, ShardKey, UploadKey,
-    UploadSession,
+    UploadSession, ViewSession,
     records::{GrantScope, RecordsCommand, RecordsPolicy, Revision},
 };
 
@@ -103,21 +103,9 @@ pub enum Command {
         /// At most [`ABORT_REASON_BYTES_MAX`] bytes.
         reason: String,
     },
-    /// Enters a view in the custody log, before its first byte is sent.
-    RecordView {
-        /// Evidence ID.
-        evidence_id: EvidenceId,
-        /// First byte.
-        start: u64,
-        /// One past the last byte.
-        end: u64,
-        /// At most [`VIEW_PURPOSE_BYTES_MAX`](custos_core::limits) bytes.
-        purpose: Option<String>,
-        /// View, copy or original (rule R18).
-        scope: GrantScope,
-        /// ID of the grant that permits the view.
-        grant: Option<String>,
-    },
+    /// Enters a view in the custody log, before its first byte is sent, and releases the data key.
+    /// A retry releases it again for the same view if the actor may still have it.
+    RecordView(ViewRequest),
     /// Registers a storage node at each start.
     RegisterNode {
         /// Identity.
@@ -230,6 +218,23 @@ pub enum Command {
     },
 }
 
+/// A request to view, copy or take out evidence.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ViewRequest {
+    /// Evidence ID.
+    pub evidence_id: EvidenceId,
+    /// First byte.
+    pub start: u64,
+    /// One past the last byte; the end of the evidence if `None`.
+    pub end: Option<u64>,
+    /// At most [`VIEW_PURPOSE_BYTES_MAX`](custos_core::limits) bytes.
+    pub purpose: Option<String>,
+    /// View, copy or original (rule R18).
+    pub scope: GrantScope,
+    /// ID of the grant that permits the view.
+    pub grant: Option<String>,
+}
+
 /// A disk that its node puts into service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiskClaim {
@@ -263,7 +268,12 @@ pub enum Outcome {
     /// The cluster is initialized.
     Initialised,
     /// The upload is open.
-    UploadOpen(Box<UploadSession>),
+    UploadOpen {
+        /// The upload.
+        session: Box<UploadSession>,
+        /// Its data key, encrypted with the key-encryption key.
+        wrapped_key: Vec<u8>,
+    },
     /// The upload with this key is already sealed.
     AlreadySealed(Box<EvidenceRecord>),
     /// The evidence is sealed.
@@ -271,7 +281,7 @@ pub enum Outcome {
     /// The upload is aborted, by this entry of the custody log.
     Aborted(LogIndex),
     /// The view is entered in the custody log.
-    ViewRecorded(LogIndex),
+    ViewRecorded(Box<ViewSession>),
     /// The cluster map has this epoch.
     MapChanged(Epoch),
     /// The damage or repair is recorded.
@@ -317,7 +327,8 @@ macro_rules! outcomes {
 
 outcomes! {
     Outcome::Sealed => Box<EvidenceRecord>,
-    Outcome::Aborted | Outcome::ViewRecorded | Outcome::BackupRecorded => LogIndex,
+    Outcome::ViewRecorded => Box<ViewSession>,
+    Outcome::Aborted | Outcome::BackupRecorded => LogIndex,
     Outcome::MapChanged => Epoch,
     Outcome::KeyAdopted => [u8; 8],
     Outcome::LedgerMemberAdmitted | Outcome::LedgerMemberRetired => LedgerMember,

@@ -25,7 +25,7 @@ pub use command::{
     Envelope, LEDGER_MEMBERS_EVER_MAX, LEDGER_MEMBERS_MAX, NODES_MAX, NewPlacementGroup,
     ORIGIN_BYTES_MAX, Outcome, PLACEMENT_GROUPS_MAX, PLACEMENT_GROUPS_PER_COMMAND_MAX,
     REQUEST_MEMORY_ITEMS_MAX, REQUEST_MEMORY_MS, RETENTION_DAYS_MIN, REVOKED_NODES_MAX,
-    UnexpectedOutcome, WRAPPED_KEY_BYTES_MAX,
+    UnexpectedOutcome, ViewRequest, WRAPPED_KEY_BYTES_MAX,
 };
 pub use custody::{CustodyLeaf, SealedSubject, Subject};
 pub use decode_error::DecodeError;

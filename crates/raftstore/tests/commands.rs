@@ -19,7 +19,7 @@ async fn concurrent_commands_share_raft_entries_and_each_has_its_own_result() {
     let responses = join_all((0..200).map(|number| store.submit(open_upload(number)))).await;
     for (number, response) in (0..).zip(responses) {
         match response.expect("the upload opens") {
-            Outcome::UploadOpen(session) => {
+            Outcome::UploadOpen { session, .. } => {
                 assert_eq!(session.evidence_id, support::evidence_id(number));
             }
             other => panic!("upload {number}: {other:?}"),

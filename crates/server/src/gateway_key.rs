@@ -2,18 +2,16 @@
 
 use std::{path::Path, sync::Arc};
 
-use custos_codec::kek_id_of;
-use custos_core::{ErrorKind, EvidenceRecord};
-use custos_gateway::KeyRing;
-use custos_ledger::{Command, GetEvidence, ListEvidence};
-use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
+use custos_core::ErrorKind;
+use custos_ledger::Command;
+use custos_ports::{Entropy, Ledger, LedgerError};
 
 use crate::{
     ServerError,
     data_dir::create_key,
     durable_file,
     entropy::system_envelope,
-    keys::{Kek, KekId, LocalKeyRing},
+    keys::{Kek, KekId},
     waiting::wait_for,
 };
 
@@ -29,17 +27,7 @@ pub(crate) async fn resolve(
     kek: Option<Kek>,
     entropy: &Arc<dyn Entropy>,
 ) -> Result<Kek, ServerError> {
-    let evidence = any_evidence(ledger).await?;
-    let Some(kek) = kek else {
-        return match evidence {
-            Some(evidence) => Err(missing(path, key_of(&evidence)?)),
-            None => create(ledger, path, entropy).await,
-        };
-    };
-    let kek = match evidence {
-        Some(evidence) => check_unwraps(&evidence, path, kek, entropy)?,
-        None => kek,
-    };
+    let Some(kek) = kek else { return create(ledger, path, entropy).await };
     let needed = register(ledger, kek.id(), entropy).await?;
     if kek.id() == needed { Ok(kek) } else { Err(other_key(path, kek.id(), needed)) }
 }
@@ -65,36 +53,6 @@ async fn create(
     Ok(kek)
 }
 
-/// Returns the key if it unwraps the data key of some evidence.
-fn check_unwraps(
-    evidence: &EvidenceRecord,
-    path: &Path,
-    kek: Kek,
-    entropy: &Arc<dyn Entropy>,
-) -> Result<Kek, ServerError> {
-    let needed = key_of(evidence)?;
-    if kek.id() != needed {
-        return Err(other_key(path, kek.id(), needed));
-    }
-    let ring = LocalKeyRing::new(kek, entropy.clone());
-    match ring.unwrap(&evidence.wrapped_key, evidence.evidence_id) {
-        Ok(_) => Ok(ring.into_kek()),
-        Err(error) => {
-            let path = path.display();
-            let message = format!("key file {path} has the right ID {needed}, but: {error}");
-            Err(ServerError::new(ErrorKind::Integrity, message))
-        }
-    }
-}
-
-fn key_of(evidence: &EvidenceRecord) -> Result<KekId, ServerError> {
-    kek_id_of(&evidence.wrapped_key).map(KekId).map_err(|error| {
-        let id = evidence.evidence_id;
-        let message = format!("the wrapped key of {id} in the ledger is damaged: {error}");
-        ServerError::new(ErrorKind::Integrity, message)
-    })
-}
-
 /// Registers a key if the cluster has none. Returns the key of the cluster.
 async fn register(
     ledger: &dyn Ledger,
@@ -104,17 +62,6 @@ async fn register(
     let envelope = system_envelope(Command::AdoptKey { key_id: key.0 }, entropy);
     let submit = || async { Ok(ledger.submit(envelope.clone()).await?.try_into()?) };
     Ok(KekId(wait_for("the ledger to register the gateway key", submit, is_retryable).await?))
-}
-
-async fn any_evidence(ledger: &dyn Ledger) -> Result<Option<Box<EvidenceRecord>>, LedgerError> {
-    let read = || async {
-        let query = ListEvidence { after: None, limit: 1, case: None, recording: None };
-        match ledger.read(query).await?.items.first() {
-            Some(first) => ledger.read(GetEvidence(first.evidence_id)).await,
-            None => Ok(None),
-        }
-    };
-    wait_for("the ledger to check the gateway key", read, is_retryable).await
 }
 
 fn is_retryable(error: &LedgerError) -> bool {

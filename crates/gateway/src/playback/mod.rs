@@ -15,4 +15,4 @@ pub(crate) use hedging::Hedging;
 pub(crate) use rebuild::EncodedShard;
 pub(crate) use repair::Repairs;
 pub(crate) use source::ChunkSource;
-pub use view::{View, ViewRequest};
+pub use view::{StreamRequest, View};

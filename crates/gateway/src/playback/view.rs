@@ -4,9 +4,10 @@ use bytes::Bytes;
 use custos_codec::{ChainingValue, DataKey, EvidenceManifest, OpenError, RangeProver};
 use custos_core::{
     Actor, ChunkIndex, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection,
-    RejectionCode, Rule, Salt, records::GrantScope, units::FRAME_BYTES,
+    RejectionCode, Rule, Salt, ViewSession, units::FRAME_BYTES,
 };
-use custos_ledger::{Command, GetEvidence, GetEvidenceSummary};
+use custos_ledger::{Command, GetEvidenceSummary, ViewRequest};
+use custos_wire::WireError;
 use tokio::task::JoinHandle;
 
 use super::{ChunkSource, fetch::OpenedChunk, grant_watch::GrantWatch};
@@ -14,19 +15,19 @@ use crate::{Gateway, GatewayError, metrics::RunningGuard};
 
 /// A request to stream evidence.
 #[derive(Debug, Clone)]
-pub struct ViewRequest {
-    /// Evidence ID.
-    pub evidence_id: EvidenceId,
-    /// First byte.
-    pub start: u64,
-    /// End of the range (exclusive); the end of the evidence if `None`.
-    pub end: Option<u64>,
-    /// Purpose for the custody log.
-    pub purpose: Option<String>,
-    /// Use of the evidence, which a grant must allow.
-    pub scope: GrantScope,
-    /// Grant that allows the request (rule R18).
-    pub grant: Option<String>,
+pub struct StreamRequest {
+    /// The view that the custody log records.
+    pub view: ViewRequest,
+    /// The same ID continues the same view; random if `None`.
+    pub request_id: Option<[u8; 16]>,
+    /// First byte to send, within the range of the view; its start if `None`.
+    pub resume_offset: Option<u64>,
+}
+
+impl From<ViewRequest> for StreamRequest {
+    fn from(view: ViewRequest) -> Self {
+        Self { view, request_id: None, resume_offset: None }
+    }
 }
 
 /// A frame with its proof.
@@ -76,33 +77,29 @@ impl Gateway {
         })
     }
 
-    /// Starts to stream evidence, after the custody log has recorded the view.
+    /// Starts to stream evidence, after the custody log has recorded the view. Only then does the
+    /// ledger release the data key.
     ///
     /// # Errors
     /// If the ledger rejects the view, or the key or the manifest does not verify.
     pub async fn open_view(
         &self,
         actor: &Actor,
-        request: ViewRequest,
+        request: impl Into<StreamRequest>,
     ) -> Result<View, GatewayError> {
-        let evidence_id = request.evidence_id;
-        let found = self.read(GetEvidence(evidence_id)).await?;
-        // The ledger rejects unknown evidence and invalid ranges, and logs the rejection.
-        let end = request.end.or(found.as_ref().map(|record| record.parts.size));
-        let command = Command::RecordView {
-            evidence_id,
-            start: request.start,
-            end: end.unwrap_or(request.start),
-            purpose: request.purpose,
-            scope: request.scope,
-            grant: request.grant.clone(),
-        };
-        let log_index: LogIndex = self.submit(actor, command).await?.try_into()?;
-        let (Some(record), Some(end)) = (found, end) else {
-            return Err(GatewayError::unexpected("RecordView of unknown evidence"));
-        };
-        let key = self.inner.deps.key_ring.unwrap(&record.wrapped_key, evidence_id)?;
-        let range = request.start..end;
+        let StreamRequest { view, request_id, resume_offset } = request.into();
+        let ViewRequest { evidence_id, start, end, ref grant, .. } = view;
+        let grant = grant.clone();
+        let mut envelope = self.envelope(actor, Command::RecordView(view));
+        envelope.request_id = request_id.unwrap_or(envelope.request_id);
+        let session: Box<ViewSession> = self.submit_envelope(envelope).await?.try_into()?;
+        let ViewSession { log_index, record, wrapped_key } = *session;
+        let range = resume_offset.unwrap_or(start)..end.unwrap_or(record.parts.size);
+        if range.start < start || range.start > range.end {
+            let reason = format!("is {}; must be within {start}..{}", range.start, range.end);
+            return Err(WireError::invalid("resume_offset", reason).into());
+        }
+        let key = self.inner.deps.key_ring.unwrap(&wrapped_key, evidence_id)?;
         let (salts, chunk_cvs) = self.read_manifest(&key, &record).await?;
         self.repair_recorded(&key, &record, &salts);
         let frame_bytes = FRAME_BYTES as u64;
@@ -110,10 +107,10 @@ impl Gateway {
             true => 0..0,
             false => range.start / frame_bytes..range.end.div_ceil(frame_bytes),
         };
-        let watch = request.grant.map(|grant| GrantWatch::new(self.clone(), grant, evidence_id));
+        let watch = grant.map(|grant| GrantWatch::new(self.clone(), grant, evidence_id));
         Ok(View {
             gateway: self.clone(),
-            record: *record,
+            record,
             key,
             salts,
             chunk_cvs,
@@ -160,7 +157,7 @@ impl View {
         &self.record
     }
 
-    /// Returns the requested range in bytes.
+    /// Returns the streamed range in bytes.
     #[must_use]
     pub fn range(&self) -> Range<u64> {
         self.range.clone()

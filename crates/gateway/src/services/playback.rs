@@ -6,10 +6,14 @@ use std::{
 };
 
 use custos_core::records::GrantScope;
+use custos_ledger::ViewRequest;
 use custos_remote::actor_of;
-use custos_wire::v1::{
-    self, Frame, FrameBatch, StreamEnd, StreamEvidenceRequest, StreamEvidenceResponse, StreamHead,
-    playback_service_server::PlaybackService, stream_evidence_response::Message,
+use custos_wire::{
+    WireError, parse_request_id,
+    v1::{
+        self, Frame, FrameBatch, StreamEnd, StreamEvidenceRequest, StreamEvidenceResponse,
+        StreamHead, playback_service_server::PlaybackService, stream_evidence_response::Message,
+    },
 };
 use futures::{FutureExt, Stream, StreamExt, stream::BoxStream};
 use tokio::sync::{
@@ -23,7 +27,7 @@ use tracing::{Instrument, info_span, warn};
 use super::{Api, Reply, parse};
 use crate::{
     GatewayError, GatewayMetrics,
-    playback::{View, ViewRequest},
+    playback::{StreamRequest, View},
 };
 
 /// Frames in one message: 512 KiB of data.
@@ -43,7 +47,7 @@ impl PlaybackService for Api {
     ) -> Reply<Self::StreamEvidenceStream> {
         let actor = actor_of(&request)?;
         let request = request.into_inner();
-        let view_request = ViewRequest {
+        let view = ViewRequest {
             evidence_id: parse("evidence", request.evidence)?,
             start: request.start,
             end: request.end,
@@ -54,9 +58,15 @@ impl PlaybackService for Api {
             },
             grant: request.grant,
         };
-        let evidence = view_request.evidence_id;
+        let evidence = view.evidence_id;
+        let request_id = request.request_id.as_deref().map(parse_request_id).transpose();
+        let stream_request = StreamRequest {
+            view,
+            request_id: request_id.map_err(WireError::from)?,
+            resume_offset: request.resume_offset,
+        };
         let span = info_span!("PlaybackService.StreamEvidence", actor = %actor.name, %evidence);
-        let view = self.gateway.open_view(&actor, view_request).instrument(span.clone()).await?;
+        let view = self.gateway.open_view(&actor, stream_request).instrument(span.clone()).await?;
         let (messages, queued) = mpsc::channel(MESSAGES_QUEUED_MAX);
         let (abort, aborted) = oneshot::channel();
         let metrics = self.gateway.metrics().clone();

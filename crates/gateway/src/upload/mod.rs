@@ -105,13 +105,13 @@ impl Gateway {
             placement_group,
             wrapped_key: deps.key_ring.wrap(&data_key, evidence_id),
         };
-        let session = match self.submit(actor, command).await? {
-            Outcome::UploadOpen(session) => *session,
+        let (session, wrapped_key) = match self.submit(actor, command).await? {
+            Outcome::UploadOpen { session, wrapped_key } => (*session, wrapped_key),
             Outcome::AlreadySealed(record) => return Ok(Opened::Sealed(record.receipt(true))),
             _ => return Err(GatewayError::unexpected("OpenUpload")),
         };
         let fenced = self.inner.active_uploads.take_over(session.evidence_id);
-        let key = deps.key_ring.unwrap(&session.wrapped_key, session.evidence_id)?;
+        let key = deps.key_ring.unwrap(&wrapped_key, session.evidence_id)?;
         let is_resumed = session.evidence_id != evidence_id;
         let mut upload = Upload {
             gateway: self.clone(),

@@ -15,9 +15,9 @@ use custos_core::{
 };
 use custos_gateway::{
     Gateway, GatewayDeps, GatewayError, GatewayMetrics, GatewayOptions, KeyRing, KeyRingError,
-    playback::ViewRequest,
     upload::{OpenUpload, Opened, Upload},
 };
+use custos_ledger::ViewRequest;
 use custos_ports::{
     Cluster,
     fakes::{CountingEntropy, Fault, FixedClock, MemoryCluster, MemoryLedger, MemoryShardStore},

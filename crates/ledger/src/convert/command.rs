@@ -5,7 +5,7 @@ use custos_wire::{FieldError, ProtoField, proto_message};
 
 use super::{evidence::Layout, field, required, version};
 use crate::{
-    Command, DecodeError, Envelope,
+    Command, DecodeError, Envelope, ViewRequest,
     proto::{self, envelope::Command as Stored},
 };
 
@@ -63,16 +63,14 @@ impl ProtoField<Stored> for Command {
                 evidence_id: evidence_id.to_proto(),
                 reason: reason.clone(),
             }),
-            Self::RecordView { evidence_id, start, end, purpose, scope, grant } => {
-                Stored::RecordView(proto::RecordView {
-                    evidence_id: evidence_id.to_proto(),
-                    start: *start,
-                    end: *end,
-                    purpose: purpose.clone(),
-                    scope: (*scope != GrantScope::View).then(|| scope.name().to_owned()),
-                    grant: grant.clone(),
-                })
-            }
+            Self::RecordView(it) => Stored::RecordView(proto::RecordView {
+                evidence_id: it.evidence_id.to_proto(),
+                start: it.start,
+                end: it.end,
+                purpose: it.purpose.clone(),
+                scope: (it.scope != GrantScope::View).then(|| it.scope.name().to_owned()),
+                grant: it.grant.clone(),
+            }),
             Self::RegisterNode { node_id, name, endpoint, labels, run } => {
                 Stored::RegisterNode(proto::RegisterNode {
                     node_id: node_id.to_proto(),
@@ -170,7 +168,7 @@ impl ProtoField<Stored> for Command {
                 evidence_id: field("evidence_id", it.evidence_id)?,
                 reason: it.reason,
             },
-            Stored::RecordView(it) => Self::RecordView {
+            Stored::RecordView(it) => Self::RecordView(ViewRequest {
                 evidence_id: field("evidence_id", it.evidence_id)?,
                 start: it.start,
                 end: it.end,
@@ -182,7 +180,7 @@ impl ProtoField<Stored> for Command {
                     None => GrantScope::View,
                 },
                 grant: it.grant,
-            },
+            }),
             Stored::RegisterNode(it) => Self::RegisterNode {
                 node_id: field("node_id", it.node_id)?,
                 name: it.name,

@@ -52,12 +52,10 @@ impl ProtoField<proto::UploadSession> for UploadSession {
         let Self { profile, chunk_size, placement_group, .. } = *self;
         proto::UploadSession {
             evidence_id: self.evidence_id.to_proto(),
-            upload_key: self.upload_key.to_proto(),
             actor: Some(self.actor.to_proto()),
             descriptor: Some(self.descriptor.to_proto()),
             opened_at_ms: self.opened_at.to_proto(),
             layout: Some(Layout { profile, chunk_size, placement_group }.to_proto()),
-            wrapped_key: self.wrapped_key.clone(),
             retain_until_ms: self.retain_until.to_proto(),
         }
     }
@@ -66,14 +64,12 @@ impl ProtoField<proto::UploadSession> for UploadSession {
         let Layout { profile, chunk_size, placement_group } = required("layout", stored.layout)?;
         Ok(Self {
             evidence_id: field("evidence_id", stored.evidence_id)?,
-            upload_key: field("upload_key", stored.upload_key)?,
             actor: required("actor", stored.actor)?,
             descriptor: required("descriptor", stored.descriptor)?,
             opened_at: field("opened_at_ms", stored.opened_at_ms)?,
             profile,
             chunk_size,
             placement_group,
-            wrapped_key: stored.wrapped_key,
             retain_until: field("retain_until_ms", stored.retain_until_ms)?,
         })
     }
@@ -91,7 +87,6 @@ impl ProtoField<proto::EvidenceRecord> for EvidenceRecord {
             seal_index: self.seal_index.0,
             parts: Some(self.parts.to_proto()),
             layout: Some(Layout { profile, chunk_size, placement_group }.to_proto()),
-            wrapped_key: self.wrapped_key.clone(),
             retain_until_ms: self.retain_until.to_proto(),
         }
     }
@@ -109,7 +104,6 @@ impl ProtoField<proto::EvidenceRecord> for EvidenceRecord {
             profile,
             chunk_size,
             placement_group,
-            wrapped_key: stored.wrapped_key,
             retain_until: field("retain_until_ms", stored.retain_until_ms)?,
         })
     }

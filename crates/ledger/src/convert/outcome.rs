@@ -1,13 +1,18 @@
 //! Outcomes of commands, as processes of the cluster send them to each other.
 
-use custos_wire::{FieldError, ProtoField};
+use custos_core::ViewSession;
+use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
-use super::{decode, field};
+use super::{decode, field, required};
 use crate::{
     DecodeError, Outcome,
-    proto::internal::{LedgerOutcome, Nothing, RecordsChanged, ledger_outcome::Outcome as Sent},
+    proto::internal::{
+        self, LedgerOutcome, Nothing, OpenedUpload, RecordsChanged, ledger_outcome::Outcome as Sent,
+    },
 };
+
+proto_message!(ViewSession => internal::ViewSession { log_index, wrapped_key } required { record });
 
 impl Outcome {
     /// Encodes the outcome as `custos.internal.v1.LedgerOutcome`.
@@ -29,11 +34,14 @@ impl ProtoField<LedgerOutcome> for Outcome {
     fn to_proto(&self) -> LedgerOutcome {
         let outcome = match self {
             Self::Initialised => Sent::Initialised(Nothing {}),
-            Self::UploadOpen(session) => Sent::UploadOpen(session.to_proto()),
+            Self::UploadOpen { session, wrapped_key } => Sent::UploadOpen(OpenedUpload {
+                session: Some(session.to_proto()),
+                wrapped_key: wrapped_key.clone(),
+            }),
             Self::AlreadySealed(record) => Sent::AlreadySealed(record.to_proto()),
             Self::Sealed(record) => Sent::Sealed(record.to_proto()),
             Self::Aborted(index) => Sent::Aborted(index.0),
-            Self::ViewRecorded(index) => Sent::ViewRecorded(index.0),
+            Self::ViewRecorded(session) => Sent::ViewRecorded(session.to_proto()),
             Self::MapChanged(epoch) => Sent::MapChanged(epoch.0),
             Self::DamageNoted => Sent::DamageNoted(Nothing {}),
             Self::KeyAdopted(key_id) => Sent::KeyAdopted(key_id.to_proto()),
@@ -53,7 +61,10 @@ impl ProtoField<LedgerOutcome> for Outcome {
         let outcome = sent.outcome.ok_or_else(|| FieldError::required().in_field("outcome"))?;
         Ok(match outcome {
             Sent::Initialised(Nothing {}) => Self::Initialised,
-            Sent::UploadOpen(it) => Self::UploadOpen(field("upload_open", it)?),
+            Sent::UploadOpen(it) => Self::UploadOpen {
+                session: required("session", it.session)?,
+                wrapped_key: it.wrapped_key,
+            },
             Sent::AlreadySealed(it) => Self::AlreadySealed(field("already_sealed", it)?),
             Sent::Sealed(it) => Self::Sealed(field("sealed", it)?),
             Sent::Aborted(it) => Self::Aborted(field("aborted", it)?),

@@ -22,6 +22,7 @@ use super::{
 use crate::{
     Kv, KvRead, Outcome,
     stored::{
+        data_key,
         evidence::{self, DestroyedEvidence, EvidenceLifecycle},
         listing::{self, Listing},
         record_index::{self, SecondaryIndex},
@@ -294,9 +295,10 @@ pub(super) fn complete_destruction(
     Ok(context.save_entered(kv, Record::Disposition(it), log_index))
 }
 
-/// Deletes the metadata, notes and relations of evidence, and its index entries.
+/// Deletes the data key, the metadata, notes and relations of evidence, and its index entries.
 fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &EvidenceMetadata) {
     let id = record.evidence_id;
+    data_key::delete(kv, id);
     listing::remove(kv, Listing::All, id);
     if let Some(case) = metadata.case.as_ref().or(record.descriptor.case.as_ref()) {
         listing::remove(kv, Listing::Case(case), id);

@@ -45,7 +45,7 @@ use custos_core::{
 pub(crate) use self::checks::reject;
 pub use self::ledger_members::check_retire_ledger_member;
 
-use self::{context::CommandContext, repeat::Repeat};
+use self::{context::CommandContext, repeat::Repeat, uploads::RequestedUpload};
 use crate::{
     Command, Envelope, Kv, Outcome,
     custody::{self, NewEntry},
@@ -67,7 +67,8 @@ use crate::{
 /// A retry with the same actor and request ID returns the first result and has no second effect
 /// (invariant I6). Requests are remembered for [`REQUEST_MEMORY_MS`](crate::REQUEST_MEMORY_MS), or
 /// until [`REQUEST_MEMORY_ITEMS_MAX`](crate::REQUEST_MEMORY_ITEMS_MAX) others have followed.
-/// Reopening an upload returns its current state.
+/// Reopening an upload returns its current state. A retried view is rejected if the actor no longer
+/// has access.
 ///
 /// # Errors
 /// A rejection that names rule and field. The rejected command changes nothing, but the rejection
@@ -87,16 +88,16 @@ pub fn apply<K: Kv>(
         stored_clock::save(kv, &clock);
         return Ok(outcome);
     };
-    let is_new = match repeat::find(kv, envelope) {
-        Repeat::Done(result) => return result,
-        Repeat::OtherCommand => false,
-        Repeat::New => true,
-    };
+    let repeat = repeat::find(kv, envelope, &clock, stamped);
+    if let Repeat::Done(result) = repeat {
+        return result;
+    }
 
     clock::follow(kv, envelope, &mut clock, stamped);
-    let result = match is_new {
-        true => execute(kv, envelope, &mut clock),
-        false => Err(repeat::names_another_command()),
+    let is_new = matches!(repeat, Repeat::New);
+    let result = match repeat {
+        Repeat::Rejected(rejection) => Err(rejection),
+        _ => execute(kv, envelope, &mut clock),
     };
     if let Err(rejection) = &result
         && let Some(attempt) = attempted(&envelope.command)
@@ -136,19 +137,18 @@ fn execute<K: Kv>(
             placement_group,
             wrapped_key,
         } => {
-            let requested = UploadSession {
+            let session = UploadSession {
                 evidence_id: *evidence_id,
-                upload_key: *upload_key,
                 actor: envelope.actor.clone(),
                 descriptor: descriptor.clone(),
                 opened_at: now,
                 profile: *profile,
                 chunk_size: *chunk_size,
                 placement_group: *placement_group,
-                wrapped_key: wrapped_key.clone(),
                 // The policy determines it when the upload is opened.
                 retain_until: now,
             };
+            let requested = RequestedUpload { upload_key: *upload_key, wrapped_key, session };
             match uploads::find(kv, &requested)? {
                 Some(found) => Ok(found),
                 None => uploads::open(kv, &CommandContext::new(kv, envelope, clock)?, requested),
@@ -160,11 +160,8 @@ fn execute<K: Kv>(
         Command::AbortUpload { evidence_id, reason } => {
             uploads::abort(kv, envelope, now, *evidence_id, reason)
         }
-        Command::RecordView { evidence_id, start, end, purpose, scope, grant } => {
-            let context = CommandContext::new(kv, envelope, clock)?;
-            let request =
-                views::View { range: *start..*end, scope: *scope, grant: grant.as_deref() };
-            views::record(kv, &context, *evidence_id, &request, purpose.as_deref())
+        Command::RecordView(request) => {
+            views::record(kv, &CommandContext::new(kv, envelope, clock)?, request)
         }
         Command::Records { command, .. } => {
             let context = CommandContext::new(kv, envelope, clock)?;
@@ -261,7 +258,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
         Command::AbortUpload { evidence_id, .. } => {
             Some(("abort_upload", Some(*evidence_id), None))
         }
-        Command::RecordView { evidence_id, .. } => Some(("record_view", Some(*evidence_id), None)),
+        Command::RecordView(view) => Some(("record_view", Some(view.evidence_id), None)),
         Command::Records { command, .. } => Some(dispatch::attempted(command)),
     }
 }

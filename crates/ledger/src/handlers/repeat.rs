@@ -2,38 +2,74 @@
 //! same request ID. The retry can arrive late or twice, and other commands can come in between. It
 //! returns the first result and changes nothing (invariant I6).
 //!
+//! A retried view continues the recorded one, and releases the data key again. Therefore its actor
+//! must still have access.
+//!
 //! Most commands are remembered by request ID for some time (`stored/request_memory.rs`). Commands
 //! of uploads are not: their content identifies the result forever, which saves a write. Rejections
 //! are remembered too. Otherwise a late retry could execute a command that its sender believes
 //! rejected, or enter the same rejected attempt twice.
 
-use custos_core::{Actor, Rejection, RejectionCode, Rule};
+use custos_core::{Actor, LogIndex, Rejection, RejectionCode, Rule, Timestamp};
 use custos_wire::ProtoField;
 use prost::Message;
 use sha2::{Digest, Sha256};
 
+use super::{context::CommandContext, restore, views};
 use crate::{
     Command, Envelope, Kv, KvRead, Outcome, proto,
-    stored::{clock::Clock, request_memory, uploads},
+    stored::{
+        clock::Clock,
+        request_memory::{self, RememberedResult},
+        uploads,
+    },
 };
 
 pub(super) enum Repeat {
     /// The command was executed before, with this result.
     Done(Result<Outcome, Rejection>),
-    /// The request ID was used for another command.
-    OtherCommand,
+    /// The request ID was used for another command, or for a view that can no longer continue.
+    Rejected(Rejection),
     New,
 }
 
-/// Looks up a command by its request ID.
-pub(super) fn find(kv: &impl KvRead, envelope: &Envelope) -> Repeat {
-    match request_memory::load(kv, &envelope.request_id) {
-        None => Repeat::New,
-        Some(remembered) if remembered.digest == digest(envelope) => {
-            Repeat::Done(remembered.result)
-        }
-        Some(_) => Repeat::OtherCommand,
+/// Looks up a command by its request ID. `stamped` is the time at which it arrives.
+pub(super) fn find(
+    kv: &impl KvRead,
+    envelope: &Envelope,
+    clock: &Clock,
+    stamped: Timestamp,
+) -> Repeat {
+    let Some(remembered) = request_memory::load(kv, &envelope.request_id) else {
+        return Repeat::New;
+    };
+    if remembered.digest != digest(envelope) {
+        return Repeat::Rejected(names_another_command());
     }
+    match remembered.result {
+        RememberedResult::Final(result) => Repeat::Done(result),
+        RememberedResult::View(log_index) => {
+            let mut clock = clock.clone();
+            clock.follow(stamped);
+            match resume_view(kv, envelope, &clock, log_index) {
+                Ok(outcome) => Repeat::Done(Ok(outcome)),
+                Err(rejection) => Repeat::Rejected(rejection),
+            }
+        }
+    }
+}
+
+fn resume_view(
+    kv: &impl KvRead,
+    envelope: &Envelope,
+    clock: &Clock,
+    log_index: LogIndex,
+) -> Result<Outcome, Rejection> {
+    let Command::RecordView(request) = &envelope.command else {
+        unreachable!("the digest covers the command");
+    };
+    restore::check_confirmed(kv, clock, &envelope.command)?;
+    views::resume(kv, &CommandContext::new(kv, envelope, clock)?, request, log_index)
 }
 
 /// Remembers the result of a [`Repeat::New`] command, unless a retry finds it by its content.
@@ -52,7 +88,7 @@ pub(super) fn remember(
     request_memory::remember(kv, clock, &envelope.request_id, || digest(envelope), result);
 }
 
-pub(super) fn names_another_command() -> Rejection {
+fn names_another_command() -> Rejection {
     let reason = "was already used for another command; use a new one for each request";
     Rejection::new(RejectionCode::RequestIdReused, Rule::R26, "request_id", reason)
 }

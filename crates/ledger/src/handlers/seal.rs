@@ -82,7 +82,6 @@ pub(super) fn seal(
         profile: session.profile,
         chunk_size: session.chunk_size,
         placement_group: session.placement_group,
-        wrapped_key: session.wrapped_key,
         // The shards already carry the time of the session, so it must not become earlier.
         retain_until: retain_until.max(session.retain_until),
     };

@@ -2,7 +2,7 @@
 
 use custos_core::{
     CustodyAction, Descriptor, Epoch, EvidenceId, ParameterKey, Parameters, Rejection,
-    RejectionCode, Rule, Timestamp, UploadSession,
+    RejectionCode, Rule, Timestamp, UploadKey, UploadSession,
     limits::OPEN_UPLOADS_PER_ACTOR_MAX,
     records::{IncompleteDescriptor, RecordsPolicy},
 };
@@ -19,27 +19,34 @@ use crate::{
     ABORT_REASON_BYTES_MAX, Envelope, Kv, KvRead, Outcome, WRAPPED_KEY_BYTES_MAX,
     custody::{self, NewEntry},
     stored::{
-        cluster_map,
+        cluster_map, data_key,
         evidence::{self, AbortedUpload, EvidenceLifecycle},
         uploads,
     },
 };
 
+/// A request to open or continue an upload.
+pub(super) struct RequestedUpload<'a> {
+    pub(super) upload_key: UploadKey,
+    pub(super) wrapped_key: &'a [u8],
+    pub(super) session: UploadSession,
+}
+
 /// Returns the upload with the requested key, if there is one. Its actor can continue it without
 /// the permission to open uploads, so that no recording is lost.
 pub(super) fn find(
     kv: &impl KvRead,
-    requested: &UploadSession,
+    RequestedUpload { upload_key, wrapped_key, session: requested }: &RequestedUpload<'_>,
 ) -> Result<Option<Outcome>, Rejection> {
     requested.descriptor.check()?;
-    check_wrapped_key(&requested.wrapped_key)?;
-    let Some(id) = uploads::evidence_of(kv, requested.upload_key) else { return Ok(None) };
+    check_wrapped_key(wrapped_key)?;
+    let Some(id) = uploads::evidence_of(kv, *upload_key) else { return Ok(None) };
     let lifecycle = evidence::load(kv, id).expect("the evidence of an upload key is stored");
     check_opener(lifecycle.actor(), &requested.actor)?;
     let (code, reason) = match lifecycle {
         EvidenceLifecycle::Open(session) => {
             check_same_descriptor(&session.descriptor, &requested.descriptor)?;
-            return Ok(Some(Outcome::UploadOpen(session)));
+            return Ok(Some(Outcome::UploadOpen { session, wrapped_key: data_key::load(kv, id) }));
         }
         EvidenceLifecycle::Sealed(record) => {
             check_same_descriptor(&record.descriptor, &requested.descriptor)?;
@@ -69,7 +76,7 @@ fn check_same_descriptor(current: &Descriptor, given: &Descriptor) -> Result<(),
 pub(super) fn open(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
-    requested: UploadSession,
+    RequestedUpload { upload_key, wrapped_key, session: requested }: RequestedUpload<'_>,
 ) -> Result<Outcome, Rejection> {
     let descriptor = &requested.descriptor;
     check_permission(kv, context, descriptor)?;
@@ -86,7 +93,7 @@ pub(super) fn open(
         return reject(RejectionCode::LimitExceeded, Rule::I10, "actor", reason);
     }
 
-    uploads::save(kv, requested.upload_key, evidence_id);
+    uploads::save(kv, upload_key, evidence_id);
     uploads::add_open(kv, &requested.actor);
     let parameters = Parameters::default()
         .with(ParameterKey::Kind, descriptor.kind)
@@ -99,8 +106,10 @@ pub(super) fn open(
     let retain_until =
         retention_status::initial(&context.policy, &requested.descriptor, context.latest_time);
     let session = Box::new(UploadSession { retain_until, ..requested });
+    let wrapped_key = wrapped_key.to_vec();
+    data_key::save(kv, session.evidence_id, wrapped_key.clone());
     evidence::save(kv, session.evidence_id, &EvidenceLifecycle::Open(session.clone()));
-    Ok(Outcome::UploadOpen(session))
+    Ok(Outcome::UploadOpen { session, wrapped_key })
 }
 
 fn check_wrapped_key(wrapped_key: &[u8]) -> Result<(), Rejection> {
@@ -187,6 +196,7 @@ pub(super) fn abort(
     let abort_index = custody::enter(kv, &NewEntry { evidence_id: Some(id), ..entry });
     let actor = lifecycle.actor().clone();
     uploads::remove_open(kv, &actor);
+    data_key::delete(kv, id);
     let aborted = AbortedUpload { actor, aborted_at: now, abort_index };
     evidence::save(kv, id, &EvidenceLifecycle::Aborted(aborted));
     Ok(Outcome::Aborted(abort_index))

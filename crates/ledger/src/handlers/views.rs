@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode,
-    Role, Rule,
+    CustodyAction, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
+    Role, Rule, ViewSession,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{
         EvidenceMetadata, Grant, GrantScope, GrantState, Record, RecordKind, RecordName, Revision,
@@ -13,7 +13,7 @@ use custos_core::{
 
 use super::{
     checks::{check_line, reject},
-    context::{CommandContext, effective_classification, find_person, metadata_of},
+    context::{CommandContext, effective_classification, find_grant, find_person, metadata_of},
     grants::is_holder,
     metadata::check_not_being_destroyed,
     no_such_evidence,
@@ -21,19 +21,29 @@ use super::{
     reading::is_own,
 };
 use crate::{
-    Kv, KvRead, Outcome,
+    Kv, KvRead, Outcome, ViewRequest,
     stored::{
+        data_key,
         evidence::{self, EvidenceLifecycle},
         record_index::{self, SecondaryIndex},
         revisions,
     },
 };
 
-/// The requested access.
-pub(super) struct View<'a> {
-    pub(super) range: Range<u64>,
-    pub(super) scope: GrantScope,
-    pub(super) grant: Option<&'a str>,
+/// The evidence that the actor may access now.
+struct Access {
+    record: EvidenceRecord,
+    metadata: EvidenceMetadata,
+    range: Range<u64>,
+}
+
+impl Access {
+    /// Releases the data key. The custody log must have the view.
+    fn session(self, kv: &impl KvRead, log_index: LogIndex) -> Outcome {
+        let wrapped_key = data_key::load(kv, self.record.evidence_id);
+        let record = self.record;
+        Outcome::ViewRecorded(Box::new(ViewSession { log_index, record, wrapped_key }))
+    }
 }
 
 /// Enters a view, a copy, or the handover of the original in the custody log, and counts the use of
@@ -41,54 +51,79 @@ pub(super) struct View<'a> {
 pub(super) fn record(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
-    evidence_id: EvidenceId,
-    request: &View<'_>,
-    purpose: Option<&str>,
+    request: &ViewRequest,
 ) -> Result<Outcome, Rejection> {
+    let purpose = request.purpose.as_deref();
     check_line("purpose", purpose.unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
-    let record = match evidence::load(kv, evidence_id) {
-        Some(EvidenceLifecycle::Sealed(record)) => record,
-        Some(EvidenceLifecycle::Destroyed(destroyed)) => {
-            let reason = format!("was destroyed by disposition {}", destroyed.disposition);
-            return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
-        }
-        _ => return Err(no_such_evidence(evidence_id)),
-    };
-    let (Range { start, end }, size) = (&request.range, record.parts.size);
-    if start > end || *end > size {
-        let reason = format!("{start}..{end} is not within {size} bytes");
-        return reject(RejectionCode::OutOfRange, Rule::R6, "range", reason);
-    }
-    let metadata = metadata_of(kv, &record);
-    check_not_being_destroyed(&metadata)
-        .map_err(|rejection| Rejection { field: "evidence".into(), ..rejection })?;
-    context.principal.check_cleared(effective_classification(kv, &metadata))?;
-    match request.grant {
-        Some(id) => use_grant(kv, context, &record, &metadata, request, id)?,
-        None => check_ungranted(kv, context, &record, &metadata, request.scope)?,
+    let access = check(kv, context, request)?;
+    if let Some(id) = &request.grant {
+        count_use(kv, id)?;
     }
 
     // As in HTTP, the second number is the last byte. An empty range has no such form.
+    let Range { start, end } = access.range;
     let range = (start < end).then(|| format!("{start}-{}", end - 1));
     let parameters = Parameters::default()
         .with_all(ParameterKey::Range, range)
-        .with(ParameterKey::Bytes, size)
+        .with(ParameterKey::Bytes, access.record.parts.size)
         .with_all(ParameterKey::Purpose, purpose);
     let action = match request.scope {
         GrantScope::View => CustodyAction::Viewed,
         GrantScope::Copy => CustodyAction::Copied,
         GrantScope::Original => CustodyAction::TakenOut,
     };
-    let grant = request.grant.map(|id| RecordName { kind: RecordKind::Grant, id: id.to_owned() });
-    let log_index = context.enter(kv, action, Some(evidence_id), grant, parameters, 0);
-    Ok(Outcome::ViewRecorded(log_index))
+    let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
+    let log_index = context.enter(kv, action, Some(request.evidence_id), grant, parameters, 0);
+    Ok(access.session(kv, log_index))
+}
+
+/// Continues a view that entry `log_index` records, such as after a restart of the gateway. It is
+/// the same use of the grant, but the actor must still have access.
+pub(super) fn resume(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    request: &ViewRequest,
+    log_index: LogIndex,
+) -> Result<Outcome, Rejection> {
+    Ok(check(kv, context, request)?.session(kv, log_index))
+}
+
+fn check(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    request: &ViewRequest,
+) -> Result<Access, Rejection> {
+    let evidence_id = request.evidence_id;
+    let record = match evidence::load(kv, evidence_id) {
+        Some(EvidenceLifecycle::Sealed(record)) => *record,
+        Some(EvidenceLifecycle::Destroyed(destroyed)) => {
+            let reason = format!("was destroyed by disposition {}", destroyed.disposition);
+            return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
+        }
+        _ => return Err(no_such_evidence(evidence_id)),
+    };
+    let size = record.parts.size;
+    let range = request.start..request.end.unwrap_or(size);
+    if range.start > range.end || range.end > size {
+        let reason = format!("{}..{} is not within {size} bytes", range.start, range.end);
+        return reject(RejectionCode::OutOfRange, Rule::R6, "range", reason);
+    }
+    let metadata = metadata_of(kv, &record);
+    check_not_being_destroyed(&metadata)
+        .map_err(|rejection| Rejection { field: "evidence".into(), ..rejection })?;
+    context.principal.check_cleared(effective_classification(kv, &metadata))?;
+    let access = Access { record, metadata, range };
+    match &request.grant {
+        Some(id) => check_grant(kv, context, &access, request.scope, id)?,
+        None => check_ungranted(kv, context, &access, request.scope)?,
+    }
+    Ok(access)
 }
 
 fn check_ungranted(
     kv: &impl KvRead,
     context: &CommandContext<'_>,
-    record: &EvidenceRecord,
-    metadata: &EvidenceMetadata,
+    Access { record, metadata, .. }: &Access,
     scope: GrantScope,
 ) -> Result<(), Rejection> {
     let principal = &context.principal;
@@ -109,33 +144,27 @@ fn check_ungranted(
     principal.check(kv, Permission::View, metadata.org_unit.as_deref())
 }
 
-/// Checks that a grant permits the access, and counts its use.
-fn use_grant(
-    kv: &mut impl Kv,
+/// Checks that a grant permits the access.
+fn check_grant(
+    kv: &impl KvRead,
     context: &CommandContext<'_>,
-    record: &EvidenceRecord,
-    metadata: &EvidenceMetadata,
-    request: &View<'_>,
+    Access { record, metadata, range }: &Access,
+    scope: GrantScope,
     id: &str,
 ) -> Result<(), Rejection> {
     let rejected = |code, reason| reject(code, Rule::R18, "grant", reason);
-    let mut found = revisions::load(kv, RecordKind::Grant, id);
-    let Some(Revision { record: Record::Grant(grant), .. }) = &mut found else {
+    let Some(grant) = find_grant(kv, id) else {
         return rejected(RejectionCode::NotFound, format!("there is no grant {id:?}"));
     };
-    if !is_holder(context, grant) && context.principal.role() != Role::Playback {
+    if !is_holder(context, &grant) && context.principal.role() != Role::Playback {
         return rejected(RejectionCode::NotOwner, format!("{id} belongs to another person"));
     }
-    check_holder(kv, grant, metadata)?;
+    check_holder(kv, &grant, metadata)?;
     if grant.state != GrantState::Approved {
         return rejected(RejectionCode::GrantInactive, format!("{id} is {}", grant.state));
     }
     if grant.valid_until.is_none_or(|until| context.now >= until) {
         return rejected(RejectionCode::GrantExpired, format!("{id} has expired"));
-    }
-    if grant.uses >= grant.max_uses {
-        let reason = format!("{id} was used {} times, which is its maximum", grant.uses);
-        return rejected(RejectionCode::GrantExhausted, reason);
     }
     let covers = match &grant.case {
         Some(case) => metadata.case.as_ref() == Some(case),
@@ -144,21 +173,33 @@ fn use_grant(
     if !covers {
         return rejected(RejectionCode::GrantScopeExceeded, format!("{id} is for other evidence"));
     }
-    if request.scope > grant.scope {
-        let reason = format!("{id} permits {}, not {}", grant.scope, request.scope);
+    if scope > grant.scope {
+        let reason = format!("{id} permits {}, not {scope}", grant.scope);
         return rejected(RejectionCode::GrantScopeExceeded, reason);
     }
-    if let Some(range) = grant.range
-        && (request.range.start < range.start || request.range.end > range.end)
+    if let Some(granted) = grant.range
+        && (range.start < granted.start || range.end > granted.end)
     {
-        let reason = format!("exceeds the bytes {}..{} of grant {id}", range.start, range.end);
+        let reason = format!("exceeds the bytes {}..{} of grant {id}", granted.start, granted.end);
         return reject(RejectionCode::GrantScopeExceeded, Rule::R18, "range", reason);
     }
-    if request.scope == GrantScope::Original
+    if scope == GrantScope::Original
         && record_index::all(kv, &SecondaryIndex::CopiesOf(record.evidence_id)).is_empty()
     {
         let reason = "the original can only be taken out after a copy was registered";
         return reject(RejectionCode::CopyRequired, Rule::R20, "grant", reason);
+    }
+    Ok(())
+}
+
+fn count_use(kv: &mut impl Kv, id: &str) -> Result<(), Rejection> {
+    let mut found = revisions::load(kv, RecordKind::Grant, id);
+    let Some(Revision { record: Record::Grant(grant), .. }) = &mut found else {
+        unreachable!("the grant permits the access");
+    };
+    if grant.uses >= grant.max_uses {
+        let reason = format!("{id} was used {} times, which is its maximum", grant.uses);
+        return reject(RejectionCode::GrantExhausted, Rule::R18, "grant", reason);
     }
     grant.uses += 1;
     revisions::save_in_place(kv, &found.expect("it is a grant"));

@@ -13,6 +13,7 @@ pub(crate) mod cluster;
 pub(crate) mod cluster_map;
 pub(crate) mod custody_log;
 pub(crate) mod damage;
+pub(crate) mod data_key;
 pub(crate) mod evidence;
 pub(crate) mod ledger_member;
 pub(crate) mod listing;
@@ -42,6 +43,7 @@ mod prefix {
     pub(super) const EVIDENCE: u8 = 0x10;
     pub(super) const UPLOAD_NAME: u8 = 0x11;
     pub(super) const OPEN_UPLOADS: u8 = 0x12;
+    pub(super) const DATA_KEY: u8 = 0x13;
     pub(super) const LIST_BY_ID: u8 = 0x20;
     pub(super) const LIST_BY_CASE: u8 = 0x21;
     pub(super) const LIST_BY_RECORDING: u8 = 0x22;

@@ -5,7 +5,7 @@
 //!   forgotten. The clock's record has the first and the next number, so finding an end of this
 //!   list needs no scan.
 
-use custos_core::{Rejection, records::RecordKind};
+use custos_core::{LogIndex, Rejection, records::RecordKind};
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
@@ -24,7 +24,14 @@ const FORGOTTEN_AT_ONCE_MAX: usize = 4;
 pub(crate) struct RememberedRequest {
     /// Distinguishes the command from others with the same request ID.
     pub(crate) digest: [u8; 32],
-    pub(crate) result: Result<Outcome, Rejection>,
+    pub(crate) result: RememberedResult,
+}
+
+pub(crate) enum RememberedResult {
+    /// A retry returns this result.
+    Final(Result<Outcome, Rejection>),
+    /// The custody log has this entry for a view. A retry continues it.
+    View(LogIndex),
 }
 
 proto_message!(Rejection => proto::RememberedRejection { code, rule, field, reason });
@@ -88,14 +95,14 @@ fn stored_result(result: &Result<Outcome, Rejection>) -> Option<Done> {
     Some(match result {
         Ok(
             Outcome::Initialised
-            | Outcome::UploadOpen(_)
+            | Outcome::UploadOpen { .. }
             | Outcome::AlreadySealed(_)
             | Outcome::Sealed(_)
             | Outcome::Aborted(_)
             | Outcome::KeyAdopted(_)
             | Outcome::ClockAdvanced,
         ) => return None,
-        Ok(Outcome::ViewRecorded(index)) => Done::ViewRecorded(index.0),
+        Ok(Outcome::ViewRecorded(session)) => Done::ViewRecorded(session.log_index.0),
         Ok(Outcome::MapChanged(epoch)) => Done::MapChanged(epoch.0),
         Ok(Outcome::DamageNoted) => Done::DamageNoted(true),
         Ok(Outcome::LedgerMemberAdmitted(it)) => Done::LedgerMemberAdmitted(it.to_proto()),
@@ -113,9 +120,9 @@ fn stored_result(result: &Result<Outcome, Rejection>) -> Option<Done> {
     })
 }
 
-fn result_of(kv: &impl KvRead, done: Done) -> Result<Result<Outcome, Rejection>, FieldError> {
-    Ok(Ok(match done {
-        Done::ViewRecorded(index) => Outcome::ViewRecorded(ProtoField::from_proto(index)?),
+fn result_of(kv: &impl KvRead, done: Done) -> Result<RememberedResult, FieldError> {
+    Ok(RememberedResult::Final(Ok(match done {
+        Done::ViewRecorded(index) => return Ok(RememberedResult::View(LogIndex(index))),
         Done::MapChanged(epoch) => Outcome::MapChanged(ProtoField::from_proto(epoch)?),
         Done::DamageNoted(_) => Outcome::DamageNoted,
         Done::LedgerMemberAdmitted(it) => {
@@ -131,8 +138,10 @@ fn result_of(kv: &impl KvRead, done: Done) -> Result<Result<Outcome, Rejection>,
                 .and_then(|(kind, id)| revisions::version(kv, kind, &id, it.version).map(Box::new));
             Outcome::RecordsChanged { log_index: ProtoField::from_proto(it.log_index)?, record }
         }
-        Done::Rejected(rejection) => return Ok(Err(ProtoField::from_proto(rejection)?)),
-    }))
+        Done::Rejected(rejection) => {
+            return Ok(RememberedResult::Final(Err(ProtoField::from_proto(rejection)?)));
+        }
+    })))
 }
 
 fn key(request_id: &[u8]) -> Vec<u8> {
@@ -145,7 +154,7 @@ fn order_key(number: u64) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use custos_core::{LogIndex, Timestamp};
+    use custos_core::Timestamp;
 
     use super::*;
     use crate::MemoryKv;
@@ -154,7 +163,7 @@ mod tests {
 
     fn remember_numbers(kv: &mut MemoryKv, clock: &mut Clock, numbers: std::ops::Range<u8>) {
         for number in numbers {
-            let result = Ok(Outcome::ViewRecorded(LogIndex(number.into())));
+            let result = Ok(Outcome::BackupRecorded(LogIndex(number.into())));
             remember(kv, clock, &[number; 16], || [number; 32], &result);
         }
     }

@@ -17,7 +17,7 @@ use custos_core::{
         UpdatePerson, UpdatePolicy, UpdateRecorder, UpdateStation,
     },
 };
-use custos_ledger::{Command, GetRetentionStatus, MemoryKv, Outcome};
+use custos_ledger::{Command, GetRetentionStatus, MemoryKv, Outcome, ViewRequest};
 
 use crate::world::{
     World, ask, complete, developer, id, open, other_station, parts, records_of, station,
@@ -591,14 +591,14 @@ pub(crate) fn revoke(grant: &str) -> RevokeGrant {
 
 /// Reads all bytes of evidence, without a grant or under one.
 pub(crate) fn read(evidence: EvidenceId, scope: GrantScope, grant: Option<&str>) -> Command {
-    Command::RecordView {
+    Command::RecordView(ViewRequest {
         evidence_id: evidence,
         start: 0,
-        end: 1000,
+        end: None,
         purpose: Some("case review".to_owned()),
         scope,
         grant: grant.map(str::to_owned),
-    }
+    })
 }
 
 pub(crate) fn proposal(evidence: &[EvidenceId]) -> CreateDisposition {

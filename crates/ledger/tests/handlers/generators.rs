@@ -6,7 +6,7 @@ use custos_core::{
     EvidenceSummary, FailureDomain, InclusionProof, Labels, LedgerMember, LedgerMemberId,
     LedgerMemberState, LogIndex, NodeId, NodeIdentity, NodeRecord, NodeRole, ParameterKey,
     Parameters, PlacementGroupId, PlacementGroupRecord, RevokedNode, RunId, Salt, SealedParts,
-    Sha256Hash, ShardDamage, ShardKey, ShardSlot, Timestamp, UploadKey, UploadSession,
+    Sha256Hash, ShardDamage, ShardKey, ShardSlot, Timestamp, UploadKey, UploadSession, ViewSession,
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         Hold, ListPage, Record, RecordKind, RecordList, RecordName, RecordPage, RecordsQuery,
@@ -22,8 +22,8 @@ use custos_ledger::{
     },
     CommandBatch, ConsistencyProof, DamagePage, DamageRecord, DiskClaim, EntryPage, Envelope,
     EvidencePage, ListDamage, ListEntries, ListEvidence, NewPlacementGroup,
-    Outcome::{self, RecordsChanged},
-    Query, QueryResponse,
+    Outcome::{self, RecordsChanged, UploadOpen},
+    Query, QueryResponse, ViewRequest,
 };
 use proptest::{collection::vec, prelude::*};
 
@@ -87,13 +87,15 @@ generate_structs! {
     CommandBatch { stamped, envelopes }
     LedgerMember { id, name, endpoint, token, state, admitted_at }
     UploadSession {
-        evidence_id, upload_key, actor, descriptor, opened_at, profile, chunk_size, placement_group,
-        wrapped_key, retain_until,
+        evidence_id, actor, descriptor, opened_at, profile, chunk_size, placement_group,
+        retain_until,
     }
     EvidenceRecord {
         evidence_id, actor, descriptor, opened_at, sealed_at, seal_index, parts, profile,
-        chunk_size, placement_group, wrapped_key, retain_until,
+        chunk_size, placement_group, retain_until,
     }
+    ViewRequest { evidence_id, start, end, purpose, scope, grant }
+    ViewSession { log_index, record, wrapped_key }
     Checkpoint { origin, size, root }
     CustodyEntry { index, time, action, evidence_id, actor, parameters, record, leaf }
     InclusionProof { index, leaf, path, checkpoint }
@@ -199,7 +201,6 @@ impl Generate for Command {
             }
             Seal { evidence_id, parts }
             AbortUpload { evidence_id, reason }
-            RecordView { evidence_id, start, end, purpose, scope, grant }
             RegisterNode { node_id, name, endpoint, labels, run }
             RegisterDisks { node_id, disks }
             RemoveDisk { disk_id, reason }
@@ -213,8 +214,11 @@ impl Generate for Command {
             RetireLedgerMember { id, reason }
             RestoreLedger { token, source }
         };
-        let others =
-            [Just(Self::RecordBackup).boxed(), records_commands(source).prop_map(records).boxed()];
+        let others = [
+            Just(Self::RecordBackup).boxed(),
+            ViewRequest::generate(source).prop_map(RecordView).boxed(),
+            records_commands(source).prop_map(records).boxed(),
+        ];
         union(variants.into_iter().chain(others))
     }
 }
@@ -223,11 +227,10 @@ impl Generate for Outcome {
     fn generate(source: &Source) -> BoxedStrategy<Self> {
         let values = values!(
             source:
-            |session| Self::UploadOpen(Box::new(session)),
             |record| Self::AlreadySealed(Box::new(record)),
             |record| Self::Sealed(Box::new(record)),
             Self::Aborted,
-            Self::ViewRecorded,
+            |session| Self::ViewRecorded(Box::new(session)),
             Self::MapChanged,
             Self::KeyAdopted,
             Self::LedgerMemberAdmitted,
@@ -235,6 +238,10 @@ impl Generate for Outcome {
             Self::BackupRecorded,
         );
         let others = [
+            made!(UploadOpen {
+                session: UploadSession::generate(source).prop_map(Box::new),
+                wrapped_key: Generate::generate(source),
+            }),
             Just(Self::Initialised).boxed(),
             Just(Self::DamageNoted).boxed(),
             made!(RecordsChanged {

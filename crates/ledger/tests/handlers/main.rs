@@ -5,6 +5,7 @@ mod cluster;
 mod cluster_world;
 mod custody_log;
 mod damage;
+mod data_keys;
 mod dispositions;
 mod encoding;
 mod generators;

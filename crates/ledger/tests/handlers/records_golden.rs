@@ -15,7 +15,7 @@ use custos_core::{
         UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateRecorder, UpdateStation,
     },
 };
-use custos_ledger::{Command, Envelope};
+use custos_ledger::{Command, Envelope, ViewRequest};
 use data_encoding::HEXLOWER;
 
 use crate::{
@@ -211,14 +211,14 @@ fn use_and_holds() -> Vec<(Actor, Command)> {
     };
     let decide =
         ApproveGrant { grant: "G1".to_owned(), reason: reason(), valid_until: None, max_uses: 2 };
-    let used = Command::RecordView {
+    let used = Command::RecordView(ViewRequest {
         evidence_id: id(1),
         start: 0,
-        end: 100,
+        end: Some(100),
         purpose: Some("case review".to_owned()),
         scope: GrantScope::Copy,
         grant: Some("G1".to_owned()),
-    };
+    });
     let location = Some("Century Avenue 100".to_owned());
     vec![
         dev(hold(EvidenceFilter { evidence: Some(id(1)), ..none() })),

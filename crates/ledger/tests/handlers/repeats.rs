@@ -3,22 +3,25 @@
 use std::collections::BTreeMap;
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceKind, Rejection, RejectionCode, Rule, Stage,
-    Timestamp, limits::OPEN_UPLOADS_PER_ACTOR_MAX, records::HoldReason,
+    Actor, CustodyAction, Descriptor, EvidenceId, EvidenceKind, Rejection, RejectionCode, Rule,
+    Stage, Timestamp,
+    limits::OPEN_UPLOADS_PER_ACTOR_MAX,
+    records::{ApproveGrant, Classification, GrantScope, HoldReason, Person, UpdatePerson},
 };
 use custos_ledger::{Command, Envelope, MemoryKv, Outcome, REQUEST_MEMORY_MS, apply};
 use proptest::{collection::vec, prelude::*};
 
 use crate::{
     agency::{
-        Agency, application, approval, assign, change_case_stage, confirm, disposal, execute, head,
-        new_case, new_hold, note, of_case, of_evidence, officer, records, release,
+        Agency, HOUR_MS, administrator, application, approval, assign, change_case_stage, classify,
+        confirm, disposal, execute, head, new_case, new_hold, note, of_case, of_evidence, officer,
+        person, read, records, release, revoke, traffic_officer,
     },
-    cluster_world::register_node,
+    cluster_world::{register_node, restore},
     sequences::{beginning, sent},
     world::{
-        START_MS, World, abort, assert_rejected, complete, developer, numbered, numbered_id, open,
-        parts, seal, station, view,
+        START_MS, WRAPPED_KEY, World, abort, assert_rejected, complete, developer, numbered,
+        numbered_id, open, parts, seal, station, view,
     },
 };
 
@@ -162,6 +165,86 @@ fn r26_a_request_id_belongs_to_one_command_of_one_actor() {
 }
 
 #[test]
+fn r18_a_retried_view_is_the_same_use_of_its_grant() {
+    let mut agency = Agency::new();
+    let evidence = agency.unassigned().evidence_id;
+    agency.done(&traffic_officer(), application(evidence));
+    agency.done(&head(), ApproveGrant { max_uses: 1, ..approval("G1") });
+    let under = || read(evidence, GrantScope::View, Some("G1"));
+    let (viewing, first) = send(&mut agency, &traffic_officer(), under());
+    let Ok(Outcome::ViewRecorded(session)) = &first else { panic!("{first:?}") };
+    assert_eq!(session.wrapped_key, WRAPPED_KEY);
+    assert_repeats(&mut agency, &viewing, &first);
+    assert_eq!(agency.grant("G1").uses, 1);
+    let (_, second) = send(&mut agency, &traffic_officer(), under());
+    assert_rejected(second, RejectionCode::GrantExhausted, Rule::R18, "grant");
+    assert_repeats(&mut agency, &viewing, &first);
+}
+
+#[test]
+fn i8_a_retried_view_releases_the_key_only_while_the_actor_has_access() {
+    type Change = fn(&mut Agency, EvidenceId);
+    let changes: [(Change, RejectionCode, Rule); 7] = [
+        (
+            |it, _| drop(it.execute(&Actor::system(), restore(9))),
+            RejectionCode::RestoreUnconfirmed,
+            Rule::I8,
+        ),
+        (|it, _| drop(it.done(&head(), revoke("G1"))), RejectionCode::GrantInactive, Rule::R18),
+        (
+            // Less than a day, after which the request would be forgotten.
+            |it, _| it.now = Timestamp::from_millis(it.now.as_millis() + HOUR_MS),
+            RejectionCode::GrantExpired,
+            Rule::R18,
+        ),
+        (
+            |it, _| {
+                let person = Person { active: false, ..person(&traffic_officer()) };
+                it.done(&administrator(), UpdatePerson { person });
+            },
+            RejectionCode::ActorInactive,
+            Rule::R26,
+        ),
+        (
+            |it, id| drop(it.done(&head(), classify(id, Classification::StateSecret))),
+            RejectionCode::ClearanceTooLow,
+            Rule::R19,
+        ),
+        (
+            |it, _| drop(it.done(&Actor::system(), execute("D1"))),
+            RejectionCode::DestructionPending,
+            Rule::I3,
+        ),
+        (
+            |it, id| {
+                it.done(&Actor::system(), execute("D1"));
+                it.done(&Actor::system(), disposal("D1", id));
+            },
+            RejectionCode::EvidenceDestroyed,
+            Rule::I3,
+        ),
+    ];
+    for (change, code, rule) in changes {
+        let mut agency = Agency::new();
+        let evidence = agency.expired("C-1", 1)[0];
+        agency.approved(&[evidence]);
+        agency.pass_days(8);
+        agency.done(&traffic_officer(), application(evidence));
+        let valid_until = Some(Timestamp::from_millis(agency.now.as_millis() + HOUR_MS));
+        agency.done(&head(), ApproveGrant { valid_until, ..approval("G1") });
+        let command = read(evidence, GrantScope::View, Some("G1"));
+        let (viewing, first) = send(&mut agency, &traffic_officer(), command);
+        assert_repeats(&mut agency, &viewing, &first);
+        change(&mut agency, evidence);
+        let size = agency.checkpoint().size;
+        let again = agency.apply(&viewing).expect_err("no access");
+        assert_eq!((again.code, again.rule), (code, rule), "{again:?}");
+        assert_eq!(agency.checkpoint().size, size + 1, "a rejected attempt is recorded");
+        assert_eq!(agency.last_entry().action, CustodyAction::Rejected);
+    }
+}
+
+#[test]
 fn i10_a_request_is_remembered_for_a_day_of_cluster_time() {
     let mut world = World::begun();
     world.sealed(&station(), 1, complete());
@@ -198,10 +281,10 @@ fn is_valid_repeat(
 ) -> bool {
     match (first, repeat) {
         _ if first == repeat => true,
-        (Ok(Outcome::UploadOpen(opened)), Ok(Outcome::AlreadySealed(record))) => {
-            opened.evidence_id == record.evidence_id
+        (Ok(Outcome::UploadOpen { session, .. }), Ok(Outcome::AlreadySealed(record))) => {
+            session.evidence_id == record.evidence_id
         }
-        (Ok(Outcome::UploadOpen(_)), Err(rejection)) => is_about(rejection, "upload_key"),
+        (Ok(Outcome::UploadOpen { .. }), Err(rejection)) => is_about(rejection, "upload_key"),
         // The key belongs to another upload, whose state has changed.
         (Err(first), Err(repeat)) => {
             is_about(first, "descriptor") && is_about(repeat, "upload_key")

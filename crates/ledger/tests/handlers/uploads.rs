@@ -10,7 +10,10 @@ use custos_ledger::{Command, CustodyLeaf, Outcome, Subject};
 
 use crate::{
     agency::{Agency, administrator, station_of},
-    world::{START_MS, World, abort, assert_rejected, complete, id, open, parts, seal, station},
+    world::{
+        START_MS, WRAPPED_KEY, World, abort, assert_rejected, complete, id, open, parts, seal,
+        station,
+    },
 };
 
 #[test]
@@ -19,14 +22,12 @@ fn i3_an_upload_is_stored_as_requested_and_found_by_its_key() {
     let session = world.open(&station(), 1, complete());
     let expected = UploadSession {
         evidence_id: id(1),
-        upload_key: UploadKey([1; 32]),
         actor: station(),
         descriptor: complete(),
         opened_at: world.now,
         profile: ErasureProfile::P4_2,
         chunk_size: ChunkSize::DEFAULT,
         placement_group: PlacementGroupId(3),
-        wrapped_key: vec![0x5a; 60],
         retain_until: world.now.plus_days(730),
     };
     assert_eq!(session, expected);
@@ -45,7 +46,8 @@ fn i3_an_upload_is_stored_as_requested_and_found_by_its_key() {
     };
     let renewed = Actor { fingerprint: [0xee; 32], ..station() };
     let done = world.execute(&renewed, again);
-    assert_eq!(done, Ok(Outcome::UploadOpen(Box::new(session.clone()))));
+    let (first, wrapped_key) = (Box::new(session.clone()), WRAPPED_KEY.to_vec());
+    assert_eq!(done, Ok(Outcome::UploadOpen { session: first, wrapped_key }));
     assert_eq!((world.log(), world.upload(99)), (log, None));
 
     let parts = SealedParts { missing_shards: 2, ..parts(123_456) };
@@ -61,7 +63,6 @@ fn i3_an_upload_is_stored_as_requested_and_found_by_its_key() {
         profile: session.profile,
         chunk_size: session.chunk_size,
         placement_group: session.placement_group,
-        wrapped_key: session.wrapped_key,
         retain_until: world.now.plus_days(730),
     };
     assert_eq!(sealed, Ok(Outcome::Sealed(Box::new(expected.clone()))));

@@ -8,13 +8,14 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, Envelope, GetCheckpoint, GetEvidence, GetUpload, LedgerQuery, ListEntries, MemoryKv,
-    Outcome, apply,
+    Outcome, ViewRequest, apply,
 };
 use sha2::{Digest, Sha256};
 
 /// Runs a query.
 pub(crate) fn try_ask<Q: LedgerQuery>(kv: &MemoryKv, query: Q) -> Result<Q::Response, Rejection> {
     let response = custos_ledger::query(kv, &query.into_query())?;
+    assert!(!has_wrapped_key(&response.encode()), "I8: a query releases no key");
     Ok(Q::from_response(response).expect("the response to this query"))
 }
 
@@ -27,6 +28,13 @@ pub(crate) const ORIGIN: &str = "custos.test/0123abcd";
 
 /// 2026-03-01T08:00:00Z.
 pub(crate) const START_MS: i64 = 1_772_352_000_000;
+
+/// Data key of all uploads, encrypted.
+pub(crate) const WRAPPED_KEY: [u8; 60] = [0x5a; 60];
+
+pub(crate) fn has_wrapped_key(bytes: &[u8]) -> bool {
+    bytes.windows(WRAPPED_KEY.len()).any(|it| it == WRAPPED_KEY)
+}
 
 pub(crate) struct World {
     pub(crate) kv: MemoryKv,
@@ -77,7 +85,13 @@ impl World {
     }
 
     pub(crate) fn apply(&mut self, envelope: &Envelope) -> Result<Outcome, Rejection> {
-        apply(&mut self.kv, envelope, self.now)
+        let done = apply(&mut self.kv, envelope, self.now);
+        if let Ok(outcome) = &done {
+            let may_release =
+                matches!(outcome, Outcome::UploadOpen { .. } | Outcome::ViewRecorded(_));
+            assert!(may_release || !has_wrapped_key(&outcome.encode()), "I8: {outcome:?}");
+        }
+        done
     }
 
     /// Opens upload `number`.
@@ -88,7 +102,7 @@ impl World {
         descriptor: Descriptor,
     ) -> UploadSession {
         match self.execute(actor, open(number, descriptor)) {
-            Ok(Outcome::UploadOpen(session)) => *session,
+            Ok(Outcome::UploadOpen { session, .. }) => *session,
             other => panic!("{other:?}"),
         }
     }
@@ -198,7 +212,7 @@ pub(crate) fn open(number: u8, descriptor: Descriptor) -> Command {
         profile: ErasureProfile::P4_2,
         chunk_size: ChunkSize::DEFAULT,
         placement_group: PlacementGroupId(3),
-        wrapped_key: vec![0x5a; 60],
+        wrapped_key: WRAPPED_KEY.to_vec(),
     }
 }
 
@@ -229,14 +243,14 @@ pub(crate) fn abort(number: u8) -> Command {
 
 pub(crate) fn view(number: u8, start: u64, end: u64) -> Command {
     let purpose = Some("case review".to_owned());
-    Command::RecordView {
+    Command::RecordView(ViewRequest {
         evidence_id: id(number),
         start,
-        end,
+        end: Some(end),
         purpose,
         scope: GrantScope::View,
         grant: None,
-    }
+    })
 }
 
 /// Size and hashes of evidence that is not empty.

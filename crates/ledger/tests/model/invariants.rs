@@ -26,6 +26,7 @@ pub(crate) fn check(world: &World) -> Result<(), Failure> {
     let log = entries(kv, LogIndex(0), None, None);
     check_entries_of(kv, &log)?;
     check_complete(kv, &log)?;
+    check_data_keys(kv, model)?;
     check_destroyed(kv, model, &log)
 }
 
@@ -210,6 +211,16 @@ fn check_complete(kv: &MemoryKv, log: &[CustodyEntry]) -> Result<(), Failure> {
     ensure(rest == present, "I5: the log and the list of evidence differ", || {
         format!("log: {rest:?}\nlisting: {present:?}")
     })
+}
+
+/// The data key exists until the upload is aborted or the evidence is destroyed.
+fn check_data_keys(kv: &MemoryKv, model: &Model) -> Result<(), Failure> {
+    let keys = kv.keys().filter(|key| key[0] == 0x13);
+    let is: BTreeSet<&[u8]> = keys.map(|key| &key[3..]).collect();
+    let has_key = |id: &&EvidenceId| model.evidence[id].is_open() || model.sealed(**id).is_some();
+    let expected: BTreeSet<&[u8]> =
+        model.evidence.keys().filter(has_key).map(|id| &id.as_bytes()[..]).collect();
+    ensure(is == expected, "I8: data keys", || format!("ledger: {is:?}\nmodel: {expected:?}"))
 }
 
 /// Evidence is destroyed only after its retention (invariant I3) and by three persons (I8).

@@ -8,7 +8,8 @@ use custos_core::{
     records::{Record, RecordKind, RecordsPolicy, Revision},
 };
 use custos_ledger::{
-    Command, Envelope, GetEvidence, LedgerQuery, ListEntries, MemoryKv, Outcome, apply, query,
+    Command, Envelope, GetEvidence, LedgerQuery, ListEntries, MemoryKv, Outcome, ViewRequest,
+    apply, query,
 };
 
 use crate::{
@@ -363,7 +364,8 @@ fn parts_of(outcome: &Outcome) -> (Option<&Revision>, Option<&EvidenceRecord>, O
             (record.as_deref(), None, Some(*log_index))
         }
         Outcome::Sealed(record) => (None, Some(record), Some(record.seal_index)),
-        Outcome::Aborted(index) | Outcome::ViewRecorded(index) => (None, None, Some(*index)),
+        Outcome::Aborted(index) => (None, None, Some(*index)),
+        Outcome::ViewRecorded(session) => (None, None, Some(session.log_index)),
         _ => (None, None, None),
     }
 }
@@ -397,14 +399,14 @@ fn command(request: &Request, expected_revision: Option<u32>) -> Command {
         Request::Abort(id) => {
             Command::AbortUpload { evidence_id: *id, reason: "camera test".to_owned() }
         }
-        Request::View(view) => Command::RecordView {
+        Request::View(view) => Command::RecordView(ViewRequest {
             evidence_id: view.evidence,
             start: view.start,
-            end: view.end,
+            end: Some(view.end),
             purpose: view.purpose.clone(),
             scope: view.scope,
             grant: view.grant.clone(),
-        },
+        }),
         Request::Records(command) => {
             Command::Records { command: command.clone(), expected_revision }
         }

@@ -7,7 +7,7 @@ use custos_core::{
     Actor, ChunkSize, Descriptor, Epoch, ErasureProfile, EvidenceId, EvidenceKind, Labels, NodeId,
     PlacementGroupId, RunId, Timestamp, UploadKey, records::RecordsPolicy,
 };
-use custos_ledger::{Command, Envelope, Query};
+use custos_ledger::{Command, Envelope, Query, ViewRequest};
 use custos_ports::LedgerError;
 use tokio::time::{self, Duration};
 
@@ -168,14 +168,14 @@ fn some_command(random: &mut Random) -> Command {
         },
         3 => Command::AbortUpload { evidence_id: evidence(upload), reason: "aborted".to_owned() },
         // Always rejected, because the evidence does not exist.
-        4 => Command::RecordView {
+        4 => Command::RecordView(ViewRequest {
             evidence_id: evidence(UPLOADS),
             start: 0,
-            end: 1,
+            end: None,
             purpose: None,
             scope: custos_core::records::GrantScope::View,
             grant: None,
-        },
+        }),
         _ => {
             let node = u8::try_from(random.below(NODES)).expect("few");
             Command::RegisterNode {

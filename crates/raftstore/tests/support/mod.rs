@@ -15,7 +15,7 @@ use custos_core::{
     Actor, ChunkSize, Descriptor, ErasureProfile, EvidenceId, EvidenceKind, PlacementGroupId, Role,
     Timestamp, UploadKey, records::RecordsPolicy,
 };
-use custos_ledger::{Command, Envelope, Outcome, Query, QueryResponse};
+use custos_ledger::{Command, Envelope, Outcome, Query, QueryResponse, ViewRequest};
 use custos_ports::{Clock, Ledger};
 use custos_raftstore::{Options, RaftStore, RaftStoreHandle};
 
@@ -90,14 +90,14 @@ pub(crate) fn open_upload(number: u64) -> Envelope {
 pub(crate) fn view_of_nothing(number: u64) -> Envelope {
     envelope(
         number,
-        Command::RecordView {
+        Command::RecordView(ViewRequest {
             evidence_id: evidence_id(number),
             start: 0,
-            end: 1,
+            end: Some(1),
             purpose: Some("a test".to_owned()),
             scope: custos_core::records::GrantScope::View,
             grant: None,
-        },
+        }),
     )
 }
 

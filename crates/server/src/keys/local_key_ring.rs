@@ -20,10 +20,6 @@ impl LocalKeyRing {
     pub(crate) fn new(kek: Kek, entropy: Arc<dyn Entropy>) -> Self {
         Self { kek, entropy }
     }
-
-    pub(crate) fn into_kek(self) -> Kek {
-        self.kek
-    }
 }
 
 impl KeyRing for LocalKeyRing {

@@ -173,8 +173,8 @@ fn the_ledger_of_another_cluster_is_rejected() {
     check_rejected(command, 5, &[&site.origin("m1"), &site.origin("m2")]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_gateway_without_the_key_of_its_cluster_is_rejected_with_the_id_of_the_key() {
+#[test]
+fn a_gateway_without_the_key_of_its_cluster_is_rejected_with_the_id_of_the_key() {
     let site = Site::new();
     let dev = Node::dev(&site.path("dev"));
     let address = dev.ready();
@@ -186,11 +186,7 @@ async fn a_gateway_without_the_key_of_its_cluster_is_rejected_with_the_id_of_the
     let needed = kek.lines().find_map(|line| line.strip_prefix("id ")).expect("an ID");
     check_rejected(gateway("missing"), 6, &[&format!("key {needed}: copy")]);
     assert!(!site.path("missing").exists() && !site.path("missing.first").exists());
-    // Once without and once with evidence in the cluster.
-    for _ in 0..2 {
-        check_rejected(gateway(other_key), 5, &[&format!("key {needed}: move")]);
-        put(&site.path("dev"), address).await;
-    }
+    check_rejected(gateway(other_key), 5, &[&format!("key {needed}: move")]);
 
     site.start("g1", gateway("dev/keys/kek")).ready();
     // The manifest now names the key.

@@ -91,7 +91,11 @@ macro_rules! command {
     };
 }
 
-fn parse_request_id(text: &str) -> Result<[u8; 16], FieldError> {
+/// Parses the ID that identifies a request and its retries.
+///
+/// # Errors
+/// If the text is not a UUID.
+pub fn parse_request_id(text: &str) -> Result<[u8; 16], FieldError> {
     if text.is_empty() {
         return Err(FieldError::required().in_field("request_id"));
     }

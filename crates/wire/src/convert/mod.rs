@@ -7,6 +7,6 @@ mod records;
 mod shards;
 mod status;
 
-pub use commands::{CommandParts, CommandRequest, PublicCommand};
+pub use commands::{CommandParts, CommandRequest, PublicCommand, parse_request_id};
 pub use reads::{GetRequest, ListRequest};
 pub use records::{Resource, parse_etag};

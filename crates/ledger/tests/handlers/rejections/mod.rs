@@ -21,7 +21,7 @@ use custos_core::{
         UpdatePerson, UpdateRecorder, UpdateStation,
     },
 };
-use custos_ledger::{Command, Outcome};
+use custos_ledger::{Command, Outcome, ViewRequest};
 
 use crate::{
     agency::{Agency, UNITS, expecting, org_unit, person, records, without_log},
@@ -145,7 +145,7 @@ trait Scene {
 
 impl Scene for Agency {
     fn accept(&mut self, sender: &Actor, command: Command) {
-        let Command::RecordView { evidence_id, scope, ref grant, .. } = command else {
+        let Command::RecordView(ViewRequest { evidence_id, scope, ref grant, .. }) = command else {
             self.execute(sender, command).expect("must be accepted");
             return;
         };
@@ -157,7 +157,8 @@ impl Scene for Agency {
         };
         let outcome = self.execute(sender, command);
         let entry = self.entry(LogIndex(self.checkpoint().size - 1));
-        assert_eq!(outcome, Ok(Outcome::ViewRecorded(entry.index)), "{sender:?}");
+        let Ok(Outcome::ViewRecorded(session)) = outcome else { panic!("{sender:?}: {outcome:?}") };
+        assert_eq!((session.log_index, session.record.evidence_id), (entry.index, evidence_id));
         assert_eq!((entry.action, entry.evidence_id), (action, Some(evidence_id)));
         assert_eq!(entry.record, record);
     }

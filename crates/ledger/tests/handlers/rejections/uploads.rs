@@ -4,7 +4,7 @@ use custos_core::{
     Actor, Blake3Hash, Descriptor, EvidenceKind, PlacementGroupId, Role, Salt, SealedParts,
     Sha256Hash, Stage,
     limits::{EVIDENCE_BYTES_MAX, OPEN_UPLOADS_PER_ACTOR_MAX},
-    records::{GrantScope, IncompleteDescriptor},
+    records::IncompleteDescriptor,
 };
 use custos_ledger::Command;
 
@@ -57,14 +57,11 @@ fn abort_because(reason: &str) -> Command {
 }
 
 fn view_because(purpose: Option<String>) -> Command {
-    Command::RecordView {
-        evidence_id: id(1),
-        start: 0,
-        end: 1,
-        purpose,
-        scope: GrantScope::View,
-        grant: None,
+    let mut command = view(1, 0, 1);
+    if let Command::RecordView(request) = &mut command {
+        request.purpose = purpose;
     }
+    command
 }
 
 /// Opens upload 1 without a recorder, a location and a source.

@@ -42,8 +42,8 @@ fn original_under(grant: &str) -> Command {
 /// Views a range of evidence 1 under grant `G1`.
 fn part(from: u64, to: u64) -> Command {
     let mut command = under("G1", 1);
-    if let Command::RecordView { start, end, .. } = &mut command {
-        (*start, *end) = (from, to);
+    if let Command::RecordView(request) = &mut command {
+        (request.start, request.end) = (from, Some(to));
     }
     command
 }
