@@ -5,10 +5,9 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use custos_codec::{
-    ChainingValue, EvidenceManifest, ManifestEntry, OpenError, Outboard, ProofError, RangeProver,
-    RangeVerifier,
+    ChainingValue, OpenError, Outboard, ProofError, RangeProver, RangeVerifier, evidence_hash,
 };
-use custos_core::{Blake3Hash, ChunkIndex, Salt, units::FRAME_BYTES};
+use custos_core::{Blake3Hash, ChunkIndex, units::FRAME_BYTES};
 
 use crate::sample_chunk::{CHUNK_SIZE, SampleChunk};
 
@@ -32,12 +31,10 @@ impl SampleEvidence {
             (0..chunks).map(|chunk| SampleChunk::new(ChunkIndex(chunk))).collect();
         let chunk_cvs: Vec<ChainingValue> =
             samples.iter().map(|sample| sample.sealed().hash.cv).collect();
-        let entries =
-            chunk_cvs.iter().map(|&cv| ManifestEntry { cv, salt: Salt([0; 16]) }).collect();
-        let size = u64::from(chunks) * CHUNK_SIZE.bytes() as u64;
+
         let plain: Vec<&[u8]> = samples.iter().map(SampleChunk::plain).collect();
         Ok(Self {
-            root: EvidenceManifest { entries }.root(size, CHUNK_SIZE),
+            root: evidence_hash(&chunk_cvs),
             outboards: samples.iter().map(SampleChunk::outboard).collect::<Result<_, _>>()?,
             plain: plain.concat().into(),
             chunk_cvs,

@@ -21,7 +21,8 @@ read = lambda path: open(path, "rb").read()
 
 # What docs/security.md says that the roles may do.
 ALLOWED = {
-    "storage": {"LedgerService/Submit", "LedgerService/Query", "ShardService/GetStatus"},
+    # An empty request is about placement group 0, in which every node has a slot. For ListAll, it is about all groups.
+    "storage": {"LedgerService/Submit", "LedgerService/Query", "ShardService/GetStatus", "ShardService/Read", "ShardService/List"},
     "gateway": {f"{service}/*" for service in ("LedgerService", "ShardService")},
     "ledger": {"RaftService/*"},
 }
@@ -73,8 +74,9 @@ def every_internal_call():
                     assert is_denied != is_allowed, f"{who} calls {name}: {found} {details}"
 
 
-LENGTHS = {"upload_key": 32, "blake3": 32, "sha256": 32, "fingerprint": 32, "key_id": 8}
-VALUES = {"role": "developer", "data_shards": 4, "parity_shards": 2, "chunk_log2": 23, "origin": "custos.test/1"}
+LENGTHS = {"upload_key": 32, "blake3": 32, "sha256": 32, "fingerprint": 32, "key_id": 8, "manifest_root": 32}
+VALUES = {"role": "station", "data_shards": 4, "parity_shards": 2, "chunk_log2": 23, "origin": "custos.test/1",
+          "identity": "custos://gateway/x"}
 
 
 def sample(message):
@@ -82,7 +84,9 @@ def sample(message):
     for field in message.DESCRIPTOR.fields:
         if field.containing_oneof and len(field.containing_oneof.fields) > 1:
             continue
-        repeated = field.label == field.LABEL_REPEATED
+        if field.name == "scope" and field.type == field.TYPE_STRING:
+            continue
+        repeated = field.is_repeated
         if field.message_type:
             value = getattr(message, field.name)
             sample(value.add() if repeated else value)
@@ -95,7 +99,8 @@ def sample(message):
 
 
 def every_ledger_command():
-    """A storage node submits commands only about itself, other nodes and people none."""
+    """A storage node submits commands only about itself, a gateway those of users, everybody else none."""
+    not_of_users = {"init_cluster", "restore_ledger", "admit_ledger_member", "register_node", "register_disks"}
     own = {"register_node", "register_disks", "report_damage", "report_repair"}
     for field in command.Envelope.DESCRIPTOR.oneofs_by_name["command"].fields:
         envelope = sample(command.Envelope())
@@ -103,10 +108,12 @@ def every_ledger_command():
         if field.name == "records":
             sample(envelope.records.create_case)
         request = ledger_service.SubmitRequest(envelope=envelope.SerializeToString())
-        for who in set(cluster["certificates"]) - {"gateway"}:
+        for who in cluster["certificates"]:
             connection = channel(cluster["addresses"]["ledger"], who)
             found, details = code(connection, "/custos.internal.v1.LedgerService/Submit", request)
-            assert found == "PERMISSION_DENIED", f"{who} submits {field.name}: {found} {details}"
+            is_allowed = field.name not in not_of_users if who == "gateway" else (who, field.name) == ("storage", "record_rejection")
+            is_denied = found == "PERMISSION_DENIED" and "client_certificate" in details
+            assert is_denied != is_allowed, f"{who} submits {field.name}: {found} {details}"
             if field.name in own and who == "storage":
                 assert "another node" in details, details
 
@@ -160,6 +167,11 @@ def forged_raft_messages():
                 assert found in ("PERMISSION_DENIED", "FAILED_PRECONDITION"), f"{who} as {sender}: {found} {details}"
 
 
-for attack in sys.argv[1].split(","):
-    globals()[attack]()
-    print(attack, "failed, as it must")
+def play(attacks):
+    for attack in sys.argv[1].split(","):
+        attacks[attack]()
+        print(attack, "failed, as it must")
+
+
+if __name__ == "__main__":
+    play(globals())

@@ -9,7 +9,9 @@ use std::{
     time::Duration,
 };
 
-use custos_tests::{Content, LedgerGroup, Member, NodeCluster, Scratch, wait_until};
+use custos_tests::{
+    Authority, Content, LedgerGroup, Member, NodeCluster, Scratch, TlsFiles, wait_until,
+};
 use serde_json::{Value, json};
 
 /// Directory with `python` and its packages; set by `cargo xtask`.
@@ -18,6 +20,10 @@ const PYTHON_DIR: &str = "CUSTOS_PYTHON_DIR";
 /// Attacks of `attacks.py` on the nodes of a cluster.
 const ON_NODES: &str =
     "every_internal_call,every_ledger_command,nodes_act_for_nobody,silent_clients";
+
+/// Attacks of `attacks_evidence.py`.
+const ON_EVIDENCE: &str = "decoys_after_the_seal,decoys_before_the_seal,decoys_before_a_resume,\
+                           storage_node_reads,gateway_reads_and_alters,stolen_station,outsider";
 
 /// For all nodes to read a new cluster map.
 const REVOCATION_LIMIT: Duration = Duration::from_secs(30);
@@ -33,26 +39,37 @@ fn i8_nobody_with_the_keys_of_one_node_can_destroy_forge_or_secretly_read_eviden
     let sealed = files.map(|file| (cli.put(&file).evidence_id, file));
     let address = |member| cluster.config(member).listen;
     let certificate = |member| cluster.config(member).tls.clone();
-    run(
-        &python,
-        &scratch,
-        ON_NODES,
-        &json!({
-            "addresses": {
-                "ledger": address(Member::Ledger),
-                "s0": address(Member::Storage(0)),
-                "g0": address(Member::Gateway(0)),
-            },
-            "certificates": {
-                "ledger": certificate(Member::Ledger),
-                "storage": certificate(Member::Storage(1)),
-                "gateway": certificate(Member::Gateway(1)),
-                "station": cluster.issue("station-1", "station"),
-                "developer": cluster.issue("somebody", "developer"),
-            },
-            "evidence": sealed.iter().map(|(id, _)| json!({ "id": id })).collect::<Vec<_>>(),
-        }),
-    );
+    let mut description = json!({
+                "addresses": {
+                    "ledger": address(Member::Ledger),
+                    "s0": address(Member::Storage(0)),
+                    "g0": address(Member::Gateway(0)),
+                },
+                "certificates": {
+                    "ledger": certificate(Member::Ledger),
+                    "storage": certificate(Member::Storage(1)),
+                    "gateway": certificate(Member::Gateway(1)),
+                    "station": cluster.issue("station-1", "station"),
+                    "developer": cluster.issue("somebody", "developer"),
+                },
+                "evidence": sealed.iter().map(|(id, file)| json!({ "id": id, "file": file.path })).collect::<Vec<_>>(),
+    });
+    run(&python, &scratch, "attacks", ON_NODES, &description);
+
+    let ip = address(Member::Ledger).ip();
+    let outsider = Authority::new(&scratch.folder("outsider")).issue_node("g1", &["gateway"], ip);
+    for (name, tls) in [
+        ("storage without slots", cluster.authority.issue_node("s9", &["storage"], ip)),
+        ("stolen station", cluster.issue("station-2", "station")),
+        ("outsider", TlsFiles { ca: certificate(Member::Ledger).ca, ..outsider }),
+    ] {
+        description["certificates"][name] = json!(tls);
+    }
+    cli.run_json(&["unit", "add", "city", "--title", "City"]);
+    for station in ["station-1", "station-2"] {
+        cli.run_json(&["station", "add", station, "--unit", "city"]);
+    }
+    run(&python, &scratch, "attacks_evidence", ON_EVIDENCE, &description);
     for (id, file) in &sealed {
         cli.expect_same(&file.path, id);
     }
@@ -62,6 +79,30 @@ fn i8_nobody_with_the_keys_of_one_node_can_destroy_forge_or_secretly_read_eviden
     wait_until("the revocation", REVOCATION_LIMIT, || {
         cluster.cli(1).run(["ls"]).exit_code != Some(0)
     });
+}
+
+#[test]
+fn i8_a_minority_of_the_ledger_cannot_authorize_a_deletion() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("lying-members");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    let file = scratch.source_file("sealed.bin", Content { seed: 1, size: 50_000 });
+    let id = group.cli.put(&file).evidence_id;
+    let node = group.gateway.listen();
+    let mut liars = Vec::new();
+    for number in 0..2 {
+        group.member(number).terminate();
+        let config = &group.members[number].config;
+        liars.push(json!({ "listen": config.listen, "tls": config.tls }));
+        let description = json!({
+            "addresses": { "ledger": group.members[2].config.listen, "g0": node },
+            "certificates": { "gateway": group.authority.issue_node("g1", &["gateway"], node.ip()) },
+            "evidence": [{ "id": id }],
+            "liars": liars,
+            "scratch": scratch.path(),
+        });
+        run(&python, &scratch, "attacks_evidence", "lying_members", &description);
+    }
 }
 
 #[test]
@@ -76,6 +117,7 @@ fn i8_only_members_of_the_ledger_can_send_raft_messages_and_only_in_their_own_na
     run(
         &python,
         &scratch,
+        "attacks",
         "forged_raft_messages",
         &json!({
             "addresses": { "raft": raft },
@@ -106,7 +148,7 @@ fn python() -> Option<PathBuf> {
 }
 
 /// Runs attacks against a cluster, and checks that all of them fail.
-fn run(python: &Path, scratch: &Scratch, attacks: &str, cluster: &Value) {
+fn run(python: &Path, scratch: &Scratch, module: &str, attacks: &str, cluster: &Value) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let (proto, generated) = (root.join("proto"), scratch.folder("generated"));
     let mut files = Vec::new();
@@ -124,12 +166,13 @@ fn run(python: &Path, scratch: &Scratch, attacks: &str, cluster: &Value) {
     );
     let description = scratch.path().join("cluster.json");
     fs::write(&description, cluster.to_string()).expect("written");
-    let script = root.join("tests/tests/attacks.py");
+    let script = root.join(format!("tests/tests/{module}.py"));
     execute(
         Command::new(python)
             .arg(script)
             .arg(attacks)
             .arg(description)
+            .env("PYTHONDONTWRITEBYTECODE", "1")
             .env("PYTHONPATH", &generated),
     );
 }

@@ -105,6 +105,7 @@ impl Commands {
             blake3: Blake3Hash(self.random.array()),
             sha256: Sha256Hash(self.random.array()),
             head_salt: Some(Salt(self.random.array())),
+            manifest_root: Blake3Hash(self.random.array()),
             missing_shards: 0,
         };
         self.envelope(Command::Seal { evidence_id, parts })

@@ -19,6 +19,8 @@ pub(crate) enum Piece {
     Outboard,
     /// The encrypted part of the shard headers.
     Progress,
+    /// The encrypted part of the manifest.
+    ChainingValues,
 }
 
 impl Piece {
@@ -27,6 +29,7 @@ impl Piece {
             Self::Frame(frame) => (u32::try_from(frame).expect("at most 1024 frames"), 0),
             Self::Outboard => (0, 1),
             Self::Progress => (0, 2),
+            Self::ChainingValues => (0, 3),
         };
         let mut nonce = [0; 12];
         nonce[..4].copy_from_slice(&index.to_le_bytes());

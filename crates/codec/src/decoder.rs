@@ -17,7 +17,7 @@ pub struct ChunkDecoder {
     chunk: ChunkIndex,
     offset: u64,
     layout: ChunkLayout,
-    identity: [u8; 64],
+    associated_data: Vec<u8>,
     sealed_progress: [u8; SEALED_PROGRESS_BYTES],
 }
 
@@ -42,7 +42,7 @@ impl ChunkDecoder {
             chunk,
             offset: chunk_offset(chunk, chunk_size),
             layout: header.layout(),
-            identity: header.identity(),
+            associated_data: header.associated_data(),
             sealed_progress: header.sealed_progress,
         }
     }
@@ -60,10 +60,9 @@ impl ChunkDecoder {
     /// [`OpenError::Progress`].
     pub fn progress(&self) -> Result<ChunkProgress, OpenError> {
         let mut sealed = self.sealed_progress;
-        let plain =
-            self.cipher.open(Piece::Progress, &self.identity, &mut sealed).map_err(|_| {
-                OpenError::Progress { evidence_id: self.evidence_id, chunk: self.chunk }
-            })?;
+        let plain = self.cipher.open(Piece::Progress, &self.associated_data, &mut sealed).map_err(
+            |_| OpenError::Progress { evidence_id: self.evidence_id, chunk: self.chunk },
+        )?;
         let mut reader = FieldReader::new(plain);
         Ok(ChunkProgress {
             cv: ChainingValue(reader.array()),

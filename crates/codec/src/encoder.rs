@@ -4,7 +4,7 @@ use custos_core::{
 };
 
 use crate::{
-    ChainingValue, ChunkLayout, DataKey, Sha256Midstate, ShardHeader,
+    ChainingValue, ChunkLayout, DataKey, ManifestEntry, Sha256Midstate, ShardHash, ShardHeader,
     chaining_value::CV_BYTES,
     chunk_cipher::{ChunkCipher, Piece},
     erasure::encode_parity,
@@ -34,6 +34,7 @@ pub struct ChunkEncoder {
 pub struct SealedChunk {
     pub layout: ChunkLayout,
     pub hash: ChunkHash,
+    pub entry: ManifestEntry,
     /// The encoded headers of the n shards.
     pub headers: Vec<Vec<u8>>,
 }
@@ -123,8 +124,11 @@ impl ChunkEncoder {
         buffer[layout.sealed_len()..data_len].fill(0);
         encode_parity(self.profile, layout.shard_len(), &mut buffer[..layout.total_len()]);
         let hash = self.hash();
-        let headers = self.headers(hash.cv, sha256_after);
-        SealedChunk { layout, hash, headers }
+        let shards = buffer[..layout.total_len()].chunks_exact(layout.shard_len());
+        let header = self.header(hash.cv, sha256_after, shards.map(ShardHash::of).collect());
+        let slots = (0..).map(ShardSlot).take(self.profile.total());
+        let headers = slots.map(|slot| ShardHeader { slot, ..header.clone() }.encode()).collect();
+        SealedChunk { layout, hash, entry: header.entry(), headers }
     }
 
     fn check_buffer(&self, buffer: &[u8]) {
@@ -166,7 +170,12 @@ impl ChunkEncoder {
         ChunkHash { cv: subtree_cv(&self.leaves), root_if_only }
     }
 
-    fn headers(&self, cv: ChainingValue, sha256_after: Sha256Midstate) -> Vec<Vec<u8>> {
+    fn header(
+        &self,
+        cv: ChainingValue,
+        sha256_after: Sha256Midstate,
+        shard_hashes: Vec<ShardHash>,
+    ) -> ShardHeader {
         let mut header = ShardHeader {
             profile: self.profile,
             slot: ShardSlot(0),
@@ -176,12 +185,10 @@ impl ChunkEncoder {
             plain_len: self.plain_len,
             salt: self.salt,
             sealed_progress: progress_bytes(cv, sha256_after),
+            shard_hashes,
         };
-        let identity = header.identity();
-        self.cipher.seal(Piece::Progress, &identity, &mut header.sealed_progress);
-        let total = u8::try_from(self.profile.total()).expect("a profile has at most 14 shards");
-        let slots = (0..total).map(ShardSlot);
-        slots.map(|slot| ShardHeader { slot, ..header.clone() }.encode()).collect()
+        self.cipher.seal(Piece::Progress, &header.associated_data(), &mut header.sealed_progress);
+        header
     }
 }
 

@@ -95,25 +95,6 @@ pub fn rebuild_data(
     Ok(sealed)
 }
 
-/// Compares shards with those of the verified `sealed_data` (k · `shard_len` bytes), and returns
-/// the slots of the corrupt ones.
-///
-/// # Panics
-/// If `sealed_data` has another length.
-#[must_use]
-pub fn find_inconsistent(
-    profile: ErasureProfile,
-    shard_len: usize,
-    sealed_data: &[u8],
-    shards: &[(ShardSlot, &[u8])],
-) -> Vec<ShardSlot> {
-    let is_corrupt = |&&(slot, bytes): &&(ShardSlot, &[u8])| {
-        usize::from(slot.0) >= profile.total()
-            || encode_shard(profile, shard_len, sealed_data, slot) != bytes
-    };
-    shards.iter().filter(is_corrupt).map(|&(slot, _)| slot).collect()
-}
-
 /// Returns the shard of `slot`, computed from the verified `sealed_data` (k · `shard_len` bytes).
 ///
 /// # Panics
@@ -227,7 +208,5 @@ mod tests {
             let shards = [(ShardSlot(0), &shard[..]), second];
             assert_eq!(rebuild_data(profile, 10, &shards), Err(expected));
         }
-        let bad = [(ShardSlot(9), &shard[..]), (ShardSlot(1), &shard[..9])];
-        assert_eq!(find_inconsistent(profile, 10, &[0; 20], &bad), [ShardSlot(9), ShardSlot(1)]);
     }
 }

@@ -13,6 +13,8 @@ pub enum FormatError {
     Checksum { what: &'static str, stored: u32, computed: u32 },
     #[error("{what}: {field} has the invalid value {found}")]
     Field { what: &'static str, field: &'static str, found: String },
+    #[error("{what} does not match its hash")]
+    Hash { what: &'static str },
     /// The bytes are valid but belong to something else.
     #[error("{what}: {field} is {found}; expected {expected}")]
     Identity { what: &'static str, field: &'static str, expected: String, found: String },

@@ -26,6 +26,8 @@ pub enum OpenError {
         expected: usize,
         found: usize,
     },
+    #[error("evidence {evidence_id}: hashes in the manifest cannot be decrypted")]
+    Manifest { evidence_id: EvidenceId },
     #[error("{have} distinct shards; need at least {need} to reconstruct the chunk")]
     TooFewShards { have: usize, need: usize },
     #[error("shard {slot} has {found} bytes; must have {expected}")]

@@ -1,14 +1,14 @@
 use crc_fast::crc32_iscsi as crc32c;
 use custos_core::{
-    ChunkIndex, ChunkSize, ErasureProfile, EvidenceId, Salt, ShardSlot, units::FRAME_BYTES,
+    Blake3Hash, ChunkIndex, ChunkSize, ErasureProfile, EvidenceId, Salt, ShardSlot,
+    units::FRAME_BYTES,
 };
 
 use crate::{
-    ChunkLayout, FormatError, field_reader::FieldReader, layout::FRAME_TAG_BYTES,
+    ChunkLayout, FormatError, ManifestEntry, field_reader::FieldReader, layout::FRAME_TAG_BYTES,
     sha256::Sha256Midstate,
 };
 
-pub const SHARD_HEADER_BYTES: usize = 192;
 /// Chaining value, SHA-256 state and tag.
 pub const SEALED_PROGRESS_BYTES: usize = 32 + 32 + FRAME_TAG_BYTES;
 
@@ -18,7 +18,21 @@ const VERSION: u8 = 1;
 const SLOT_AT: usize = 11;
 /// The first fields identify the shard. The progress record authenticates them, except the slot.
 const IDENTITY_BYTES: usize = 64;
-const CRC_AT: usize = SHARD_HEADER_BYTES - 4;
+/// Length of a header without the hashes of the shards.
+const FIXED_BYTES: usize = IDENTITY_BYTES + SEALED_PROGRESS_BYTES + 4;
+/// With 192 bits, the hashes of 14 shards fit into the 512 bytes that stores have for a header.
+const SHARD_HASH_BYTES: usize = 24;
+
+/// BLAKE3 hash of the encrypted payload of a shard.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ShardHash([u8; SHARD_HASH_BYTES]);
+
+impl ShardHash {
+    #[must_use]
+    pub fn of(payload: &[u8]) -> Self {
+        Self(FieldReader::new(blake3::hash(payload).as_bytes()).array())
+    }
+}
 
 /// Header of a shard. All n shards of a write attempt have the same header except the slot.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +49,8 @@ pub struct ShardHeader {
     pub salt: Salt,
     /// Encrypted [`ChunkProgress`](crate::ChunkProgress).
     pub sealed_progress: [u8; SEALED_PROGRESS_BYTES],
+    /// Hashes of all n shards of the attempt, in the order of their slots.
+    pub shard_hashes: Vec<ShardHash>,
 }
 
 impl ShardHeader {
@@ -43,9 +59,13 @@ impl ShardHeader {
     /// # Errors
     /// If the format or a field is invalid.
     pub fn decode(bytes: &[u8]) -> Result<Self, FormatError> {
-        let bytes: &[u8; SHARD_HEADER_BYTES] = bytes.try_into().map_err(|_| {
-            FormatError::Length { what: WHAT, expected: SHARD_HEADER_BYTES, found: bytes.len() }
-        })?;
+        if bytes.len() < FIXED_BYTES {
+            return Err(FormatError::Length {
+                what: WHAT,
+                expected: FIXED_BYTES,
+                found: bytes.len(),
+            });
+        }
         let mut reader = FieldReader::new(bytes);
         if reader.array() != MAGIC {
             return Err(FormatError::Magic { what: WHAT });
@@ -55,15 +75,15 @@ impl ShardHeader {
         if version != VERSION {
             return Err(FormatError::Version { what: WHAT, found: version, known: VERSION });
         }
-        let stored = FieldReader::new(&bytes[CRC_AT..]).u32();
-        let computed = crc32c(&bytes[..CRC_AT]);
+        let (fields, crc) = bytes.split_at(bytes.len() - 4);
+        let (stored, computed) = (FieldReader::new(crc).u32(), crc32c(fields));
         if stored != computed {
             return Err(FormatError::Checksum { what: WHAT, stored, computed });
         }
-        Self::decode_fields(reader)
+        Self::decode_fields(reader, bytes.len())
     }
 
-    fn decode_fields(mut reader: FieldReader<'_>) -> Result<Self, FormatError> {
+    fn decode_fields(mut reader: FieldReader<'_>, len: usize) -> Result<Self, FormatError> {
         let (data, parity) = (reader.u8(), reader.u8());
         let profile = ErasureProfile::new(data, parity)
             .ok_or_else(|| field("profile", format_args!("{data}+{parity}")))?;
@@ -92,21 +112,37 @@ impl ShardHeader {
         }
         let salt = Salt(reader.array());
         let sealed_progress = reader.array();
-        if reader.array() != [0; 44] {
-            return Err(field("reserved (144..188)", "not zero"));
+        let expected = FIXED_BYTES + profile.total() * SHARD_HASH_BYTES;
+        if len != expected {
+            return Err(FormatError::Length { what: WHAT, expected, found: len });
         }
-        Ok(Self { profile, slot, chunk_size, evidence_id, chunk, plain_len, salt, sealed_progress })
+        let shard_hashes = (0..profile.total()).map(|_| ShardHash(reader.array())).collect();
+        Ok(Self {
+            profile,
+            slot,
+            chunk_size,
+            evidence_id,
+            chunk,
+            plain_len,
+            salt,
+            sealed_progress,
+            shard_hashes,
+        })
     }
 
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        let mut bytes = vec![0; SHARD_HEADER_BYTES];
-        bytes[..IDENTITY_BYTES].copy_from_slice(&self.identity());
+        let mut bytes = self.common_fields();
         bytes[SLOT_AT] = self.slot.0;
-        bytes[IDENTITY_BYTES..][..SEALED_PROGRESS_BYTES].copy_from_slice(&self.sealed_progress);
-        let crc = crc32c(&bytes[..CRC_AT]);
-        bytes[CRC_AT..].copy_from_slice(&crc.to_le_bytes());
+        bytes.extend(crc32c(&bytes).to_le_bytes());
         bytes
+    }
+
+    /// Returns the entry by which a manifest names this write attempt.
+    #[must_use]
+    pub fn entry(&self) -> ManifestEntry {
+        let digest = Blake3Hash(blake3::hash(&self.common_fields()).into());
+        ManifestEntry { salt: self.salt, digest }
     }
 
     #[must_use]
@@ -131,8 +167,20 @@ impl ShardHeader {
         same("salt", salt, self.salt)
     }
 
-    /// Encoded identity fields with slot 0: the associated data of the progress record.
-    pub(crate) fn identity(&self) -> [u8; IDENTITY_BYTES] {
+    /// The fields that the progress record authenticates.
+    pub(crate) fn associated_data(&self) -> Vec<u8> {
+        self.identity().into_iter().chain(self.shard_hashes.iter().flat_map(|it| it.0)).collect()
+    }
+
+    /// The header with slot 0 and without checksum, which is the same for all n shards.
+    fn common_fields(&self) -> Vec<u8> {
+        let mut bytes = [&self.identity()[..], &self.sealed_progress].concat();
+        bytes.extend(self.shard_hashes.iter().flat_map(|it| it.0));
+        bytes
+    }
+
+    /// Encoded identity fields with slot 0.
+    fn identity(&self) -> [u8; IDENTITY_BYTES] {
         let small = |count: usize| u8::try_from(count).expect("a profile has at most 14 shards");
         let word = |len: usize| u32::try_from(len).expect("a chunk has at most 64 MiB");
         let mut bytes = [0; IDENTITY_BYTES];
@@ -161,10 +209,9 @@ pub(crate) fn progress_bytes(
     bytes
 }
 
-/// Offset of a chunk in the evidence, which the hashes of its frames depend on. The manifest is
-/// hashed separately.
+/// Offset of a chunk in the evidence, which the hashes of its frames depend on.
 pub(crate) fn chunk_offset(chunk: ChunkIndex, chunk_size: ChunkSize) -> u64 {
-    if chunk == ChunkIndex::MANIFEST { 0 } else { u64::from(chunk.0) * chunk_size.bytes() as u64 }
+    u64::from(chunk.0) * chunk_size.bytes() as u64
 }
 
 pub(crate) fn frame_offset(chunk_offset: u64, frame: usize) -> u64 {
@@ -201,21 +248,35 @@ mod tests {
             plain_len: 100_000,
             salt: Salt([9; 16]),
             sealed_progress: [0xab; SEALED_PROGRESS_BYTES],
+            shard_hashes: (0..6).map(|slot| ShardHash::of(&[slot])).collect(),
         }
     }
 
     /// Corrects the checksum, as if the header was invalid before it was computed.
     fn with_crc(mut bytes: Vec<u8>) -> Vec<u8> {
-        let crc = crc32c(&bytes[..CRC_AT]);
-        bytes[CRC_AT..].copy_from_slice(&crc.to_le_bytes());
+        bytes.truncate(bytes.len() - 4);
+        bytes.extend(crc32c(&bytes).to_le_bytes());
         bytes
+    }
+
+    #[test]
+    fn a_header_has_exactly_one_hash_for_each_shard() {
+        for count in [0, 5, 7] {
+            let header = ShardHeader { shard_hashes: vec![ShardHash::of(b""); count], ..header() };
+            let decoded = ShardHeader::decode(&header.encode());
+            assert!(matches!(decoded, Err(FormatError::Length { .. })), "{count}: {decoded:?}");
+        }
+        let limit = custos_core::limits::SHARD_HEADER_BYTES_MAX;
+        for profile in ErasureProfile::ALL {
+            assert!(FIXED_BYTES + profile.total() * SHARD_HASH_BYTES <= limit);
+        }
     }
 
     #[test]
     fn every_flipped_bit_is_detected() {
         let good = header().encode();
         assert_eq!(ShardHeader::decode(&good), Ok(header()));
-        for bit in 0..SHARD_HEADER_BYTES * 8 {
+        for bit in 0..good.len() * 8 {
             let mut bytes = good.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);
             assert!(ShardHeader::decode(&bytes).is_err(), "bit {bit}");
@@ -233,7 +294,6 @@ mod tests {
             (39, 1, "plain_len"),
             (40, 1, "shard_len"),
             (47, 1, "reserved (44..48)"),
-            (187, 1, "reserved (144..188)"),
         ] {
             let mut bytes = header().encode();
             bytes[at] = value;

@@ -127,6 +127,7 @@ named_enum!(
         PreviousTime = "previous-time",
         ComplianceTime = "compliance-time",
         Approvals = "approvals",
+        Caller = "caller",
     }
 );
 

@@ -31,8 +31,20 @@ pub struct SealedParts {
     pub sha256: Sha256Hash,
     /// Valid write attempt of the manifest, or of the only chunk; `None` for empty evidence.
     pub head_salt: Option<Salt>,
+    /// Hash of the manifest, or of the shard header of the only chunk; zero for empty evidence.
+    pub manifest_root: Blake3Hash,
     /// Shards of all chunks that were not yet written when their chunk was acknowledged.
     pub missing_shards: u32,
+}
+
+/// The part of a seal with which the manifest is found and verified.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ManifestRoot {
+    pub chunks: u32,
+    /// See [`SealedParts::head_salt`].
+    pub salt: Option<Salt>,
+    /// See [`SealedParts::manifest_root`].
+    pub digest: Blake3Hash,
 }
 
 /// Sealed evidence as the ledger stores it, without its data key.
@@ -81,6 +93,12 @@ pub struct Receipt {
 }
 
 impl EvidenceRecord {
+    #[must_use]
+    pub fn manifest_root(&self) -> ManifestRoot {
+        let SealedParts { size, head_salt: salt, manifest_root: digest, .. } = self.parts;
+        ManifestRoot { chunks: self.chunk_size.chunk_count(size), salt, digest }
+    }
+
     #[must_use]
     pub fn receipt(&self, already_sealed: bool) -> Receipt {
         let missing_fields = self.descriptor.missing_fields();

@@ -1,6 +1,8 @@
 //! Limits of the store (invariant I10). Sizes are in bytes, `_ITEMS_` are counts.
 
 pub const EVIDENCE_BYTES_MAX: u64 = 1 << 40;
+/// Most chunks of an evidence item. It is the lower limit only for chunks of 1 MiB.
+pub const EVIDENCE_CHUNKS_MAX: u32 = 1 << 19;
 /// Largest `data` of an `UploadEvidence` message.
 pub const PUSH_DATA_BYTES_MAX: usize = 1 << 20;
 /// Largest gRPC message that clients and servers accept.

@@ -116,10 +116,10 @@ pub(crate) enum ShardUnusable {
     #[error(transparent)]
     Store(#[from] ShardError),
     #[error("{store}: {reason}")]
-    Header { store: String, reason: FormatError },
+    Format { store: String, reason: FormatError },
     #[error("{store}: shard has {found} bytes, expected {expected}")]
     Length { store: String, found: usize, expected: usize },
-    #[error("{store}: shard contradicts the verified chunk")]
+    #[error("{store}: shard does not match the manifest")]
     Inconsistent { store: String },
 }
 

@@ -30,6 +30,11 @@ impl RaftAdmin {
         Self { backups: BackupSource::new(store.clone()), store }
     }
 
+    /// Returns the number of members of the Raft group.
+    pub(crate) fn size(&self) -> Result<u64, LedgerError> {
+        Ok(self.store.peers()?.len() as u64)
+    }
+
     /// Lists the members that are in the Raft group or recorded as admitted. Works without a
     /// leader.
     ///

@@ -1,13 +1,13 @@
 use std::sync::Arc;
 
 use custos_core::{
-    Actor, Epoch, LedgerMemberId, NodeIdentity, NodeRole, Rejection, RejectionCode, Rule,
+    Actor, Epoch, LedgerMemberId, NodeRole, Rejection, RejectionCode, Rule,
     limits::GRPC_MESSAGE_BYTES_MAX,
 };
 use custos_ledger::{Envelope, GetClusterMap, Query};
-use custos_ports::{Cluster, Ledger, LedgerError, LedgerExt};
+use custos_ports::{Ledger, LedgerError, LedgerExt};
 use custos_remote::{
-    access::{self, Authorized},
+    access::{self, AccessControl, Authorized, DISKS_PER_NODE_MAX},
     failure::ledger_error_to_status,
     node_of,
 };
@@ -21,7 +21,7 @@ use custos_wire::{
     },
 };
 use futures::{StreamExt, stream::BoxStream};
-use tonic::{Request, Response, Status};
+use tonic::{Code, Extensions, Request, Response, Status};
 
 use crate::RaftAdmin;
 
@@ -42,33 +42,39 @@ impl LedgerHandler {
         Self { ledger, group, origin }
     }
 
-    /// Returns the service for a tonic router. It rejects the nodes that `cluster` has revoked.
+    /// Returns the service for a tonic router.
     #[must_use]
     pub fn into_server(
         self,
-        cluster: Option<Arc<dyn Cluster>>,
+        control: Option<Arc<AccessControl>>,
     ) -> Authorized<LedgerServiceServer<Self>> {
         let server = LedgerServiceServer::new(self);
-        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), cluster)
+        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), control)
     }
 
-    /// Makes a storage node the actor of its command, which must be about the node itself.
-    async fn check_own(
+    /// Checks that the caller may submit a command. Makes a storage node the actor of its command,
+    /// which must be about the node itself.
+    async fn check_submitter(
         &self,
-        node: &NodeIdentity,
+        caller: &Extensions,
         envelope: &mut Envelope,
-    ) -> Result<(), LedgerError> {
+    ) -> Result<(), Status> {
+        let node = node_of(caller, access::submitters(&envelope.command))?;
+        if node.role != NodeRole::Storage {
+            return Ok(());
+        }
         envelope.actor = Actor { name: node.name.clone(), ..Actor::system() };
-        let map = self.ledger.read(GetClusterMap { newer_than: Epoch(0) }).await?;
+        let map = self.ledger.read(GetClusterMap { newer_than: Epoch(0) }).await;
+        let map = map.map_err(|error| ledger_error_to_status(&error))?;
         if access::is_about_own_node(&map.unwrap_or_default(), &node.name, &envelope.command) {
             return Ok(());
         }
         let reason = format!(
-            "is that of node {node}, but the command is about another node; issue a certificate \
-             with the name of the node"
+            "is that of node {node}, but the command is about another node or more than \
+             {DISKS_PER_NODE_MAX} disks; issue a certificate with the name of the node"
         );
-        Err(Rejection::new(RejectionCode::PermissionDenied, Rule::I8, "client_certificate", reason)
-            .into())
+        let code = RejectionCode::PermissionDenied;
+        Err(rejected(Rejection::new(code, Rule::I8, "client_certificate", reason)))
     }
 
     /// Rejects callers of another cluster. A new caller does not know its cluster yet and sends no
@@ -112,10 +118,11 @@ impl LedgerService for LedgerHandler {
         let (_, caller, SubmitRequest { envelope, origin }) = request.into_parts();
         self.check_origin(&origin)?;
         let mut envelope = envelope_of(&envelope)?;
-        let node = node_of(&caller, access::submitters(&envelope.command))?;
-        if node.role == NodeRole::Storage {
-            let checked = self.check_own(&node, &mut envelope).await;
-            checked.map_err(|error| ledger_error_to_status(&error))?;
+        if let Err(status) = self.check_submitter(&caller, &mut envelope).await {
+            if status.code() == Code::PermissionDenied {
+                access::record_rejection(&caller, envelope.command.evidence_id()).await;
+            }
+            return Err(status);
         }
         let outcome = self.ledger.submit(envelope).await;
         let outcome = outcome.map_err(|error| ledger_error_to_status(&error))?.encode();
@@ -130,10 +137,14 @@ impl LedgerService for LedgerHandler {
         self.check_origin(&origin)?;
         let query = Query::decode(&query)
             .map_err(|error| WireError::invalid("query", with_source(&error)))?;
-        node_of(&caller, access::readers(&query))?;
+        if let Err(error) = node_of(&caller, access::readers(&query)) {
+            access::record_rejection(&caller, None).await;
+            return Err(error.into());
+        }
         let response = self.ledger.query(query).await;
         let response = response.map_err(|error| ledger_error_to_status(&error))?.encode();
-        Ok(Response::new(QueryResponse { response }))
+        let members = self.group.size().map_err(|error| ledger_error_to_status(&error))?;
+        Ok(Response::new(QueryResponse { response, members }))
     }
 
     async fn list_members(

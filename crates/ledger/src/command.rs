@@ -171,6 +171,16 @@ pub enum Command {
         /// The shard.
         key: ShardKey,
     },
+    /// Enters a call in the custody log that a node has rejected, because the caller may not make
+    /// it.
+    RecordRejection {
+        /// The caller, as its certificate names it.
+        caller: String,
+        /// Service and method.
+        call: String,
+        /// The evidence that the request names.
+        evidence_id: Option<EvidenceId>,
+    },
     /// Reports the key-encryption key of a gateway at each start. The cluster adopts the first one
     /// permanently, and the outcome names the adopted one.
     AdoptKey {

@@ -35,8 +35,8 @@ pub use kv::{Kv, KvRead, MemoryKv};
 pub use queries::{
     ClusterInfo, ConsistencyProof, DamagePage, DamageRecord, EntryPage, EvidencePage,
     GetCheckpoint, GetCluster, GetClusterMap, GetDestructionRecord, GetEvidence,
-    GetEvidenceSummary, GetRetentionStatus, GetUpload, LedgerQuery, ListDamage, ListEntries,
-    ListEvidence, ListLedgerMembers, ProveConsistency, ProveInclusion, Query, QueryResponse,
-    ReadAs,
+    GetEvidenceSummary, GetRetentionStatus, GetShardPolicy, GetUpload, LedgerQuery, ListDamage,
+    ListEntries, ListEvidence, ListLedgerMembers, ProveConsistency, ProveInclusion, Query,
+    QueryResponse, ReadAs, ShardPolicy,
 };
 pub use query::query;

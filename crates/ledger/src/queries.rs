@@ -1,9 +1,9 @@
 //! Queries and their responses.
 
 use custos_core::{
-    Actor, Checkpoint, ClusterMap, CustodyEntry, DiskId, Epoch, EvidenceId, EvidenceRecord,
-    EvidenceSummary, InclusionProof, LedgerMember, LogIndex, ShardDamage, ShardKey, Timestamp,
-    UploadSession,
+    Actor, Checkpoint, ClusterMap, CustodyEntry, DeletionAuthorization, DiskId, Epoch, EvidenceId,
+    EvidenceRecord, EvidenceSummary, InclusionProof, LedgerMember, LogIndex, ManifestRoot,
+    PlacementGroupId, ShardDamage, ShardKey, Timestamp, UploadSession,
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         ListPage, RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, Revision,
@@ -48,6 +48,7 @@ ledger_queries! {
     GetEvidenceSummary => EvidenceSummary(Option<Box<EvidenceSummary>>) =
         |it| Query::EvidenceSummary(it.0);
     GetUpload => Upload(Option<Box<UploadSession>>) = |it| Query::Upload(it.0);
+    GetShardPolicy => ShardPolicy(ShardPolicy) = |it| Query::ShardPolicy(it.0);
     ListEvidence => List(EvidencePage) = Query::ListEvidence;
     GetCheckpoint => Checkpoint(Checkpoint) = |GetCheckpoint| Query::Checkpoint;
     ListEntries => Entries(EntryPage) = Query::Entries;
@@ -122,7 +123,7 @@ impl<Q: LedgerQuery> LedgerQuery for ReadAs<Q> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GetCluster;
 
-/// Requests a sealed evidence item with its encrypted key. Only available to the store itself.
+/// Requests a sealed evidence item. Only available to the store itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GetEvidence(pub EvidenceId);
 
@@ -137,6 +138,26 @@ pub struct GetRetentionStatus(pub EvidenceId);
 /// Requests an open upload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GetUpload(pub EvidenceId);
+
+/// Requests what storage nodes may do with the shards of an evidence item.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetShardPolicy(pub EvidenceId);
+
+/// Which shards of an evidence item a storage node may write and delete. It reveals nothing about
+/// the content.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ShardPolicy {
+    /// `None` if no shard may be written.
+    pub placement_group: Option<PlacementGroupId>,
+    /// Retention of new shards.
+    pub retain_until: Timestamp,
+    /// The manifest that new shards must match, if the evidence is sealed.
+    pub manifest: Option<ManifestRoot>,
+    /// The only authorization under which shards may be deleted.
+    pub deletion: Option<DeletionAuthorization>,
+    /// The ledger was restored from a backup and can be out of date.
+    pub is_restore_unconfirmed: bool,
+}
 
 /// Requests size and root of the custody log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -261,6 +282,8 @@ pub enum Query {
     EvidenceSummary(EvidenceId),
     /// See [`GetUpload`].
     Upload(EvidenceId),
+    /// See [`GetShardPolicy`].
+    ShardPolicy(EvidenceId),
     /// See [`ListEvidence`].
     ListEvidence(ListEvidence),
     /// See [`GetCheckpoint`].
@@ -306,6 +329,8 @@ pub enum QueryResponse {
     EvidenceSummary(Option<Box<EvidenceSummary>>),
     /// For [`Query::Upload`].
     Upload(Option<Box<UploadSession>>),
+    /// For [`Query::ShardPolicy`].
+    ShardPolicy(ShardPolicy),
     /// For [`Query::ListEvidence`].
     List(EvidencePage),
     /// For [`Query::Checkpoint`].

@@ -1,14 +1,14 @@
 use custos_core::{
-    Descriptor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection, RejectionCode,
-    Rule,
+    DeletionAuthorization, Descriptor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex,
+    Rejection, RejectionCode, RemovalReason, Rule, Timestamp,
     limits::{PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
     records::Record,
 };
 
 use crate::{
     ClusterInfo, DamagePage, EntryPage, EvidencePage, KvRead, ListDamage, ListEntries,
-    ListEvidence, Query, QueryResponse, custody,
-    handlers::{reading::Reader, reject},
+    ListEvidence, Query, QueryResponse, ShardPolicy, custody,
+    handlers::{context::metadata_of, reading::Reader, reject},
     records_query::{self, READ_MAX},
     stored::{
         clock, cluster, cluster_map, custody_log, damage,
@@ -62,7 +62,10 @@ fn respond(
                 _ => None,
             })
         }
-        Query::Evidence(_) | Query::Upload(_) | Query::By { .. } => {
+        Query::ShardPolicy(id) if reader.is_none() => {
+            QueryResponse::ShardPolicy(shard_policy(kv, *id))
+        }
+        Query::Evidence(_) | Query::Upload(_) | Query::ShardPolicy(_) | Query::By { .. } => {
             let reason = "is only available to the store itself";
             return reject(RejectionCode::PermissionDenied, Rule::R23, "query", reason);
         }
@@ -123,6 +126,43 @@ fn sealed(kv: &impl KvRead, id: EvidenceId) -> Option<Box<EvidenceRecord>> {
     match evidence::load(kv, id)? {
         EvidenceLifecycle::Sealed(record) => Some(record),
         _ => None,
+    }
+}
+
+fn shard_policy(kv: &impl KvRead, id: EvidenceId) -> ShardPolicy {
+    let nothing = ShardPolicy {
+        placement_group: None,
+        retain_until: Timestamp::from_millis(0),
+        manifest: None,
+        deletion: None,
+        is_restore_unconfirmed: clock::load(kv).is_some_and(|clock| clock.restored.is_some()),
+    };
+    let deleting = |reason, ledger_index| ShardPolicy {
+        deletion: Some(DeletionAuthorization { reason, ledger_index }),
+        ..nothing
+    };
+    match evidence::load(kv, id) {
+        None => nothing,
+        Some(EvidenceLifecycle::Open(upload)) => ShardPolicy {
+            placement_group: Some(upload.placement_group),
+            retain_until: upload.retain_until,
+            ..nothing
+        },
+        Some(EvidenceLifecycle::Sealed(record)) => match metadata_of(kv, &record).authorized_at {
+            Some(executed) => deleting(RemovalReason::Disposition, executed),
+            None => ShardPolicy {
+                placement_group: Some(record.placement_group),
+                retain_until: record.retain_until,
+                manifest: Some(record.manifest_root()),
+                ..deleting(RemovalReason::SupersededAttempt, record.seal_index)
+            },
+        },
+        Some(EvidenceLifecycle::Aborted(it)) => {
+            deleting(RemovalReason::AbortedUpload, it.abort_index)
+        }
+        Some(EvidenceLifecycle::Destroyed(it)) => {
+            deleting(RemovalReason::Disposition, it.authorization_index)
+        }
     }
 }
 

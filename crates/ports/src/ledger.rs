@@ -18,6 +18,15 @@ pub trait Ledger: Send + Sync {
     /// # Errors
     /// If the query is rejected or the ledger does not respond.
     async fn query(&self, query: Query) -> Result<QueryResponse, LedgerError>;
+
+    /// Like [`query`](Self::query), but does not rely on a single other machine (invariant I8): a
+    /// majority of the members must give the same response. A member reads its own state.
+    ///
+    /// # Errors
+    /// If no majority agrees.
+    async fn query_majority(&self, query: Query) -> Result<QueryResponse, LedgerError> {
+        self.query(query).await
+    }
 }
 
 /// Reads with typed responses.
@@ -32,13 +41,27 @@ pub trait LedgerExt: Ledger {
         query: Q,
     ) -> impl Future<Output = Result<Q::Response, LedgerError>> + Send {
         let response = self.query(query.into_query());
-        async {
-            Q::from_response(response.await?).ok_or_else(|| {
-                let expected = std::any::type_name::<Q>();
-                LedgerError::Fault { reason: format!("unexpected response to {expected}") }
-            })
-        }
+        async { typed::<Q>(response.await?) }
     }
+
+    /// Like [`read`](Self::read), for [`query_majority`](Ledger::query_majority).
+    ///
+    /// # Errors
+    /// Those of both.
+    fn read_majority<Q: LedgerQuery>(
+        &self,
+        query: Q,
+    ) -> impl Future<Output = Result<Q::Response, LedgerError>> + Send {
+        let response = self.query_majority(query.into_query());
+        async { typed::<Q>(response.await?) }
+    }
+}
+
+fn typed<Q: LedgerQuery>(response: QueryResponse) -> Result<Q::Response, LedgerError> {
+    Q::from_response(response).ok_or_else(|| {
+        let expected = std::any::type_name::<Q>();
+        LedgerError::Fault { reason: format!("unexpected response to {expected}") }
+    })
 }
 
 impl<L: Ledger + ?Sized> LedgerExt for L {}

@@ -17,7 +17,7 @@ pub trait ShardStore: Send + Sync {
     /// shard. Other content under the same key is rejected.
     ///
     /// # Errors
-    /// `Full`, `Offline`, `Io`, `Conflict`, `Stale`, `Overloaded`.
+    /// `Full`, `Offline`, `Io`, `Conflict`, `Stale`, `Overloaded`, `NotAuthorized`.
     async fn write(&self, shard: ShardWrite) -> Result<(), ShardError>;
 
     /// Reads a range of the payload (all of it if `None`) and the header, and verifies their
@@ -107,8 +107,8 @@ pub enum ShardError {
     Full { store: String, free_bytes: u64 },
     #[error("{store}: cluster map of epoch {given} is out of date; the current epoch is {current}")]
     Stale { store: String, given: Epoch, current: Epoch },
-    /// The ledger has no entry that authorizes the deletion.
-    #[error("{store}: deletion rejected: {reason}")]
+    /// The ledger does not authorize the write or the deletion.
+    #[error("{store}: not authorized: {reason}")]
     NotAuthorized { store: String, reason: String },
     #[error("{store}: overloaded: {reason}")]
     Overloaded { store: String, reason: String },

@@ -1,30 +1,20 @@
 //! What the nodes of a cluster may do, by role. Anything that is not listed is rejected
 //! (invariant I8).
 
-use std::{
-    convert::Infallible,
-    future::{Ready, ready},
-    sync::Arc,
-    task::{Context, Poll},
-};
-
 use custos_core::{
-    ClusterMap, NodeId,
+    ClusterMap, DiskId, DiskState, NodeId,
     NodeRole::{self, Gateway, Ledger, Storage},
-    records::RecordsQuery,
+    PlacementGroupId, Rule,
 };
 use custos_ledger::{Command, Query};
-use custos_ports::Cluster;
 use custos_wire::WireError;
-use futures::future::Either;
-use tonic::{
-    Extensions,
-    body::Body,
-    codegen::{Service, http},
-    server::NamedService,
-};
+use tonic::Extensions;
 
-use crate::{identity::check_not_revoked, node_of};
+pub use crate::authorized::{AccessControl, Authorized, record_rejection};
+use crate::{identity::rejected, node_of};
+
+/// Most disks that a node registers over the network, so that it cannot fill the cluster map.
+pub const DISKS_PER_NODE_MAX: usize = 256;
 
 /// The internal calls, and the roles that may make them.
 pub const CALLS: [(&str, &[NodeRole]); 20] = [
@@ -38,9 +28,10 @@ pub const CALLS: [(&str, &[NodeRole]); 20] = [
     ("/custos.internal.v1.RaftService/Exchange", &[Ledger]),
     ("/custos.internal.v1.RaftService/Join", &[Ledger]),
     ("/custos.internal.v1.ShardService/Write", &[Gateway]),
-    ("/custos.internal.v1.ShardService/Read", &[Gateway]),
-    ("/custos.internal.v1.ShardService/List", &[Gateway]),
-    ("/custos.internal.v1.ShardService/ListAll", &[Gateway]),
+    // `check_shard_reader` limits storage nodes to their placement groups.
+    ("/custos.internal.v1.ShardService/Read", &[Gateway, Storage]),
+    ("/custos.internal.v1.ShardService/List", &[Gateway, Storage]),
+    ("/custos.internal.v1.ShardService/ListAll", &[Gateway, Storage]),
     ("/custos.internal.v1.ShardService/Verify", &[Gateway]),
     ("/custos.internal.v1.ShardService/Remove", &[Gateway]),
     ("/custos.internal.v1.ShardService/ListQuarantinedItems", &[Gateway]),
@@ -66,7 +57,9 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         Command::InitCluster { .. } | Command::RestoreLedger { .. } => &[],
         Command::AdmitLedgerMember { .. } => &[Ledger],
         Command::RegisterNode { .. } | Command::RegisterDisks { .. } => &[Storage],
-        Command::ReportDamage { .. } | Command::ReportRepair { .. } => &[Gateway, Storage],
+        Command::ReportDamage { .. }
+        | Command::ReportRepair { .. }
+        | Command::RecordRejection { .. } => &[Gateway, Storage],
         Command::OpenUpload { .. }
         | Command::Seal { .. }
         | Command::AbortUpload { .. }
@@ -91,7 +84,15 @@ pub fn is_about_own_node(map: &ClusterMap, name: &str, command: &Command) -> boo
         Command::RegisterNode { node_id, name: given, .. } => {
             given == name && (map.node(*node_id).is_none() || is_own(*node_id))
         }
-        Command::RegisterDisks { node_id, .. } => is_own(*node_id),
+        Command::RegisterDisks { node_id, disks } => {
+            let known = map
+                .disks
+                .iter()
+                .filter(|it| it.node_id == *node_id && it.state != DiskState::Removed);
+            let new = disks.iter().filter(|claim| map.disk(claim.disk_id).is_none());
+            is_own(*node_id) && known.count() + new.count() <= DISKS_PER_NODE_MAX
+        }
+        Command::RecordRejection { .. } => true,
         Command::ReportDamage { disk_id, .. } | Command::ReportRepair { disk_id, .. } => {
             map.disk(*disk_id).is_some_and(|disk| is_own(disk.node_id))
         }
@@ -100,7 +101,7 @@ pub fn is_about_own_node(map: &ClusterMap, name: &str, command: &Command) -> boo
 }
 
 /// Returns the roles that may send a query. Storage nodes read the cluster map, and what they need
-/// to check a deletion.
+/// to check writes and deletions, but no records.
 #[must_use]
 pub fn readers(query: &Query) -> &'static [NodeRole] {
     match query {
@@ -108,12 +109,10 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::ClusterMap { .. }
         | Query::ListDamage(_)
         | Query::Checkpoint
-        | Query::Entries(_)
+        | Query::ShardPolicy(_) => &[Storage, Gateway],
+        Query::Entries(_)
         | Query::Evidence(_)
-        | Query::Records(
-            RecordsQuery::Record(_) | RecordsQuery::DestructionRecord(_) | RecordsQuery::Clock(_),
-        ) => &[Storage, Gateway],
-        Query::EvidenceSummary(_)
+        | Query::EvidenceSummary(_)
         | Query::Upload(_)
         | Query::ListEvidence(_)
         | Query::ProveInclusion(_)
@@ -124,47 +123,27 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
     }
 }
 
-/// An internal service that rejects every call that the caller's role may not make, and revoked
-/// nodes.
-#[derive(Clone)]
-pub struct Authorized<S> {
-    service: S,
-    /// `None` for the members of the ledger, which check the membership instead.
-    cluster: Option<Arc<dyn Cluster>>,
-}
-
-impl<S> Authorized<S> {
-    /// Serves the nodes that `cluster` has not revoked.
-    pub fn new(service: S, cluster: Option<Arc<dyn Cluster>>) -> Self {
-        Self { service, cluster }
+/// Checks that the caller may list and read the shards of a placement group, or of all if `None`. A
+/// storage node needs a slot in the group.
+///
+/// # Errors
+/// If it may not.
+pub fn check_shard_reader(
+    caller: &Extensions,
+    map: &ClusterMap,
+    placement_group: Option<PlacementGroupId>,
+) -> Result<(), WireError> {
+    let node = node_of(caller, &[Gateway, Storage])?;
+    let is_own = |disk: &DiskId| {
+        let owner = map.disk(*disk).and_then(|disk| map.node(disk.node_id));
+        owner.is_some_and(|owner| owner.name == node.name)
+    };
+    let group = placement_group.and_then(|id| map.placement_group(id));
+    if node.role == Gateway || group.is_some_and(|group| group.slots.iter().any(is_own)) {
+        return Ok(());
     }
-
-    fn check(&self, extensions: &Extensions, path: &str) -> Result<(), WireError> {
-        node_of(extensions, callers(path))?;
-        self.cluster.as_ref().map_or(Ok(()), |it| check_not_revoked(extensions, &it.map()))
-    }
-}
-
-impl<S: NamedService> NamedService for Authorized<S> {
-    const NAME: &'static str = S::NAME;
-}
-
-impl<S, B> Service<http::Request<B>> for Authorized<S>
-where
-    S: Service<http::Request<B>, Response = http::Response<Body>, Error = Infallible>,
-{
-    type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = Either<Ready<Result<Self::Response, Infallible>>, S::Future>;
-
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        self.service.poll_ready(context)
-    }
-
-    fn call(&mut self, request: http::Request<B>) -> Self::Future {
-        match self.check(request.extensions(), request.uri().path()) {
-            Ok(()) => Either::Right(self.service.call(request)),
-            Err(error) => Either::Left(ready(Ok(tonic::Status::from(error).into_http()))),
-        }
-    }
+    Err(rejected(
+        Rule::I8,
+        format!("is that of node {node}, which has no slot in the placement group"),
+    ))
 }

@@ -50,7 +50,11 @@ impl Caller {
 /// If there is no certificate, it has no name or role, or it is that of a node: nodes have no
 /// permissions of people.
 pub fn actor_of<T>(request: &Request<T>) -> Result<Actor, WireError> {
-    match &*caller_of(request.extensions()).0 {
+    actor_in(request.extensions())
+}
+
+pub(crate) fn actor_in(extensions: &Extensions) -> Result<Actor, WireError> {
+    match &*caller_of(extensions).0 {
         Err(reason) => Err(rejected(Rule::R26, reason)),
         Ok(Identity::Actor(actor)) => Ok(actor.clone()),
         Ok(Identity::Node { nodes, .. }) => {
@@ -106,6 +110,14 @@ pub(crate) fn check_not_revoked(
     Ok(())
 }
 
+/// Returns the caller for the custody log, if the certificate names one.
+pub(crate) fn caller_name(extensions: &Extensions) -> Option<String> {
+    match caller_of(extensions).0.as_ref().as_ref().ok()? {
+        Identity::Actor(actor) => Some(format!("{} ({})", actor.name, actor.role)),
+        Identity::Node { nodes, .. } => nodes.first().map(ToString::to_string),
+    }
+}
+
 fn caller_of(extensions: &Extensions) -> Caller {
     extensions.get::<Caller>().cloned().unwrap_or_else(|| {
         // A server that uses the TLS of tonic.
@@ -156,6 +168,6 @@ pub fn nodes_in(certificate: &X509Certificate<'_>) -> Result<Vec<NodeIdentity>, 
     uris.map(|uri| uri.parse().map_err(|error| format!("names {error}"))).collect()
 }
 
-fn rejected(rule: Rule, reason: impl Into<String>) -> WireError {
+pub(crate) fn rejected(rule: Rule, reason: impl Into<String>) -> WireError {
     Rejection::new(RejectionCode::PermissionDenied, rule, "client_certificate", reason).into()
 }

@@ -22,6 +22,7 @@ use custos_wire::{
     },
     v1::{BackupLedgerRequest, BackupLedgerResponse},
 };
+use futures::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep_until};
 use tokio_stream::{Stream, StreamExt};
 use tonic::{Request, Status, transport::Channel};
@@ -298,6 +299,51 @@ impl Ledger for RemoteLedger {
             let _ = self.origin.set(cluster.origin.clone());
         }
         Ok(response)
+    }
+
+    async fn query_majority(&self, query: Query) -> Result<QueryResponse, LedgerError> {
+        let message = &QueryRequest { query: query.encode(), origin: self.origin() };
+        let limit = self.attempt_deadline;
+        let mut calls = FuturesUnordered::new();
+        for peer in &self.members {
+            calls.push(async move {
+                let response =
+                    peer.call(Call::Control(Instant::now() + limit), |channel| async move {
+                        let response = client(channel)
+                            .query(timed(message.clone(), limit))
+                            .await?
+                            .into_inner();
+                        Ok((
+                            QueryResponse::decode(&response.response).map_err(invalid)?,
+                            response.members,
+                        ))
+                    });
+                response.await.map_err(|error| read_error(classify(peer, error)))
+            });
+        }
+        let (mut responses, mut failures) = (Vec::new(), String::new());
+        while let Some(result) = calls.next().await {
+            match result {
+                Ok(response) => {
+                    // A member can understate the size of the group, and the configuration can omit
+                    // members.
+                    let members = response.1.max(self.members.len() as u64);
+                    let agreeing = 1 + responses.iter().filter(|it| **it == response).count();
+                    if agreeing as u64 > members / 2 {
+                        return Ok(response.0);
+                    }
+                    responses.push(response);
+                }
+                Err(error) => failures = format!("{failures}; {error}"),
+            }
+        }
+        let reason = format!(
+            "no majority of its members agrees: {} of {} configured ones responded; `ledger` in \
+             the configuration must list every member{failures}",
+            responses.len(),
+            self.members.len()
+        );
+        Err(LedgerError::Unavailable { reason })
     }
 }
 

@@ -8,6 +8,7 @@
 #![allow(missing_docs, reason = "fields and variants whose names are sufficient have no comment")]
 
 pub mod access;
+mod authorized;
 mod channels;
 mod cluster;
 pub mod convert;

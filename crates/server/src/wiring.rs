@@ -8,7 +8,7 @@ use custos_gateway::{
 use custos_ledger_node::{Bootstrap, LedgerHandler, RaftAdmin, RaftHandler};
 use custos_ports::{Clock, Cluster, Entropy, Ledger};
 use custos_raftstore::{Beginning, Options, RaftStore};
-use custos_remote::{Channels, ClusterOptions, ClusterPeers, Joined};
+use custos_remote::{Channels, ClusterOptions, ClusterPeers, Joined, access::AccessControl};
 use custos_storage_node::{StorageDeps, StorageNode, StorageNodeHandle};
 use tokio::net::TcpListener;
 
@@ -104,8 +104,12 @@ impl Wiring<'_> {
         if let Some(store) = &roles.ledger {
             let raft = RaftAdmin::new(store.clone());
             let handler = LedgerHandler::new(ledger.clone(), raft, manifest.origin.clone());
-            services =
-                services.add_ledger(handler.into_server(Some(Arc::new(peers.clone())))).await;
+            let control = AccessControl::new(
+                Arc::new(peers.clone()),
+                ledger.clone(),
+                self.deps.entropy.clone(),
+            );
+            services = services.add_ledger(handler.into_server(Some(control))).await;
         }
         if let Some(config) = &self.config.storage {
             let storage = self.start_storage(config, &ledger, &peers).await?;

@@ -108,6 +108,13 @@ impl StorageNodeHandle {
         ShardHandler::new(self.node.clone()).into_server()
     }
 
+    /// Like [`service`](Self::service), but stores shards of any content, for tests of the transport.
+    #[cfg(feature = "fakes")]
+    #[must_use]
+    pub fn unchecked_service(&self) -> Authorized<ShardServiceServer<ShardHandler>> {
+        ShardHandler::unchecked(self.node.clone()).into_server()
+    }
+
     /// Administration of the node from its own process.
     #[must_use]
     pub fn local(&self) -> LocalNode {

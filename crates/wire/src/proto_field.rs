@@ -6,7 +6,8 @@
 use custos_core::{
     Blake3Hash, ChunkIndex, ChunkSize, CustodyAction, DiskGeneration, DiskId, Epoch,
     ErasureProfile, EvidenceId, LedgerMemberId, LogIndex, NodeId, NodeIdentity, PlacementGroupId,
-    RejectionCode, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp, UploadKey,
+    RejectionCode, RemovalReason, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp,
+    UploadKey,
     records::{Classification, RecordKind, RecordList},
 };
 use prost::bytes::Bytes;
@@ -228,6 +229,7 @@ text_in_proto!(
     Rule,
     CustodyAction,
     NodeIdentity,
+    RemovalReason,
 );
 
 macro_rules! bytes_in_proto {

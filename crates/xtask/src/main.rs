@@ -45,7 +45,7 @@ cargo xtask COMMAND
                     runs 10 to 100 times as many, which takes hours
   footage           Fetch the test footage and print its path
 
-The first build takes about 7 minutes on two cores, mostly for RocksDB; later ones take seconds.
+The first build takes about 12 minutes on two cores, mostly for RocksDB; later ones take seconds.
 ";
 
 fn main() -> ExitCode {

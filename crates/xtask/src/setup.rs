@@ -126,7 +126,7 @@ pub(crate) fn run() -> Result<()> {
             line_to_run(installer, &missing)
         ));
     }
-    console::say("The first build takes about 7 minutes on two cores, mostly for RocksDB.");
+    console::say("The first build takes about 12 minutes on two cores, mostly for RocksDB.");
     Ok(())
 }
 

@@ -45,7 +45,7 @@ impl fmt::Display for Member {
 #[derive(Debug)]
 pub struct NodeCluster {
     dir: PathBuf,
-    authority: Authority,
+    pub authority: Authority,
     disks_per_node: usize,
     members: BTreeMap<Member, Running>,
 }

@@ -7,7 +7,9 @@ use custos_codec::{
     ChainingValue, ChunkDecoder, DataKey, EvidenceManifest, ManifestEntry, Sha256Midstate,
     ShardHeader, unwrap_key, wrap_key,
 };
-use custos_core::{ChunkIndex, ChunkSize, ErasureProfile, EvidenceId, Salt};
+use custos_core::{
+    Blake3Hash, ChunkIndex, ChunkSize, ErasureProfile, EvidenceId, ManifestRoot, Salt,
+};
 use data_encoding::HEXLOWER;
 
 use crate::{
@@ -91,10 +93,21 @@ fn a_golden_chunk_can_be_decrypted() {
 
 #[test]
 fn manifests_match_the_golden_file() {
-    let entry = |i: u8| ManifestEntry { cv: ChainingValue([i; 32]), salt: Salt([0xf0 | i; 16]) };
-    let manifest = EvidenceManifest { entries: (1..=3).map(entry).collect() };
-    check("manifest.hex", &[manifest.encode()]);
-    assert_eq!(EvidenceManifest::decode(&read("manifest.hex")[0], 3), Ok(manifest));
+    let Attempt { key, evidence_id, salt, .. } = attempt(ErasureProfile::P2_1);
+    let entry =
+        |i: u8| ManifestEntry { salt: Salt([0xf0 | i; 16]), digest: Blake3Hash([0xd0 | i; 32]) };
+    let chunks = [1, 2, 3].map(|i| (entry(i), ChainingValue([i; 32])));
+    check("manifest.hex", &[EvidenceManifest::encode(&key, evidence_id, salt, &chunks)]);
+
+    let golden = &read("manifest.hex")[0];
+    let root = ManifestRoot {
+        chunks: 3,
+        salt: Some(salt),
+        digest: Blake3Hash(blake3::hash(golden).into()),
+    };
+    let manifest = EvidenceManifest::decode(golden, root).expect("valid");
+    assert_eq!(manifest.entry(ChunkIndex(2)), Some(entry(3)));
+    assert_eq!(manifest.chaining_values(&key, evidence_id), Ok(chunks.map(|it| it.1).to_vec()));
 }
 
 #[test]

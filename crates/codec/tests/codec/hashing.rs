@@ -1,9 +1,9 @@
 use aws_lc_rs::digest;
-use custos_codec::{EvidenceManifest, manifest_chunk_size};
-use custos_core::{Blake3Hash, ChunkIndex, ChunkSize, ErasureProfile};
+
+use custos_core::{Blake3Hash, ChunkSize, ErasureProfile};
 use proptest::prelude::*;
 
-use crate::stored::{Attempt, Evidence, noise, open};
+use crate::stored::{Attempt, Evidence, noise};
 
 const MIB: usize = 1 << 20;
 
@@ -47,23 +47,6 @@ fn a_full_chunk_accepts_no_more_bytes() {
     assert_eq!(encoder.push(&plain, &mut buffer), MIB);
     assert!(encoder.is_full());
     assert_eq!(encoder.push(&plain[MIB..], &mut buffer), 0);
-}
-
-#[test]
-fn the_manifest_is_encoded_as_a_chunk() {
-    let evidence = Evidence::seal(noise(3 * MIB + 9, 4), ChunkSize::MIN, &[MIB]);
-    let manifest = evidence.manifest.as_ref().expect("four chunks");
-    let bytes = manifest.encode();
-    let attempt = Attempt {
-        chunk: ChunkIndex::MANIFEST,
-        chunk_size: manifest_chunk_size(bytes.len()),
-        ..Attempt::first(ErasureProfile::P8_3)
-    };
-    let stored = attempt.seal(&bytes);
-    let hash = Blake3Hash(*blake3::hash(&bytes).as_bytes());
-    assert_eq!(stored.sealed.hash.root_if_only, hash);
-    let opened = open(&attempt.key, &stored.header(), stored.data()).expect("unaltered");
-    assert_eq!(EvidenceManifest::decode(&opened, 4).as_ref(), Ok(manifest));
 }
 
 proptest! {

@@ -1,9 +1,8 @@
 //! Encodes chunks and whole evidence as a gateway does.
 
 use custos_codec::{
-    ChainingValue, ChunkDecoder, ChunkEncoder, ChunkLayout, DataKey, EMPTY_BLAKE3,
-    EvidenceManifest, EvidenceSha256, ManifestEntry, OpenError, Outboard, SealedChunk,
-    Sha256Midstate, ShardHeader, rebuild_data,
+    ChainingValue, ChunkDecoder, ChunkEncoder, ChunkLayout, DataKey, EMPTY_BLAKE3, EvidenceSha256,
+    OpenError, Outboard, SealedChunk, Sha256Midstate, ShardHeader, evidence_hash, rebuild_data,
 };
 use custos_core::{
     Blake3Hash, ChunkIndex, ChunkSize, ErasureProfile, EvidenceId, Salt, Sha256Hash, ShardSlot,
@@ -133,7 +132,7 @@ pub(crate) struct Evidence {
     pub(crate) key: DataKey,
     pub(crate) chunk_size: ChunkSize,
     pub(crate) chunks: Vec<StoredChunk>,
-    pub(crate) manifest: Option<EvidenceManifest>,
+
     pub(crate) root: Blake3Hash,
     pub(crate) sha256: Sha256Hash,
 }
@@ -159,20 +158,13 @@ impl Evidence {
             }
             chunks.push(chunk);
         }
-        let manifest = (chunks.len() > 1).then(|| {
-            let entries = chunks.iter().map(|chunk: &StoredChunk| ManifestEntry {
-                cv: chunk.sealed.hash.cv,
-                salt: chunk.header().salt,
-            });
-            EvidenceManifest { entries: entries.collect() }
-        });
-        let root = match (&manifest, chunks.first()) {
-            (Some(manifest), _) => manifest.root(plain.len() as u64, chunk_size),
-            (None, Some(only)) => only.sealed.hash.root_if_only,
-            (None, None) => EMPTY_BLAKE3,
+        let root = match chunks.as_slice() {
+            [] => EMPTY_BLAKE3,
+            [only] => only.sealed.hash.root_if_only,
+            all => evidence_hash(&all.iter().map(|it| it.sealed.hash.cv).collect::<Vec<_>>()),
         };
         let sha256 = sha256.finalize();
-        Self { plain, key: first.key, chunk_size, chunks, manifest, root, sha256 }
+        Self { plain, key: first.key, chunk_size, chunks, root, sha256 }
     }
 
     pub(crate) fn size(&self) -> u64 {

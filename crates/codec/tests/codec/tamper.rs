@@ -1,8 +1,7 @@
-use custos_codec::{
-    ChunkDecoder, DataKey, OpenError, SHARD_HEADER_BYTES, ShardHeader, find_inconsistent,
-};
+use custos_codec::{ChunkDecoder, DataKey, OpenError, ShardHeader, verify_shard};
 use custos_core::{
-    ChunkIndex, ChunkSize, ErasureProfile, EvidenceId, Salt, ShardSlot, units::FRAME_BYTES,
+    ChunkIndex, ChunkSize, ErasureProfile, EvidenceId, PlacementGroupId, Salt, ShardKey, ShardSlot,
+    units::FRAME_BYTES,
 };
 use proptest::prelude::*;
 
@@ -15,11 +14,18 @@ fn small() -> (Attempt, Vec<u8>, StoredChunk) {
     (attempt, plain, stored)
 }
 
+/// Returns whether a shard matches the manifest entry of a chunk.
+fn belongs_to(stored: &StoredChunk, header: &ShardHeader, payload: &[u8]) -> bool {
+    let ShardHeader { evidence_id, chunk, slot, salt, .. } = *header;
+    let key = ShardKey { placement_group: PlacementGroupId(0), evidence_id, chunk, slot, salt };
+    verify_shard(&key, &header.encode(), payload) == Ok(stored.sealed.entry)
+}
+
 /// Changes a byte of a header and corrects the checksum.
 fn forged(header: &[u8], at: usize, value: u8) -> Option<ShardHeader> {
     let mut bytes = header.to_vec();
     bytes[at] = value;
-    let crc_at = SHARD_HEADER_BYTES - 4;
+    let crc_at = bytes.len() - 4;
     let crc = crc_fast::crc32_iscsi(&bytes[..crc_at]);
     bytes[crc_at..].copy_from_slice(&crc.to_le_bytes());
     ShardHeader::decode(&bytes).ok()
@@ -46,22 +52,15 @@ fn i2_every_altered_byte_of_a_sealed_chunk_is_detected() {
 fn i2_a_forged_header_is_detected() {
     let (attempt, plain, stored) = small();
     let good = &stored.sealed.headers[0];
-    for at in 0..SHARD_HEADER_BYTES - 4 {
+    for at in 0..good.len() - 4 {
         for value in [good[at] ^ 1, good[at].wrapping_add(1)] {
             let Some(header) = forged(good, at, value) else { continue };
             let opened = ChunkDecoder::new(&attempt.key, &header).progress();
             if header.slot == stored.header().slot {
                 let (evidence_id, chunk) = (header.evidence_id, header.chunk);
                 assert_eq!(opened, Err(OpenError::Progress { evidence_id, chunk }), "byte {at}");
-            } else {
-                // The progress record does not authenticate the slot. A wrong slot is detected by
-                // encoding the shard again.
-                assert!(opened.is_ok());
-                let moved = [(header.slot, &stored.shards[0][..])];
-                let (profile, len) = (header.profile, header.layout().shard_len());
-                let named = find_inconsistent(profile, len, &stored.data(), &moved);
-                assert_eq!(named, [header.slot]);
             }
+            assert!(!belongs_to(&stored, &header, &stored.shards[0]), "byte {at}");
         }
     }
     assert_eq!(open(&attempt.key, &stored.header(), stored.data()), Ok(plain));
@@ -193,7 +192,6 @@ proptest! {
         let attempt = Attempt::first(profile);
         let plain = noise(len, 4);
         let mut stored = attempt.seal(&plain);
-        let genuine = stored.data();
         let corrupt = corrupt.index(profile.total());
         let at = location.index(stored.shards[corrupt].len());
         stored.shards[corrupt][at] ^= 1 << bit;
@@ -209,17 +207,14 @@ proptest! {
                 "{error}"
             ),
         }
-        let shard_len = stored.sealed.layout.shard_len();
-        let named = find_inconsistent(profile, shard_len, &genuine, &stored.with_slots());
-        prop_assert_eq!(named, vec![ShardSlot(u8::try_from(corrupt).expect("below 14"))]);
+        for (slot, payload) in stored.with_slots() {
+            let is_genuine = belongs_to(&stored, &ShardHeader { slot, ..stored.header() }, payload);
+            prop_assert_eq!(is_genuine, usize::from(slot.0) != corrupt);
+        }
     }
 
     #[test]
-    fn random_bytes_are_not_a_valid_header_or_manifest(
-        bytes in proptest::collection::vec(any::<u8>(), 0..400),
-        chunks in 0u32..10,
-    ) {
+    fn random_bytes_are_not_a_valid_header(bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
         prop_assert!(ShardHeader::decode(&bytes).is_err());
-        prop_assert!(custos_codec::EvidenceManifest::decode(&bytes, chunks).is_err());
     }
 }

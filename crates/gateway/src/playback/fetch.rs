@@ -38,11 +38,6 @@ impl OpenedChunk {
         let first = if self.layout.frames() == 1 { self.frame(0) } else { Bytes::new() };
         self.outboard.hash_if_only(&first)
     }
-
-    /// Returns the plaintext of all requested frames.
-    pub(crate) fn concat(&self) -> Vec<u8> {
-        self.frames.clone().flat_map(|frame| self.frame(frame)).collect()
-    }
 }
 
 impl Gateway {
@@ -139,26 +134,26 @@ impl Gateway {
     }
 }
 
-pub(super) fn check_header(
+fn check_header(
     source: ChunkSource,
     slot: ShardSlot,
     store: &StoreAccess,
     bytes: &[u8],
 ) -> Result<ShardHeader, ShardUnusable> {
     let checked = ShardHeader::decode(bytes).and_then(|header| {
-        header.expect_identity(source.evidence_id, source.chunk, slot, source.salt).map(|()| header)
+        header
+            .expect_identity(source.evidence_id, source.chunk, slot, source.entry.salt)
+            .map(|()| header)
     });
     let header = checked
-        .map_err(|reason| ShardUnusable::Header { store: store.name().to_owned(), reason })?;
-    check_len(store, header.plain_len, source.plain_len)?;
+        .map_err(|reason| ShardUnusable::Format { store: store.name().to_owned(), reason })?;
+    if header.entry() != source.entry || header.layout() != source.layout() {
+        return Err(ShardUnusable::Inconsistent { store: store.name().to_owned() });
+    }
     Ok(header)
 }
 
-pub(super) fn check_len(
-    store: &StoreAccess,
-    found: usize,
-    expected: usize,
-) -> Result<(), ShardUnusable> {
+fn check_len(store: &StoreAccess, found: usize, expected: usize) -> Result<(), ShardUnusable> {
     if found == expected {
         return Ok(());
     }

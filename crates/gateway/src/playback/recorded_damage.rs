@@ -1,7 +1,7 @@
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
-use custos_codec::DataKey;
-use custos_core::{ChunkIndex, EvidenceRecord, Salt, limits::PAGE_ITEMS_MAX};
+use custos_codec::EvidenceManifest;
+use custos_core::{ChunkIndex, EvidenceRecord, limits::PAGE_ITEMS_MAX};
 use custos_ledger::{DamageRecord, ListDamage};
 use tracing::{Instrument, info_span, warn};
 
@@ -14,12 +14,11 @@ use crate::{Gateway, GatewayError};
 impl Gateway {
     /// Starts to repair the recorded damage of evidence in the background. Reads repair what they
     /// find themselves, but a successful read never sees damaged parity shards.
-    pub(super) fn repair_recorded(&self, key: &DataKey, record: &EvidenceRecord, salts: &[Salt]) {
-        let (key, record, salts) = (key.clone(), record.clone(), salts.to_vec());
+    pub(super) fn repair_recorded(&self, record: EvidenceRecord, manifest: Arc<EvidenceManifest>) {
         let span = info_span!("repair_recorded", evidence = %record.evidence_id);
         let gateway = self.clone();
         let repair = async move {
-            if let Err(error) = gateway.repair_damage(&key, &record, &salts).await {
+            if let Err(error) = gateway.repair_damage(&record, &manifest).await {
                 warn!(%error, "cannot repair recorded damage");
             }
         };
@@ -29,9 +28,9 @@ impl Gateway {
     /// Repairs the first page of the recorded damage. Later reads repair the rest.
     async fn repair_damage(
         &self,
-        key: &DataKey,
+
         record: &EvidenceRecord,
-        salts: &[Salt],
+        manifest: &EvidenceManifest,
     ) -> Result<(), GatewayError> {
         let evidence_id = Some(record.evidence_id);
         let query = ListDamage { after: None, limit: PAGE_ITEMS_MAX, evidence_id };
@@ -43,13 +42,8 @@ impl Gateway {
         let mut chunks: BTreeMap<ChunkIndex, (ChunkSource, Vec<Finding>)> = BTreeMap::new();
         for DamageRecord { disk_id: disk, damage, .. } in damage.items {
             let (chunk, slot, what) = (damage.key.chunk, damage.key.slot, damage.what);
-            let salt = match chunk {
-                // Evidence of one chunk has no manifest.
-                ChunkIndex::MANIFEST => record.parts.head_salt.filter(|_| salts.len() > 1),
-                ChunkIndex(index) => salts.get(index as usize).copied(),
-            };
-            let Some(salt) = salt else { continue };
-            let source = ChunkSource::of_evidence(record, chunk, salt);
+            let Some(entry) = manifest.entry(chunk) else { continue };
+            let source = ChunkSource::of_evidence(record, chunk, entry);
             // Ignores attempts that are not part of the evidence, and misplaced shards.
             if source.key(slot) == damage.key && assigned.slots().any(|it| it == (slot, disk)) {
                 let finding = Finding { slot, disk, what, state: FindingState::Damaged };
@@ -57,7 +51,7 @@ impl Gateway {
             }
         }
         for (source, findings) in chunks.into_values() {
-            self.repair(key, source, findings);
+            self.repair(source, findings);
         }
         Ok(())
     }

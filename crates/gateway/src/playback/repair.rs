@@ -1,6 +1,5 @@
 use std::{collections::HashSet, sync::Arc};
 
-use custos_codec::DataKey;
 use custos_core::{Actor, DiskId, ShardDamage};
 use custos_ledger::Command;
 use custos_ports::{ShardKey, ShardWrite, WritePurpose};
@@ -43,7 +42,6 @@ impl Default for Repairs {
 /// The repair of one chunk.
 struct Repair {
     gateway: Gateway,
-    key: DataKey,
     source: ChunkSource,
     context: RepairContext,
     findings: Vec<Finding>,
@@ -53,7 +51,7 @@ struct Repair {
 impl Gateway {
     /// Starts to repair shards in the background: reports the damage, encodes the shards again and
     /// writes them.
-    pub(super) fn repair(&self, key: &DataKey, source: ChunkSource, mut findings: Vec<Finding>) {
+    pub(super) fn repair(&self, source: ChunkSource, mut findings: Vec<Finding>) {
         let Some(context) = source.repair_context else { return };
         if findings.is_empty() {
             return;
@@ -69,8 +67,7 @@ impl Gateway {
         if findings.is_empty() {
             return;
         }
-        let (gateway, key) = (self.clone(), key.clone());
-        let repair = Repair { gateway, key, source, context, findings, _queued: queued };
+        let repair = Repair { gateway: self.clone(), source, context, findings, _queued: queued };
         let span = info_span!("repair", evidence = %source.evidence_id, chunk = %source.chunk);
         tokio::spawn(repair.run().instrument(span));
     }
@@ -83,7 +80,7 @@ impl Repair {
         self.report_damage().await;
         let metrics = self.gateway.metrics();
         let slots: Vec<_> = self.findings.iter().map(|found| found.slot).collect();
-        let recoded = match self.gateway.recode(&self.key, self.source, &slots).await {
+        let recoded = match self.gateway.recode(self.source, &slots).await {
             Ok(recoded) => recoded,
             Err(error) => {
                 metrics.repairs_failed.inc();

@@ -1,7 +1,6 @@
 use std::collections::{BTreeSet, VecDeque};
 
-use bytes::Bytes;
-use custos_codec::ShardHeader;
+use custos_codec::verify_shard;
 use custos_core::{DiskId, ErrorKind, ShardSlot};
 use custos_ports::{ShardError, ShardKey, ShardRead};
 use tokio::{
@@ -10,24 +9,13 @@ use tokio::{
 };
 use tracing::warn;
 
-use super::{
-    fetch::{check_header, check_len},
-    source::ChunkSource,
-};
+use super::{rebuild::EncodedShard, source::ChunkSource};
 use crate::{
     Gateway, GatewayError,
     assigned_disks::AssignedDisks,
     error::{ShardUnusable, join_failures},
     stores::{Operation, StoreAccess},
 };
-
-/// A shard with a valid header. Its payload is not verified yet.
-pub(super) struct GoodShard {
-    pub(super) slot: ShardSlot,
-    pub(super) store: StoreAccess,
-    pub(super) header: ShardHeader,
-    pub(super) payload: Bytes,
-}
 
 /// A missing or damaged shard on its assigned disk.
 #[derive(Debug, Clone)]
@@ -46,8 +34,8 @@ pub(crate) enum FindingState {
 
 /// Reads of whole shards: k at first, then one more whenever one fails or is slow.
 ///
-/// Healthy assigned disks come first, then suspect ones, then all other disks. A second copy of a
-/// slot is read only if k slots were read and do not verify.
+/// Healthy assigned disks come first, then suspect ones, then all other disks. Each shard is
+/// verified against the manifest.
 pub(super) struct ShardReads<'a> {
     gateway: &'a Gateway,
     assigned: &'a AssignedDisks,
@@ -56,23 +44,30 @@ pub(super) struct ShardReads<'a> {
     /// Locations that were not read yet.
     unread: VecDeque<(ShardSlot, StoreAccess)>,
     has_searched_other_disks: bool,
-    /// In the order of their arrival.
-    pub(super) good: Vec<GoodShard>,
+    good: Vec<EncodedShard>,
     failures: Vec<ShardUnusable>,
-    pub(super) findings: Vec<Finding>,
+    findings: Vec<Finding>,
 }
 
 impl<'a> ShardReads<'a> {
-    pub(super) fn start(
+    /// Reads enough verified shards to compute all others. Also returns the missing and damaged
+    /// ones that it has found.
+    pub(super) async fn gather(
         gateway: &'a Gateway,
         assigned: &'a AssignedDisks,
         source: ChunkSource,
-    ) -> Self {
+    ) -> Result<(Vec<EncodedShard>, Vec<Finding>), GatewayError> {
+        let mut reads = Self::start(gateway, assigned, source);
+        reads.run().await?;
+        Ok((reads.good, reads.findings))
+    }
+
+    fn start(gateway: &'a Gateway, assigned: &'a AssignedDisks, source: ChunkSource) -> Self {
         let (mut unread, mut suspect) = (VecDeque::new(), VecDeque::new());
         for (slot, disk) in assigned.slots() {
             let store = gateway.store(disk);
             // Only the first k shards are certain to be read. A probe must not be taken in vain.
-            let is_read = unread.len() < source.profile.data();
+            let is_read = unread.len() < source.shards_needed();
             if store.is_healthy(Operation::Read) || (is_read && store.take_probe()) {
                 unread.push_back((slot, store));
             } else {
@@ -91,7 +86,7 @@ impl<'a> ShardReads<'a> {
             failures: Vec::new(),
             findings: Vec::new(),
         };
-        (0..source.profile.data()).for_each(|_| reads.start_next());
+        (0..source.shards_needed()).for_each(|_| reads.start_next());
         reads
     }
 
@@ -107,13 +102,10 @@ impl<'a> ShardReads<'a> {
         });
     }
 
-    /// Returns the next location of a slot without a good shard. If k slots are good and there is
-    /// no such location, returns a copy of a good one.
+    /// Returns the next location of a slot without a good shard.
     fn next_location(&mut self) -> Option<(ShardSlot, StoreAccess)> {
         let good = self.good_slots();
-        let has_enough = good.len() >= self.source.profile.data();
-        let missing = self.unread.iter().position(|(slot, _)| !good.contains(slot));
-        self.unread.remove(missing.or(has_enough.then_some(0))?)
+        self.unread.remove(self.unread.iter().position(|(slot, _)| !good.contains(slot))?)
     }
 
     fn good_slots(&self) -> BTreeSet<ShardSlot> {
@@ -125,9 +117,10 @@ impl<'a> ShardReads<'a> {
         if std::mem::replace(&mut self.has_searched_other_disks, true) {
             return;
         }
-        let ChunkSource { placement_group, evidence_id, chunk, salt, profile, .. } = self.source;
+        let ChunkSource { placement_group, evidence_id, chunk, entry, profile, .. } = self.source;
         let good = self.good_slots();
-        let fits = |key: &ShardKey| key.salt == salt && usize::from(key.slot.0) < profile.total();
+        let fits =
+            |key: &ShardKey| key.salt == entry.salt && usize::from(key.slot.0) < profile.total();
         let chunk = (placement_group, evidence_id, chunk);
         let found = self.gateway.find_misplaced_shards(self.assigned, chunk, |found| {
             let keys = found.iter().map(|shard| shard.entry.key).filter(fits);
@@ -136,17 +129,12 @@ impl<'a> ShardReads<'a> {
         });
         let found = found.await.into_iter().filter(|shard| fits(&shard.entry.key));
         self.unread = found.map(|it| (it.entry.key.slot, self.gateway.store(it.disk))).collect();
-        let missing = profile.data().saturating_sub(good.len()).max(1);
-        (0..missing).for_each(|_| self.start_next());
+        (good.len()..self.source.shards_needed()).for_each(|_| self.start_next());
     }
 
-    /// Waits until k slots are good and there is at least one more good shard than before. Returns
-    /// false if no more shards can be read.
-    pub(super) async fn gather_one_more(&mut self) -> bool {
-        let before = self.good.len();
-        let needed = self.source.profile.data();
+    async fn run(&mut self) -> Result<(), GatewayError> {
         let mut can_hedge = true;
-        while self.good.len() == before || self.good_slots().len() < needed {
+        while self.good_slots().len() < self.source.shards_needed() {
             if self.running.is_empty() {
                 self.start_next();
             }
@@ -165,7 +153,7 @@ impl<'a> ShardReads<'a> {
                     let (slot, store, read) = done.expect("a shard read does not panic");
                     self.add(slot, store, read);
                 }
-                Ok(None) => return false,
+                Ok(None) => return Err(self.too_few()),
                 Err(_) if hedging.spend() => {
                     self.gateway.metrics().hedged_reads.inc();
                     self.start_next();
@@ -173,7 +161,7 @@ impl<'a> ShardReads<'a> {
                 Err(_) => can_hedge = false,
             }
         }
-        true
+        Ok(())
     }
 
     fn add(&mut self, slot: ShardSlot, store: StoreAccess, read: Result<ShardRead, ShardError>) {
@@ -201,7 +189,7 @@ impl<'a> ShardReads<'a> {
     }
 
     /// Remembers a missing or damaged shard for repair if it is on its assigned disk.
-    pub(super) fn note_finding(
+    fn note_finding(
         &mut self,
         slot: ShardSlot,
         store: &StoreAccess,
@@ -222,17 +210,24 @@ impl<'a> ShardReads<'a> {
         slot: ShardSlot,
         store: &StoreAccess,
         read: Result<ShardRead, ShardError>,
-    ) -> Result<GoodShard, ShardUnusable> {
+    ) -> Result<EncodedShard, ShardUnusable> {
         let ShardRead { header, payload, .. } = read?;
-        let header = check_header(self.source, slot, store, &header)?;
-        check_len(store, payload.len(), self.source.layout().shard_len())?;
-        Ok(GoodShard { slot, store: store.clone(), header, payload })
+        let store = store.name().to_owned();
+        match verify_shard(&self.source.key(slot), &header, &payload) {
+            Ok(entry) if entry == self.source.entry => Ok(EncodedShard { slot, header, payload }),
+            Ok(_) => Err(ShardUnusable::Inconsistent { store }),
+            Err(reason) => Err(ShardUnusable::Format { store, reason }),
+        }
     }
 
-    pub(super) fn too_few(&self) -> GatewayError {
-        let ChunkSource { evidence_id, chunk, profile, .. } = self.source;
-        let (found, needed) = (self.good_slots().len(), profile.data());
+    fn too_few(&self) -> GatewayError {
+        let ChunkSource { evidence_id, chunk, .. } = self.source;
+        let (found, needed) = (self.good_slots().len(), self.source.shards_needed());
         let failures = join_failures(&self.failures);
+        let altered = self.failures.iter().filter(|it| !matches!(it, ShardUnusable::Store(_)));
+        if found + altered.count() >= needed {
+            return GatewayError::damaged(evidence_id, chunk, failures);
+        }
         let message = format!(
             "chunk {chunk} of {evidence_id}: {found} of {needed} needed shards can be read \
              ({failures})"

@@ -1,18 +1,20 @@
-use custos_codec::{ChunkLayout, EvidenceManifest};
+use custos_codec::{ChunkLayout, EvidenceManifest, ManifestEntry};
 use custos_core::{
-    ChunkIndex, ErasureProfile, EvidenceId, EvidenceRecord, PlacementGroupId, Salt, ShardSlot,
-    Timestamp, UploadSession,
+    ChunkIndex, ErasureProfile, EvidenceId, EvidenceRecord, PlacementGroupId, ShardSlot, Timestamp,
+    UploadSession,
 };
 use custos_ports::ShardKey;
 
-/// A stored chunk. The salt identifies one of several attempts to write it.
+use crate::GatewayError;
+
+/// A stored chunk. The entry identifies one of several attempts to write it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ChunkSource {
     pub(crate) evidence_id: EvidenceId,
     pub(crate) placement_group: PlacementGroupId,
     pub(crate) profile: ErasureProfile,
     pub(crate) chunk: ChunkIndex,
-    pub(crate) salt: Salt,
+    pub(crate) entry: ManifestEntry,
     pub(crate) plain_len: usize,
     /// `None` while the upload is open, because the upload writes missing shards itself.
     pub(crate) repair_context: Option<RepairContext>,
@@ -27,27 +29,35 @@ pub(crate) struct RepairContext {
 
 impl ChunkSource {
     /// Returns a full chunk of an open upload.
-    pub(crate) fn of_upload(upload: &UploadSession, chunk: ChunkIndex, salt: Salt) -> Self {
+    pub(crate) fn of_upload(
+        upload: &UploadSession,
+        chunk: ChunkIndex,
+        entry: ManifestEntry,
+    ) -> Self {
         Self {
             evidence_id: upload.evidence_id,
             placement_group: upload.placement_group,
             profile: upload.profile,
             chunk,
-            salt,
+            entry,
             plain_len: upload.chunk_size.bytes(),
             repair_context: None,
         }
     }
 
     /// Returns a chunk of sealed evidence, or its manifest.
-    pub(crate) fn of_evidence(record: &EvidenceRecord, chunk: ChunkIndex, salt: Salt) -> Self {
+    pub(crate) fn of_evidence(
+        record: &EvidenceRecord,
+        chunk: ChunkIndex,
+        entry: ManifestEntry,
+    ) -> Self {
         let (size, chunk_size) = (record.parts.size, record.chunk_size);
         Self {
             evidence_id: record.evidence_id,
             placement_group: record.placement_group,
             profile: record.profile,
             chunk,
-            salt,
+            entry,
             plain_len: match chunk {
                 ChunkIndex::MANIFEST => EvidenceManifest::encoded_len(chunk_size.chunk_count(size)),
                 ChunkIndex(index) => chunk_size.chunk_len(index, size),
@@ -59,8 +69,21 @@ impl ChunkSource {
         }
     }
 
+    /// Returns the number of shards from which the others follow.
+    pub(crate) fn shards_needed(&self) -> usize {
+        if self.chunk == ChunkIndex::MANIFEST { 1 } else { self.profile.data() }
+    }
+
+    pub(crate) fn shard_len(&self) -> usize {
+        if self.chunk == ChunkIndex::MANIFEST { self.plain_len } else { self.layout().shard_len() }
+    }
+
     pub(crate) fn layout(&self) -> ChunkLayout {
         ChunkLayout::new(self.profile, self.plain_len)
+    }
+
+    pub(crate) fn damaged(&self, reason: impl std::fmt::Display) -> GatewayError {
+        GatewayError::damaged(self.evidence_id, self.chunk, reason)
     }
 
     pub(crate) fn key(&self, slot: ShardSlot) -> ShardKey {
@@ -69,7 +92,7 @@ impl ChunkSource {
             evidence_id: self.evidence_id,
             chunk: self.chunk,
             slot,
-            salt: self.salt,
+            salt: self.entry.salt,
         }
     }
 }

@@ -1,10 +1,12 @@
-use std::ops::Range;
+use std::{ops::Range, sync::Arc};
 
 use bytes::Bytes;
-use custos_codec::{ChainingValue, DataKey, EvidenceManifest, OpenError, RangeProver};
+use custos_codec::{
+    ChainingValue, DataKey, EvidenceManifest, OpenError, RangeProver, evidence_hash,
+};
 use custos_core::{
     Actor, ChunkIndex, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection,
-    RejectionCode, Rule, Salt, ViewSession, units::FRAME_BYTES,
+    RejectionCode, Rule, ViewSession, units::FRAME_BYTES,
 };
 use custos_ledger::{Command, GetEvidenceSummary, ViewRequest};
 use custos_wire::WireError;
@@ -44,8 +46,7 @@ pub struct View {
     gateway: Gateway,
     record: EvidenceRecord,
     key: DataKey,
-    /// Salt of each chunk.
-    salts: Vec<Salt>,
+    manifest: Arc<EvidenceManifest>,
     /// Chaining value of each chunk from the manifest; empty for a single chunk.
     chunk_cvs: Vec<ChainingValue>,
     /// Created with the first chunk.
@@ -100,8 +101,9 @@ impl Gateway {
             return Err(WireError::invalid("resume_offset", reason).into());
         }
         let key = self.inner.deps.key_ring.unwrap(&wrapped_key, evidence_id)?;
-        let (salts, chunk_cvs) = self.read_manifest(&key, &record).await?;
-        self.repair_recorded(&key, &record, &salts);
+        let manifest = Arc::new(self.fetch_manifest(&record).await?);
+        let chunk_cvs = chunk_cvs(&key, &record, &manifest)?;
+        self.repair_recorded(record.clone(), manifest.clone());
         let frame_bytes = FRAME_BYTES as u64;
         let frames = match range.is_empty() {
             true => 0..0,
@@ -112,7 +114,7 @@ impl Gateway {
             gateway: self.clone(),
             record,
             key,
-            salts,
+            manifest,
             chunk_cvs,
             prover: None,
             range,
@@ -123,31 +125,24 @@ impl Gateway {
             _running: RunningGuard::new(&self.metrics().streams_running),
         })
     }
+}
 
-    async fn read_manifest(
-        &self,
-        key: &DataKey,
-        record: &EvidenceRecord,
-    ) -> Result<(Vec<Salt>, Vec<ChainingValue>), GatewayError> {
-        let chunks = record.chunk_size.chunk_count(record.parts.size);
-        let head = record.parts.head_salt;
-        let (Some(head), 2..) = (head, chunks) else {
-            // Empty evidence has no chunk. The outboard of a single chunk proves the root hash.
-            return Ok((head.into_iter().collect(), Vec::new()));
-        };
-        let source = ChunkSource::of_evidence(record, ChunkIndex::MANIFEST, head);
-        let frames = 0..source.layout().frames();
-        let bytes = self.fetch_chunk(key, source, frames).await?.concat();
-        let damaged = |reason: &dyn std::fmt::Display| {
-            GatewayError::damaged(record.evidence_id, ChunkIndex::MANIFEST, reason)
-        };
-        let manifest = EvidenceManifest::decode(&bytes, chunks).map_err(|error| damaged(&error))?;
-        if manifest.root(record.parts.size, record.chunk_size) != record.parts.blake3 {
-            return Err(damaged(&"it does not match the hash in the ledger"));
-        }
-        let salts = manifest.entries.iter().map(|entry| entry.salt).collect();
-        Ok((salts, manifest.chaining_values()))
+/// Decrypts the chaining values of the chunks, and verifies them against the sealed hash.
+fn chunk_cvs(
+    key: &DataKey,
+    record: &EvidenceRecord,
+    manifest: &EvidenceManifest,
+) -> Result<Vec<ChainingValue>, GatewayError> {
+    if manifest.root().chunks < 2 {
+        // The outboard of a single chunk proves the hash.
+        return Ok(Vec::new());
     }
+    let reason = match manifest.chaining_values(key, record.evidence_id) {
+        Ok(cvs) if evidence_hash(&cvs) == record.parts.blake3 => return Ok(cvs),
+        Ok(_) => "it does not match the hash in the ledger".to_owned(),
+        Err(error) => error.to_string(),
+    };
+    Err(GatewayError::damaged(record.evidence_id, ChunkIndex::MANIFEST, reason))
 }
 
 impl View {
@@ -252,8 +247,9 @@ impl View {
         frames: Range<usize>,
     ) -> JoinHandle<Result<OpenedChunk, GatewayError>> {
         let (gateway, key) = (self.gateway.clone(), self.key.clone());
-        let salt = self.salts[index as usize];
-        let source = ChunkSource::of_evidence(&self.record, ChunkIndex(index), salt);
+        let entry =
+            self.manifest.entry(ChunkIndex(index)).expect("the range is within the evidence");
+        let source = ChunkSource::of_evidence(&self.record, ChunkIndex(index), entry);
         tokio::spawn(async move { gateway.fetch_chunk(&key, source, frames).await })
     }
 }

@@ -19,7 +19,11 @@ use custos_core::{
     limits::{GRPC_MESSAGE_BYTES_MAX, PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
     records::ListPage,
 };
-use custos_remote::{actor_of, payload::crc32c};
+use custos_remote::{
+    access::{AccessControl, Authorized},
+    actor_of,
+    payload::crc32c,
+};
 use custos_wire::{
     CommandRequest, FieldError, GetRequest, ListRequest, ProtoField, Resource, WireError,
     v1::{
@@ -48,13 +52,16 @@ struct Api {
 /// Adds all public services to a server. Returns their names for health checks.
 #[must_use]
 pub fn add_services(gateway: Gateway, mut router: Router) -> (Router, Vec<&'static str>) {
+    let deps = &gateway.inner.deps;
+    let control =
+        AccessControl::new(deps.cluster.clone(), deps.ledger.clone(), deps.entropy.clone());
     let api = Api { gateway };
     let mut names = Vec::new();
     macro_rules! add {
         ($($server:ident),+ $(,)?) => {$(
             let service = $server::new(api.clone());
-            router = router
-                .add_service(service.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX));
+            let service = service.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX);
+            router = router.add_service(Authorized::new(service, Some(control.clone())));
             names.push($server::<Api>::NAME);
         )+};
     }

@@ -1,6 +1,5 @@
 use std::collections::HashSet;
 
-use custos_codec::ManifestEntry;
 use custos_core::{EvidenceId, EvidenceRecord, LogIndex, PlacementGroupId, Salt};
 use custos_ports::{DeletionAuthorization, RemovalReason, ShardError, ShardKey};
 use futures::{StreamExt, stream};
@@ -12,12 +11,8 @@ use crate::{Gateway, misplaced_shards::CONCURRENT_DISKS_MAX, stores::StoreAccess
 const BATCH_ITEMS: usize = 256;
 
 /// Deletes, in the background, shards of sealed evidence that belong to repeated chunk writes.
-pub(super) fn spawn_sealed(
-    gateway: Gateway,
-    record: &EvidenceRecord,
-    manifest: Vec<ManifestEntry>,
-) {
-    let mut kept: HashSet<Salt> = manifest.into_iter().map(|entry| entry.salt).collect();
+/// `kept` has the salts of the chunks in the manifest.
+pub(super) fn spawn_sealed(gateway: Gateway, record: &EvidenceRecord, mut kept: HashSet<Salt>) {
     kept.extend(record.parts.head_salt);
     let (reason, ledger_index) = (RemovalReason::SupersededAttempt, record.seal_index);
     let upload = (record.placement_group, record.evidence_id);
@@ -49,7 +44,6 @@ fn spawn(
             stream::iter(disks).for_each_concurrent(CONCURRENT_DISKS_MAX, |disk| async move {
                 let store = gateway.store(disk);
                 if let Err(error) = remove_from(&store, upload, authorization, kept).await {
-                    // A later scrub finds the shards.
                     warn!(evidence = %upload.1, %error, "cannot delete stale shards");
                 }
             });

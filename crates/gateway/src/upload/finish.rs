@@ -1,15 +1,19 @@
-use custos_codec::{
-    ChunkEncoder, ChunkLayout, EvidenceManifest, Sha256Midstate, manifest_chunk_size,
-};
+use bytes::Bytes;
+use custos_codec::{EvidenceManifest, ManifestEntry, evidence_hash};
 use custos_core::{
-    Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, Receipt, Salt, SealedParts, UploadSession,
+    Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, Receipt, Salt, SealedParts, ShardSlot,
+    UploadSession,
 };
 use custos_ledger::{Command, GetEvidence};
 use custos_wire::WireError;
 use tracing::{info, warn};
 
 use super::{Upload, cleanup};
-use crate::{GatewayError, playback::ChunkSource};
+use crate::{
+    GatewayError,
+    buffers::with_guard,
+    playback::{ChunkSource, EncodedShard},
+};
 
 impl Upload {
     /// Writes the last chunk and the manifest, and seals the evidence.
@@ -30,16 +34,17 @@ impl Upload {
         if blake3 != received {
             return self.reject_content("blake3", blake3.to_string(), received.to_string()).await;
         }
-        let head_salt = match self.manifest.as_slice() {
+        let head = match self.manifest.as_slice() {
             [] => None,
-            [only] => Some(only.salt),
+            [(only, _)] => Some(*only),
             _ => Some(self.write_manifest().await?),
         };
         let parts = SealedParts {
             size,
             blake3,
             sha256: std::mem::take(&mut self.sha256).finalize(),
-            head_salt,
+            head_salt: head.map(|head| head.salt),
+            manifest_root: head.map_or(Blake3Hash([0; 32]), |head| head.digest),
             missing_shards: self.missing_shards,
         };
         self.seal(parts).await
@@ -49,37 +54,36 @@ impl Upload {
         match (self.manifest.as_slice(), self.root_if_only) {
             ([], _) => Ok(custos_codec::EMPTY_BLAKE3),
             ([_], Some(root)) => Ok(root),
-            ([only], None) => {
+            ([(only, _)], None) => {
                 // Another connection has written the only chunk. Its outboard proves the hash.
-                let source = ChunkSource::of_upload(&self.session, ChunkIndex(0), only.salt);
+                let source = ChunkSource::of_upload(&self.session, ChunkIndex(0), *only);
                 Ok(self.gateway.fetch_chunk(&self.key, source, 0..1).await?.hash_if_only())
             }
-            (entries, _) => {
-                let manifest = EvidenceManifest { entries: entries.to_vec() };
-                Ok(manifest.root(self.received, self.session.chunk_size))
-            }
+            (chunks, _) => Ok(evidence_hash(&chunks.iter().map(|(_, cv)| *cv).collect::<Vec<_>>())),
         }
     }
 
-    async fn write_manifest(&mut self) -> Result<Salt, GatewayError> {
-        let bytes = EvidenceManifest { entries: self.manifest.clone() }.encode();
+    /// Writes a copy of the manifest to each slot.
+    async fn write_manifest(&mut self) -> Result<ManifestEntry, GatewayError> {
         let UploadSession { evidence_id, profile, .. } = self.session;
-        let (chunk, chunk_size) = (ChunkIndex::MANIFEST, manifest_chunk_size(bytes.len()));
-        let layout = ChunkLayout::new(profile, chunk_size.bytes());
-        let mut buffer = self.gateway.inner.ingest_buffers.acquire(layout.total_len()).await?;
         let salt = Salt(self.gateway.inner.deps.entropy.array());
-        let mut encoder =
-            ChunkEncoder::new(&self.key, evidence_id, chunk, chunk_size, profile, salt);
-        let taken = encoder.push(&bytes, &mut buffer);
-        assert_eq!(taken, bytes.len(), "the chunk size follows from the length of the manifest");
-        let sealed = encoder.finish(Sha256Midstate::ZERO, &mut buffer);
-        let task = self.spawn_write(chunk, salt, sealed, buffer);
+        let bytes = EvidenceManifest::encode(&self.key, evidence_id, salt, &self.manifest);
+        let entry = ManifestEntry::of_manifest(salt, &bytes);
+        let reservation = self.gateway.inner.ingest_buffers.reserve(bytes.len()).await?;
+        let payload = with_guard(bytes, reservation);
+        let copy = move |slot| EncodedShard {
+            slot: ShardSlot(slot),
+            header: Bytes::new(),
+            payload: payload.clone(),
+        };
+        let copies = (0..).map(copy).take(profile.total()).collect();
+        let task = self.spawn_write(ChunkIndex::MANIFEST, salt, copies);
         let written = task.await.map_err(GatewayError::internal)??;
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
-        Ok(salt)
+        Ok(entry)
     }
 
-    async fn seal(mut self, parts: SealedParts) -> Result<Receipt, GatewayError> {
+    async fn seal(self, parts: SealedParts) -> Result<Receipt, GatewayError> {
         let evidence_id = self.session.evidence_id;
         let (size, blake3) = (parts.size, parts.blake3);
         let command = Command::Seal { evidence_id, parts };
@@ -89,8 +93,8 @@ impl Upload {
                 info!(evidence = %evidence_id, size, log_index = record.seal_index.0, "sealed");
                 self.gateway.metrics().sealed.inc();
                 if self.is_resumed {
-                    let manifest = std::mem::take(&mut self.manifest);
-                    cleanup::spawn_sealed(self.gateway.clone(), &record, manifest);
+                    let kept = self.manifest.iter().map(|(entry, _)| entry.salt).collect();
+                    cleanup::spawn_sealed(self.gateway.clone(), &record, kept);
                 }
                 Ok(record.receipt(false))
             }

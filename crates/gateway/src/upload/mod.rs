@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 use custos_codec::{
-    ChunkEncoder, ChunkLayout, DataKey, EvidenceSha256, ManifestEntry, SealedChunk, Sha256Midstate,
+    ChainingValue, ChunkEncoder, ChunkLayout, DataKey, EvidenceSha256, ManifestEntry, SealedChunk,
+    Sha256Midstate,
 };
 use custos_core::{
     Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, ErasureProfile, EvidenceId, Receipt,
@@ -54,7 +55,7 @@ pub struct Upload {
     session: UploadSession,
     key: DataKey,
     /// All complete chunks in order, including those that are being written.
-    manifest: Vec<ManifestEntry>,
+    manifest: Vec<(ManifestEntry, ChainingValue)>,
     sha256: EvidenceSha256,
     /// Plaintext bytes from the client.
     received: u64,
@@ -73,7 +74,6 @@ pub struct Upload {
 struct OpenChunk {
     encoder: ChunkEncoder,
     buffer: Buffer,
-    salt: Salt,
 }
 
 struct InFlight {
@@ -185,8 +185,11 @@ impl Upload {
             let reason = format!("has {} bytes, must have 1 to {max}", data.len());
             return Err(WireError::invalid("data", reason).into());
         }
-        if received + data.len() as u64 > limits::EVIDENCE_BYTES_MAX {
-            let reason = format!("exceeds the limit of {} bytes", limits::EVIDENCE_BYTES_MAX);
+        let chunk_bytes = self.session.chunk_size.bytes() as u64;
+        let size_max =
+            limits::EVIDENCE_BYTES_MAX.min(chunk_bytes * u64::from(limits::EVIDENCE_CHUNKS_MAX));
+        if received + data.len() as u64 > size_max {
+            let reason = format!("exceeds the limit of {size_max} bytes");
             return Err(WireError::invalid("data", reason).into());
         }
         let mut rest = data;
@@ -214,7 +217,7 @@ impl Upload {
         let index = u32::try_from(self.manifest.len()).expect("evidence has at most 1 TiB");
         let encoder =
             ChunkEncoder::new(&self.key, evidence_id, ChunkIndex(index), chunk_size, profile, salt);
-        Ok(OpenChunk { encoder, buffer, salt })
+        Ok(OpenChunk { encoder, buffer })
     }
 
     /// Completes the current chunk and starts to write it.
@@ -226,9 +229,13 @@ impl Upload {
         if self.manifest.is_empty() {
             self.root_if_only = Some(sealed.hash.root_if_only);
         }
-        self.manifest.push(ManifestEntry { cv: sealed.hash.cv, salt: chunk.salt });
+        self.manifest.push((sealed.entry, sealed.hash.cv));
         let plain_len = sealed.layout.plain_len();
-        let task = self.spawn_write(index, chunk.salt, sealed, chunk.buffer);
+        let task = self.spawn_write(
+            index,
+            sealed.entry.salt,
+            split_shards(sealed, &chunk.buffer.freeze()),
+        );
         self.in_flight.push_back(InFlight { plain_len, task });
     }
 
@@ -236,13 +243,12 @@ impl Upload {
         &self,
         chunk: ChunkIndex,
         salt: Salt,
-        sealed: SealedChunk,
-        buffer: Buffer,
+        shards: Vec<EncodedShard>,
     ) -> JoinHandle<Result<WrittenChunk, GatewayError>> {
         let gateway = self.gateway.clone();
         let target = self.target(chunk, salt);
         let span = info_span!("write_chunk", evidence = %target.evidence_id, %chunk);
-        let shards = split_shards(sealed, &buffer.freeze());
+
         let write =
             async move { fanout::write_chunk(&gateway, target, shards, BTreeMap::new()).await };
         tokio::spawn(write.instrument(span))

@@ -31,7 +31,7 @@ impl Upload {
             let Some(attempt) = self.resume_chunk(&assigned, &mut listings, chunk).await else {
                 break;
             };
-            self.manifest.push(ManifestEntry { cv: attempt.progress.cv, salt: attempt.salt });
+            self.manifest.push((attempt.entry, attempt.progress.cv));
             self.missing_shards = self.missing_shards.saturating_add(attempt.missing(&assigned));
             sha256_after = Some(attempt.progress.sha256_after);
         }
@@ -84,34 +84,31 @@ impl Upload {
         None
     }
 
-    /// Groups shards by their attempt. Ignores attempts without a valid header of a full chunk.
+    /// Groups shards by their attempt. Ignores shards without an authentic header of a full chunk.
     fn attempts(&self, chunk: ChunkIndex, found: &[ListedShard]) -> Vec<Attempt> {
-        let mut by_salt: HashMap<Salt, Vec<&ListedShard>> = HashMap::new();
+        let mut attempts = HashMap::new();
         for shard in found {
-            by_salt.entry(shard.entry.key.salt).or_default().push(shard);
-        }
-        let attempts = by_salt.into_iter().filter_map(|(salt, listed)| {
-            let progress = listed.iter().find_map(|it| self.read_header(chunk, salt, &it.entry))?;
-            let mut shards = BTreeMap::new();
+            let Some((entry, progress)) = self.read_header(chunk, &shard.entry) else { continue };
+            let attempt = attempts.entry(entry).or_insert(Attempt {
+                entry,
+                progress,
+                shards: BTreeMap::new(),
+            });
             // Assigned disks are listed first, so they win over misplaced copies.
-            for shard in listed {
-                shards.entry(shard.entry.key.slot).or_insert(shard.disk);
-            }
-            Some(Attempt { salt, progress, shards })
-        });
-        attempts.collect()
+            attempt.shards.entry(shard.entry.key.slot).or_insert(shard.disk);
+        }
+        attempts.into_values().collect()
     }
 
     /// Returns `None` if the header is damaged or does not belong to a full chunk.
     fn read_header(
         &self,
         chunk: ChunkIndex,
-        salt: Salt,
         shard: &ShardEntry,
-    ) -> Option<ChunkProgress> {
+    ) -> Option<(ManifestEntry, ChunkProgress)> {
         let header = ShardHeader::decode(&shard.header).and_then(|header| {
             let id = self.session.evidence_id;
-            header.expect_identity(id, chunk, shard.key.slot, salt)?;
+            header.expect_identity(id, chunk, shard.key.slot, shard.key.salt)?;
             Ok(header)
         });
         let header = header
@@ -120,6 +117,7 @@ impl Upload {
             .filter(|header| header.plain_len == self.session.chunk_size.bytes())?;
         ChunkDecoder::new(&self.key, &header)
             .progress()
+            .map(|progress| (header.entry(), progress))
             .inspect_err(|error| warn!(%error, key = ?shard.key, "damaged shard header"))
             .ok()
     }
@@ -127,12 +125,12 @@ impl Upload {
     /// Encodes and writes the missing shards of an attempt, so that the client need not send the
     /// chunk again. Returns `None` if this fails.
     async fn complete(&self, attempt: Attempt, chunk: ChunkIndex) -> Option<Attempt> {
-        let source = ChunkSource::of_upload(&self.session, chunk, attempt.salt);
+        let source = ChunkSource::of_upload(&self.session, chunk, attempt.entry);
         let slots = (0..).map(ShardSlot).take(self.session.profile.total());
         let missing: Vec<_> = slots.filter(|slot| !attempt.shards.contains_key(slot)).collect();
         let write = async {
-            let recoded = self.gateway.recode(&self.key, source, &missing).await?;
-            let target = self.target(chunk, attempt.salt);
+            let recoded = self.gateway.recode(source, &missing).await?;
+            let target = self.target(chunk, attempt.entry.salt);
             let durable = attempt.shards.clone();
             fanout::write_chunk(&self.gateway, target, recoded.shards.clone(), durable).await
         };
@@ -148,7 +146,7 @@ impl Upload {
 
 /// An attempt at writing a full chunk.
 struct Attempt {
-    salt: Salt,
+    entry: ManifestEntry,
     progress: ChunkProgress,
     /// Disk of each shard.
     shards: BTreeMap<ShardSlot, DiskId>,

@@ -107,6 +107,13 @@ impl ProtoField<Stored> for Command {
                 key: Some(damage.key.to_proto()),
                 what: damage.what.clone(),
             }),
+            Self::RecordRejection { caller, call, evidence_id } => {
+                Stored::RecordRejection(proto::RecordRejection {
+                    caller: caller.clone(),
+                    call: call.clone(),
+                    evidence_id: evidence_id.to_proto(),
+                })
+            }
             Self::ReportRepair { disk_id, key } => Stored::ReportRepair(proto::ReportRepair {
                 disk_id: disk_id.to_proto(),
                 key: Some(key.to_proto()),
@@ -208,6 +215,11 @@ impl ProtoField<Stored> for Command {
             Stored::ReportDamage(it) => Self::ReportDamage {
                 disk_id: field("disk_id", it.disk_id)?,
                 damage: ShardDamage { key: required("key", it.key)?, what: it.what },
+            },
+            Stored::RecordRejection(it) => Self::RecordRejection {
+                caller: it.caller,
+                call: it.call,
+                evidence_id: field("evidence_id", it.evidence_id)?,
             },
             Stored::ReportRepair(it) => Self::ReportRepair {
                 disk_id: field("disk_id", it.disk_id)?,

@@ -1,16 +1,22 @@
 //! Query responses, as processes of the cluster send them to each other.
 
-use custos_core::{ClusterMap, InclusionProof};
+use custos_core::{ClusterMap, DeletionAuthorization, InclusionProof, ManifestRoot};
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
 use super::{decode, field, required};
 use crate::{
     ClusterInfo, ConsistencyProof, DamagePage, DecodeError, EntryPage, EvidencePage, QueryResponse,
+    ShardPolicy,
     proto::internal::{self, LedgerResponse, ledger_response::Response as Sent},
 };
 
 proto_message!(ClusterInfo => internal::ClusterInfo { origin } required { clock });
+proto_message!(ShardPolicy => internal::ShardPolicy {
+    placement_group, manifest, deletion, is_restore_unconfirmed,
+} renamed { retain_until as retain_until_ms });
+proto_message!(ManifestRoot => internal::ManifestRoot { chunks, salt, digest });
+proto_message!(DeletionAuthorization => internal::DeletionAuthorization { reason, ledger_index });
 proto_message!(EvidencePage => internal::EvidencePage { items, resume_after });
 proto_message!(EntryPage => internal::EntryPage { items, next });
 proto_message!(DamagePage => internal::DamagePage { items, total, more });
@@ -48,6 +54,7 @@ impl ProtoField<LedgerResponse> for QueryResponse {
                 Sent::EvidenceSummary(internal::EvidenceSummaryResponse { evidence: it.to_proto() })
             }
             Self::Upload(it) => Sent::Upload(internal::UploadResponse { session: it.to_proto() }),
+            Self::ShardPolicy(it) => Sent::ShardPolicy(it.to_proto()),
             Self::List(page) => Sent::ListEvidence(page.to_proto()),
             Self::Checkpoint(it) => Sent::Checkpoint(it.to_proto()),
             Self::Entries(page) => Sent::Entries(page.to_proto()),
@@ -77,6 +84,7 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::Evidence(it) => Self::Evidence(field("record", it.record)?),
             Sent::EvidenceSummary(it) => Self::EvidenceSummary(field("evidence", it.evidence)?),
             Sent::Upload(it) => Self::Upload(field("session", it.session)?),
+            Sent::ShardPolicy(it) => Self::ShardPolicy(field("shard_policy", it)?),
             Sent::ListEvidence(it) => Self::List(field("list_evidence", it)?),
             Sent::Checkpoint(it) => Self::Checkpoint(field("checkpoint", it)?),
             Sent::Entries(it) => Self::Entries(field("entries", it)?),

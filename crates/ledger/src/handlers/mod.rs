@@ -101,6 +101,7 @@ pub fn apply<K: Kv>(
     };
     if let Err(rejection) = &result
         && let Some(attempt) = attempted(&envelope.command)
+            .or_else(|| uploads::attempted_takeover(kv, &envelope.command, rejection))
     {
         enter_rejection(kv, envelope, clock.time, attempt, rejection);
     }
@@ -203,6 +204,9 @@ fn execute<K: Kv>(
         Command::ReportRepair { disk_id, key } => {
             damage::report_repair(kv, envelope, now, *disk_id, key)
         }
+        Command::RecordRejection { caller, call, evidence_id } => {
+            operation::record_rejection(kv, envelope, now, caller, call, *evidence_id)
+        }
         Command::AdoptKey { key_id } => cluster::adopt_key(kv, envelope, now, *key_id),
         Command::AdmitLedgerMember { token, name, endpoint } => {
             ledger_members::admit(kv, envelope, now, *token, name, endpoint)
@@ -232,6 +236,14 @@ fn check_opener(opener: &Actor, actor: &Actor) -> Result<(), Rejection> {
     reject(RejectionCode::NotOwner, Rule::R26, "actor", reason)
 }
 
+impl Command {
+    /// Returns the existing evidence item that the command acts on.
+    #[must_use]
+    pub fn evidence_id(&self) -> Option<EvidenceId> {
+        attempted(self).and_then(|(_, evidence_id, _)| evidence_id)
+    }
+}
+
 /// Name and subject of a rejected command.
 type Attempt = (&'static str, Option<EvidenceId>, Option<RecordName>);
 
@@ -248,6 +260,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
         | Command::CreatePlacementGroups { .. }
         | Command::ReportDamage { .. }
         | Command::ReportRepair { .. }
+        | Command::RecordRejection { .. }
         | Command::AdoptKey { .. }
         | Command::AdmitLedgerMember { .. }
         | Command::RetireLedgerMember { .. }

@@ -1,13 +1,13 @@
 //! What all commands on nodes, disks, placement groups, damage and ledger members share.
 
 use custos_core::{
-    Actor, CustodyAction, LogIndex, NodeId, ParameterKey, Parameters, Rejection, RejectionCode,
-    Role, Rule, Timestamp,
+    Actor, CustodyAction, EvidenceId, LogIndex, NodeId, ParameterKey, Parameters, Rejection,
+    RejectionCode, Role, Rule, Timestamp,
 };
 
 use super::checks::{check_line, reject};
 use crate::{
-    ABORT_REASON_BYTES_MAX, Envelope, Kv, KvRead,
+    ABORT_REASON_BYTES_MAX, Envelope, Kv, KvRead, Outcome,
     custody::{self, NewEntry},
     stored::cluster_map,
 };
@@ -69,4 +69,26 @@ pub(super) fn enter_change(
 ) -> LogIndex {
     parameters.0.insert(0, (ParameterKey::Command, command.to_owned()));
     custody::enter(kv, &NewEntry::new(envelope, now, CustodyAction::ClusterChanged, parameters))
+}
+
+/// Enters a call that a node has rejected in the custody log (invariant I4).
+pub(super) fn record_rejection(
+    kv: &mut impl Kv,
+    envelope: &Envelope,
+    now: Timestamp,
+    caller: &str,
+    call: &str,
+    evidence_id: Option<EvidenceId>,
+) -> Result<Outcome, Rejection> {
+    check_operator(&envelope.actor)?;
+    check_line("caller", caller, ENDPOINT_BYTES_MAX)?;
+    check_name("call", call)?;
+    let parameters = Parameters::default()
+        .with(ParameterKey::Command, call)
+        .with(ParameterKey::Caller, caller)
+        .with(ParameterKey::Code, RejectionCode::PermissionDenied)
+        .with(ParameterKey::Rule, Rule::I8);
+    let entry = NewEntry::new(envelope, now, CustodyAction::Rejected, parameters);
+    let log_index = custody::enter(kv, &NewEntry { evidence_id, ..entry });
+    Ok(Outcome::RecordsChanged { log_index, record: None })
 }

@@ -79,8 +79,10 @@ pub(super) fn remember(
     envelope: &Envelope,
     result: &Result<Outcome, Rejection>,
 ) {
-    // The upload of a known key determines the result, also if it is a rejection.
-    if let (Command::OpenUpload { upload_key, .. }, Err(_)) = (&envelope.command, result)
+    // The upload of a known key determines the result, also if it is a rejection. An attempt of
+    // another actor is in the custody log, and a retry must not enter it again.
+    if let (Command::OpenUpload { upload_key, .. }, Err(rejection)) = (&envelope.command, result)
+        && rejection.code != RejectionCode::NotOwner
         && uploads::evidence_of(kv, *upload_key).is_some()
     {
         return;

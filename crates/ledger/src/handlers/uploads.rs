@@ -8,7 +8,7 @@ use custos_core::{
 };
 
 use super::{
-    check_opener,
+    Attempt, check_opener,
     checks::{check_line, reject},
     context::{CommandContext, check_not_archived, find_case},
     no_such_evidence,
@@ -16,7 +16,7 @@ use super::{
     retention_status,
 };
 use crate::{
-    ABORT_REASON_BYTES_MAX, Envelope, Kv, KvRead, Outcome, WRAPPED_KEY_BYTES_MAX,
+    ABORT_REASON_BYTES_MAX, Command, Envelope, Kv, KvRead, Outcome, WRAPPED_KEY_BYTES_MAX,
     custody::{self, NewEntry},
     stored::{
         cluster_map, data_key,
@@ -62,6 +62,22 @@ pub(super) fn find(
         }
     };
     reject(code, Rule::I3, "upload_key", reason)
+}
+
+/// Returns the attempt to enter in the custody log if a rejected `OpenUpload` would have released the
+/// data key of another actor, or replaced evidence.
+pub(super) fn attempted_takeover(
+    kv: &impl KvRead,
+    command: &Command,
+    rejection: &Rejection,
+) -> Option<Attempt> {
+    let Command::OpenUpload { upload_key, evidence_id, .. } = command else { return None };
+    let target = match rejection.code {
+        RejectionCode::NotOwner => uploads::evidence_of(kv, *upload_key)?,
+        RejectionCode::AlreadyExists => *evidence_id,
+        _ => return None,
+    };
+    Some(("open_upload", Some(target), None))
 }
 
 fn check_same_descriptor(current: &Descriptor, given: &Descriptor) -> Result<(), Rejection> {

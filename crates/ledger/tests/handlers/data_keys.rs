@@ -27,6 +27,7 @@ fn queries(evidence: EvidenceId, log_size: u64) -> Vec<Query> {
         Query::Evidence(evidence),
         Query::EvidenceSummary(evidence),
         Query::Upload(evidence),
+        Query::ShardPolicy(evidence),
         Query::ListEvidence(list(None)),
         Query::ListEvidence(list(Some("C-1".to_owned()))),
         Query::Checkpoint,

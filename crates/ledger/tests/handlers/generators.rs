@@ -17,8 +17,9 @@ use custos_ledger::{
     ClusterInfo,
     Command::{
         self, AbortUpload, AdmitLedgerMember, AdoptKey, CreatePlacementGroups, InitCluster,
-        OpenUpload, RecordView, RegisterDisks, RegisterNode, ReleaseDisk, RemoveDisk, ReportDamage,
-        ReportRepair, RestoreLedger, RetireLedgerMember, RevokeNode, Seal,
+        OpenUpload, RecordRejection, RecordView, RegisterDisks, RegisterNode, ReleaseDisk,
+        RemoveDisk, ReportDamage, ReportRepair, RestoreLedger, RetireLedgerMember, RevokeNode,
+        Seal,
     },
     CommandBatch, ConsistencyProof, DamagePage, DamageRecord, DiskClaim, EntryPage, Envelope,
     EvidencePage, ListDamage, ListEntries, ListEvidence, NewPlacementGroup,
@@ -78,7 +79,7 @@ generate_values!(
 generate_structs! {
     Actor { name, role, fingerprint }
     Labels { zone, rack, host }
-    SealedParts { size, blake3, sha256, head_salt, missing_shards }
+    SealedParts { size, blake3, sha256, head_salt, manifest_root, missing_shards }
     DiskClaim { disk_id, name, weight, generation, opening }
     NewPlacementGroup { profile, level, slots }
     ShardKey { placement_group, evidence_id, chunk, slot, salt }
@@ -209,6 +210,7 @@ impl Generate for Command {
             CreatePlacementGroups { placement_groups, planned_at }
             ReportDamage { disk_id, damage }
             ReportRepair { disk_id, key }
+            RecordRejection { caller, call, evidence_id }
             AdoptKey { key_id }
             AdmitLedgerMember { token, name, endpoint }
             RetireLedgerMember { id, reason }
@@ -260,6 +262,7 @@ impl Generate for Query {
             Self::Evidence,
             Self::EvidenceSummary,
             Self::Upload,
+            Self::ShardPolicy,
             Self::ListEvidence,
             Self::Entries,
             Self::ProveInclusion,

@@ -260,6 +260,7 @@ pub(crate) fn parts(size: u64) -> SealedParts {
         blake3: Blake3Hash([0xb3; 32]),
         sha256: Sha256Hash([0x2a; 32]),
         head_salt: Some(Salt([0x11; 16])),
+        manifest_root: Blake3Hash([0x12; 32]),
         missing_shards: 0,
     }
 }
@@ -269,6 +270,7 @@ pub(crate) fn empty_parts() -> SealedParts {
         blake3: Blake3Hash(*blake3::hash(b"").as_bytes()),
         sha256: Sha256Hash(Sha256::digest(b"").into()),
         head_salt: None,
+        manifest_root: Blake3Hash([0; 32]),
         ..parts(0)
     }
 }

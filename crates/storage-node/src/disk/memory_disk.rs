@@ -1,13 +1,13 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Weak};
 
 use async_trait::async_trait;
 use custos_core::{
     ChunkIndex, DiskGeneration, DiskId, DiskKind, EvidenceId, PlacementGroupId, RunId, Timestamp,
 };
-use custos_ports::fakes::{FixedClock, MemoryLedger, MemoryShardStore};
+use custos_ports::fakes::{FixedClock, MemoryCluster, MemoryLedger, MemoryShardStore};
 use custos_ports::{
     DeletionAuthorization, DiskReport, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage,
     ShardRead, ShardStore, ShardWrite,
@@ -15,7 +15,7 @@ use custos_ports::{
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use super::{Backend, ByteBudget, DeletionAuthorizer, HealthLimits, NodeStore, OpeningError};
+use super::{Authorizer, Backend, ByteBudget, HealthLimits, NodeStore, OpeningError};
 
 /// An in-memory disk with injected faults.
 pub(crate) struct MemoryDisk {
@@ -43,7 +43,8 @@ impl MemoryDisk {
     pub(crate) fn in_service(self: &Arc<Self>, limits: HealthLimits) -> Arc<NodeStore> {
         let now = Timestamp::from_millis(0);
         let ledger = Arc::new(MemoryLedger::new(now));
-        let authorizer = DeletionAuthorizer::new(ledger, Arc::new(FixedClock(now)));
+        let authorizer =
+            Authorizer::new(ledger, Weak::<MemoryCluster>::new(), Arc::new(FixedClock(now)));
         let budget = ByteBudget::new(64 << 20);
         Arc::new(NodeStore::new(self.clone(), DiskGeneration(1), limits, budget, authorizer))
     }

@@ -1,8 +1,8 @@
 //! Disks of the node, and the checks between callers and disks.
 
+mod authorizer;
 mod backend;
 mod byte_budget;
-mod deletion_authorizer;
 mod health;
 #[cfg(test)]
 mod memory_disk;
@@ -11,9 +11,9 @@ mod opener;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use authorizer::Authorizer;
 pub(crate) use backend::{Backend, OpeningError};
 pub(crate) use byte_budget::{ByteBudget, Reservation};
-pub(crate) use deletion_authorizer::DeletionAuthorizer;
 pub use health::HealthLimits;
 #[cfg(test)]
 pub(crate) use memory_disk::MemoryDisk;

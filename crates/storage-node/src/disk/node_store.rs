@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 use super::byte_budget::{ByteBudget, Reservation};
 use super::health::{Ended, Health, Ticket};
-use super::{Backend, DeletionAuthorizer, HealthLimits};
+use super::{Authorizer, Backend, HealthLimits};
 use crate::limits::DISK_READS_IN_FLIGHT_MAX;
 
 /// Initial estimate of the size of a shard.
@@ -39,10 +39,8 @@ pub(crate) struct NodeStore {
     health: Mutex<Health>,
     opened: Instant,
     budget: ByteBudget,
-    deletion_authorizer: DeletionAuthorizer,
-    /// Held while a deletion is authorized and carried out. Otherwise two deletions could remove
-    /// two attempts, each because the other one exists.
-    removing: Arc<tokio::sync::Mutex<()>>,
+    authorizer: Authorizer,
+
     /// Held while the disk is queried, so that a hanging disk is queried only once.
     querying: Arc<tokio::sync::Mutex<()>>,
     last_status: Arc<Mutex<DiskReport>>,
@@ -60,7 +58,7 @@ impl NodeStore {
         generation: DiskGeneration,
         limits: HealthLimits,
         budget: ByteBudget,
-        deletion_authorizer: DeletionAuthorizer,
+        authorizer: Authorizer,
     ) -> Self {
         Self {
             name: backend.name().to_owned(),
@@ -72,8 +70,8 @@ impl NodeStore {
             health: Mutex::new(Health::new(limits)),
             opened: Instant::now(),
             budget,
-            deletion_authorizer,
-            removing: Arc::default(),
+            authorizer,
+
             querying: Arc::default(),
             last_status: Arc::default(),
             status_time_max: limits.status_time_max,
@@ -120,6 +118,13 @@ impl NodeStore {
         ShardError::Overloaded { store: self.name.clone(), reason }
     }
 
+    /// Checks a shard from another machine, and sets its retention.
+    pub(crate) async fn authorize_write(&self, shard: &mut ShardWrite) -> Result<(), ShardError> {
+        let checked = self.authorizer.check_write(self, self.disk_id, shard).await;
+        shard.retain_until = checked.map_err(|failure| failure.of_store(self))?;
+        Ok(())
+    }
+
     /// Writes a shard with reserved memory. The memory is released when the disk drops the payload,
     /// even if the caller aborts earlier.
     pub(crate) async fn write_reserved(
@@ -130,8 +135,20 @@ impl NodeStore {
         let backend = self.in_service()?;
         let watch = WriteWatch::begin(self, shard.payload.len() as u64);
         let shard = ShardWrite { payload: reservation.hold(shard.payload), ..shard };
-        let written = backend.write(shard).await;
+        let mut written = backend.write(shard.clone()).await;
         watch.end(&written);
+        if let Err(ShardError::Conflict { .. }) = written
+            && let Ok(authorization) = self.authorizer.check_replacement(self, &shard).await
+        {
+            tracing::warn!(disk = self.name, key = %shard.key, "replacing a forged shard");
+            // In a task, so that the caller cannot stop it between the two steps.
+            let replacing = tokio::spawn(async move {
+                backend.remove(&[shard.key], authorization).await?;
+                backend.write(shard).await
+            });
+            written =
+                replacing.await.unwrap_or_else(|error| Err(self.task_failed("writing", &error)));
+        }
         written?;
         // If another node has taken over the disk meanwhile, the shard may be lost.
         self.in_service().map(drop)
@@ -337,24 +354,12 @@ impl ShardStore for NodeStore {
         keys: &[ShardKey],
         authorization: DeletionAuthorization,
     ) -> Result<(), ShardError> {
-        let turn = self.removing.clone().lock_owned().await;
-        let backend = self.in_service()?;
-        let allowed = self.deletion_authorizer.check(&*backend, keys, authorization).await?;
-        // Another node may have taken over the disk meanwhile.
         self.in_service()?;
-        if allowed.is_empty() {
-            return Ok(());
-        }
-        // The deletion continues if the caller aborts, and must stay exclusive.
-        let removing = tokio::spawn(async move {
-            let removed = backend.remove(&allowed, authorization).await;
-            drop(turn);
-            removed
-        });
-        let removed = removing.await;
-        self.record_outcome(
-            removed.unwrap_or_else(|error| Err(self.task_failed("removing", &error))),
-        )
+        let checked = self.authorizer.check_deletion(self, keys, authorization).await;
+        checked.map_err(|failure| failure.of_store(self))?;
+        // Another node may have taken over the disk meanwhile.
+        let backend = self.in_service()?;
+        self.record_outcome(backend.remove(keys, authorization).await)
     }
 
     async fn status(&self) -> DiskReport {

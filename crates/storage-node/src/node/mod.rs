@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 pub(crate) use serving_disk::ServingDisk;
 pub(crate) use start::start;
 
-use crate::disk::{ByteBudget, DeletionAuthorizer, Opener};
+use crate::disk::{Authorizer, ByteBudget, Opener};
 use crate::limits::DISK_STOP_TIMEOUT;
 use crate::node_folder::{Locations, NodeFolder};
 use crate::registrar::Registrar;
@@ -37,7 +37,7 @@ pub(crate) struct Node {
     own: OwnNode,
     registrar: Registrar,
     opener: Opener,
-    deletion_authorizer: DeletionAuthorizer,
+    authorizer: Authorizer,
     reporter: DamageReporter,
     budget: ByteBudget,
     /// Limits concurrent reads, because the size of a read is unknown at first.

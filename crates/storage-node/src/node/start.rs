@@ -9,8 +9,7 @@ use tokio::sync::{Semaphore, watch};
 
 use super::{Node, OutDisk, Retry, ServingDisk, Slot};
 use crate::disk::{
-    Backend, ByteBudget, DeletionAuthorizer, Expected, NodeStore, OpenDisk, OpenFailure, Opener,
-    Problem,
+    Authorizer, Backend, ByteBudget, Expected, NodeStore, OpenDisk, OpenFailure, Opener, Problem,
 };
 use crate::duplicate_node;
 use crate::error::address_of;
@@ -63,7 +62,11 @@ pub(crate) async fn start(
         run,
         registrar,
         opener,
-        deletion_authorizer: DeletionAuthorizer::new(deps.ledger.clone(), deps.clock.clone()),
+        authorizer: Authorizer::new(
+            deps.ledger.clone(),
+            Arc::downgrade(&deps.cluster),
+            deps.clock.clone(),
+        ),
         reporter: DamageReporter {
             ledger: deps.ledger.clone(),
             entropy: deps.entropy.clone(),
@@ -278,7 +281,7 @@ impl Node {
             generation,
             self.options.health,
             self.budget.clone(),
-            self.deletion_authorizer.clone(),
+            self.authorizer.clone(),
         ));
         let scrubber = Scrubber {
             disk_id: store.disk_id(),
@@ -294,13 +297,7 @@ impl Node {
         let scrub = scrubber.start(self.options.scrub);
         let MovingOptions { bytes_per_second, pause } = self.options.moving;
         let mover = disk.tiered.map(|store| {
-            Mover {
-                store,
-                deletion_authorizer: self.deletion_authorizer.clone(),
-                bytes_per_second,
-                pause,
-            }
-            .start()
+            Mover { store, authorizer: self.authorizer.clone(), bytes_per_second, pause }.start()
         });
         ServingDisk::new(store, scrub, mover, location, epoch)
     }

@@ -10,9 +10,11 @@ pub use local::LocalNode;
 use std::sync::Arc;
 
 use custos_core::limits::GRPC_MESSAGE_BYTES_MAX;
-use custos_core::{DeletionAuthorization, DiskId, LogIndex, PlacementGroupId, ShardKey};
+use custos_core::{
+    DeletionAuthorization, DiskId, EvidenceId, LogIndex, PlacementGroupId, ShardKey,
+};
 use custos_ports::{ShardError, ShardStore};
-use custos_remote::access::Authorized;
+use custos_remote::access::{self, AccessControl, Authorized};
 use custos_remote::convert::ShardResponder;
 use custos_remote::failure::shard_error_to_status;
 use custos_remote::limits::SHARD_ITEMS_MAX;
@@ -20,7 +22,7 @@ use custos_wire::internal_v1 as v1;
 use custos_wire::internal_v1::shard_service_server::{ShardService, ShardServiceServer};
 use custos_wire::{ProtoField, WireError, parse_field};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Extensions, Request, Response, Status, Streaming};
 
 use crate::node::{Node, ServingDisk};
 
@@ -28,17 +30,42 @@ use crate::node::{Node, ServingDisk};
 #[derive(Clone)]
 pub struct ShardHandler {
     node: Arc<Node>,
+    /// False only in tests of the transport.
+    checks_writes: bool,
 }
 
 impl ShardHandler {
     pub(crate) fn new(node: Arc<Node>) -> Self {
-        Self { node }
+        Self { node, checks_writes: true }
+    }
+
+    #[cfg(feature = "fakes")]
+    pub(crate) fn unchecked(node: Arc<Node>) -> Self {
+        Self { node, checks_writes: false }
     }
 
     pub(crate) fn into_server(self) -> Authorized<ShardServiceServer<Self>> {
-        let cluster = self.node.cluster();
+        let deps = &self.node.deps;
+        let control =
+            AccessControl::new(self.node.cluster(), deps.ledger.clone(), deps.entropy.clone());
         let server = ShardServiceServer::new(self);
-        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), Some(cluster))
+        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), Some(control))
+    }
+
+    /// Rejects a storage node that has no slot in the placement group.
+    async fn check_reader(
+        &self,
+        caller: &Extensions,
+        placement_group: Option<u32>,
+        evidence_id: &[u8],
+    ) -> Result<(), WireError> {
+        let map = self.node.cluster().map();
+        let checked =
+            access::check_shard_reader(caller, &map, placement_group.map(PlacementGroupId));
+        if checked.is_err() {
+            access::record_rejection(caller, EvidenceId::from_slice(evidence_id)).await;
+        }
+        checked
     }
 
     async fn resolve_target(
@@ -73,6 +100,18 @@ fn failed(error: ShardError) -> Status {
     shard_error_to_status(&error)
 }
 
+/// Enters a write or deletion in the custody log if it was not authorized.
+async fn recorded(
+    caller: &Extensions,
+    evidence_id: Option<EvidenceId>,
+    result: Result<(), ShardError>,
+) -> Result<(), Status> {
+    if let Err(ShardError::NotAuthorized { .. }) = result {
+        access::record_rejection(caller, evidence_id).await;
+    }
+    result.map_err(failed)
+}
+
 /// Page size: 1 to 1000; 0 requests the maximum.
 fn page_items(asked: u32) -> usize {
     match asked as usize {
@@ -103,7 +142,8 @@ impl ShardService for ShardHandler {
         &self,
         request: Request<Streaming<v1::WriteRequest>>,
     ) -> Reply<v1::WriteResponse> {
-        self.receive(request.into_inner()).await.map(Response::new)
+        let (_, caller, stream) = request.into_parts();
+        self.receive(&caller, stream).await.map(Response::new)
     }
 
     type ReadStream = ReceiverStream<Result<v1::ReadResponse, Status>>;
@@ -112,15 +152,22 @@ impl ShardService for ShardHandler {
         &self,
         request: Request<v1::ReadRequest>,
     ) -> Result<Response<Self::ReadStream>, Status> {
-        self.send(request.into_inner()).await.map(Response::new)
+        let (_, caller, request) = request.into_parts();
+        let key = request.key.clone().unwrap_or_default();
+        self.check_reader(&caller, Some(key.placement_group), &key.evidence_id).await?;
+        self.send(request).await.map(Response::new)
     }
 
     async fn list(&self, request: Request<v1::ListRequest>) -> Reply<v1::ListResponse> {
-        self.list_evidence(request.into_inner()).await.map(Response::new)
+        let (_, caller, request) = request.into_parts();
+        self.check_reader(&caller, Some(request.placement_group), &request.evidence_id).await?;
+        self.list_evidence(request).await.map(Response::new)
     }
 
     async fn list_all(&self, request: Request<v1::ListAllRequest>) -> Reply<v1::ListAllResponse> {
-        self.list_disk(request.into_inner()).await.map(Response::new)
+        let (_, caller, request) = request.into_parts();
+        self.check_reader(&caller, request.placement_group, &[]).await?;
+        self.list_disk(request).await.map(Response::new)
     }
 
     async fn verify(&self, request: Request<v1::VerifyRequest>) -> Reply<v1::VerifyResponse> {
@@ -131,11 +178,12 @@ impl ShardService for ShardHandler {
     }
 
     async fn remove(&self, request: Request<v1::RemoveRequest>) -> Reply<v1::RemoveResponse> {
-        let request = request.into_inner();
+        let (_, caller, request) = request.into_parts();
         let (keys, authorization) = removal(&request)?;
         let placement_group = keys.first().map(|key| key.placement_group);
         let disk = self.resolve_target(request.target.as_ref(), placement_group).await?;
-        disk.store.remove(&keys, authorization).await.map_err(failed)?;
+        let removed = disk.store.remove(&keys, authorization).await;
+        recorded(&caller, keys.first().map(|key| key.evidence_id), removed).await?;
         Ok(Response::new(v1::RemoveResponse { responder: self.responder(&disk) }))
     }
 

@@ -4,9 +4,9 @@ use custos_remote::payload::{PayloadAssembly, PayloadError};
 use custos_wire::WireError;
 use custos_wire::internal_v1::{WriteRequest, WriteResponse, write_request::Message};
 use tokio::time::timeout;
-use tonic::{Status, Streaming};
+use tonic::{Extensions, Status, Streaming};
 
-use super::{ShardHandler, failed};
+use super::{ShardHandler, failed, recorded};
 use crate::limits::WRITE_MESSAGE_TIMEOUT;
 
 impl ShardHandler {
@@ -14,6 +14,7 @@ impl ShardHandler {
     /// if the caller sends nothing for a while.
     pub(super) async fn receive(
         &self,
+        caller: &Extensions,
         mut stream: Streaming<WriteRequest>,
     ) -> Result<WriteResponse, Status> {
         let head = match next(&mut stream).await? {
@@ -34,7 +35,11 @@ impl ShardHandler {
             }
         }
         let payload = assembly.finish().map_err(bad_payload)?;
-        let shard = head.into_shard(payload);
+        let mut shard = head.into_shard(payload);
+        if self.checks_writes {
+            let authorized = disk.store.authorize_write(&mut shard).await;
+            recorded(caller, Some(shard.key.evidence_id), authorized).await?;
+        }
         disk.store.write_reserved(shard, reservation).await.map_err(failed)?;
         Ok(WriteResponse { responder: self.responder(&disk) })
     }

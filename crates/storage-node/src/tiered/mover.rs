@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::TieredStore;
-use crate::disk::DeletionAuthorizer;
+use crate::disk::Authorizer;
 use crate::scrub::Pace;
 
 /// Shards per page.
@@ -22,7 +22,7 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Moves cold shards from the directory to the bucket, in rounds.
 pub(crate) struct Mover {
     pub(crate) store: Arc<TieredStore>,
-    pub(crate) deletion_authorizer: DeletionAuthorizer,
+    pub(crate) authorizer: Authorizer,
     /// Rate in bytes per second.
     pub(crate) bytes_per_second: u64,
     /// Pause between two rounds.
@@ -120,7 +120,7 @@ impl Run {
                 }
                 let index = match cited {
                     Some(index) => index,
-                    None => self.mover.deletion_authorizer.newest_entry(&**store.hot()).await?,
+                    None => self.mover.authorizer.newest_entry(&**store.hot()).await?,
                 };
                 cited = Some(index);
                 self.record_outcome(entry, move_one(&store, entry, index).await)?;

@@ -1,12 +1,12 @@
 //! Tests of a tiered disk with two directories instead of a bucket.
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use custos_core::{DiskId, EvidenceId, LogIndex, Timestamp};
 use custos_ports::fakes::conformance;
-use custos_ports::fakes::{FixedClock, MemoryLedger};
+use custos_ports::fakes::{FixedClock, MemoryCluster, MemoryLedger};
 use custos_ports::{
     DeletionAuthorization, RemovalReason, ShardError, ShardKey, ShardStore, ShardWrite,
 };
@@ -14,7 +14,7 @@ use custos_shardstore::{LocalDisk, OpenMode, Options};
 
 use super::mover::MoverProgress;
 use super::{Mover, TieredStore};
-use crate::disk::{Backend, DeletionAuthorizer};
+use crate::disk::{Authorizer, Backend};
 
 const NOW_MS: i64 = 1_800_000_000_000;
 const DAY_MS: i64 = 86_400_000;
@@ -53,8 +53,9 @@ impl Parts {
     fn mover(&self) -> Mover {
         Mover {
             store: self.store.clone(),
-            deletion_authorizer: DeletionAuthorizer::new(
+            authorizer: Authorizer::new(
                 Arc::new(MemoryLedger::new(now())),
+                Weak::<MemoryCluster>::new(),
                 Arc::new(FixedClock(now())),
             ),
             bytes_per_second: u64::MAX / 4,

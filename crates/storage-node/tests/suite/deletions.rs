@@ -3,13 +3,17 @@
 
 use std::sync::Arc;
 
+use custos_codec::{
+    ChunkEncoder, ChunkLayout, DataKey, EvidenceManifest, ManifestEntry, Sha256Midstate,
+};
 use custos_core::records::{
     ApproveDisposition, Classification, ConfirmClock, CreateDisposition, ExecuteDisposition,
     OrgUnit, Person, Record, RecordsCommand, UpdateOrgUnit, UpdatePerson,
 };
 use custos_core::{
-    Actor, Blake3Hash, ChunkSize, Descriptor, ErasureProfile, EvidenceId, EvidenceKind, LogIndex,
-    PlacementGroupId, Role, Salt, SealedParts, Sha256Hash, ShardWrite, Timestamp, UploadKey,
+    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, ErasureProfile, EvidenceId, EvidenceKind,
+    LogIndex, PlacementGroupId, Role, Salt, SealedParts, Sha256Hash, ShardSlot, ShardWrite,
+    Timestamp, UploadKey,
 };
 use custos_ledger::{Command, Outcome, Query, QueryResponse};
 use custos_ports::fakes::MemoryLedger;
@@ -65,12 +69,23 @@ async fn abort(ledger: &MemoryLedger, evidence_id: EvidenceId) -> LogIndex {
 }
 
 async fn seal(ledger: &MemoryLedger, evidence_id: EvidenceId) -> LogIndex {
+    let head = ManifestEntry { salt: SEALED_ATTEMPT, digest: Blake3Hash([3; 32]) };
+    seal_with(ledger, evidence_id, 10, head).await
+}
+
+async fn seal_with(
+    ledger: &MemoryLedger,
+    evidence_id: EvidenceId,
+    size: u64,
+    head: ManifestEntry,
+) -> LogIndex {
     open_upload(ledger, evidence_id).await;
     let parts = SealedParts {
-        size: 10,
+        size,
         blake3: Blake3Hash([1; 32]),
         sha256: Sha256Hash([2; 32]),
-        head_salt: Some(SEALED_ATTEMPT),
+        head_salt: Some(head.salt),
+        manifest_root: head.digest,
         missing_shards: 0,
     };
     submit(ledger, &developer(), Command::Seal { evidence_id, parts }).await;
@@ -166,9 +181,26 @@ async fn assert_rejected(
     store.read(&key, None).await.expect("the shard still exists");
 }
 
-fn attempt(evidence_id: EvidenceId, number: u64, salt: Salt) -> ShardWrite {
-    let write = shard_of(evidence_id, number, 1000);
-    ShardWrite { key: ShardKey { salt, ..write.key }, ..write }
+/// Returns the first shard of an attempt to write a chunk of evidence 2, and its entry.
+fn attempt(chunk: u32, salt: u8) -> (ShardWrite, ManifestEntry) {
+    let (chunk, salt, profile) = (ChunkIndex(chunk), Salt([salt; 16]), ErasureProfile::P2_1);
+    let mut buffer = vec![0; ChunkLayout::new(profile, ChunkSize::MIN.bytes()).total_len()];
+    let mut encoder =
+        ChunkEncoder::new(&DataKey::new([1; 32]), id(2), chunk, ChunkSize::MIN, profile, salt);
+    encoder.push(b"some video", &mut buffer);
+    let sealed = encoder.finish(Sha256Midstate::ZERO, &mut buffer);
+    buffer.truncate(sealed.layout.shard_len());
+    let write = shard_of(id(2), 0, 1);
+    let key = ShardKey { chunk, salt, slot: ShardSlot(0), ..write.key };
+    (
+        ShardWrite {
+            key,
+            header: sealed.headers[0].clone().into(),
+            payload: buffer.into(),
+            ..write
+        },
+        sealed.entry,
+    )
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -180,17 +212,18 @@ async fn i3_a_deletion_needs_a_matching_custody_log_entry() {
     let write = shard_of(id(1), 0, 1000);
     store.write(write.clone()).await.expect("written");
     use RemovalReason::{AbortedUpload, Disposition, Moved, SupersededAttempt};
-    for (reason, index, expected) in [
-        (AbortedUpload, sealed, "is sealed, not upload-aborted"),
-        (AbortedUpload, LogIndex(9_999), "the custody log has no entry 9999"),
-        (AbortedUpload, LogIndex(u64::MAX), "the custody log has no entry"),
-        (SupersededAttempt, aborted, "is upload-aborted, not sealed"),
-        (SupersededAttempt, sealed, "is not about 01010101"),
-        (Moved, aborted, "no custody log entry authorizes the removal of a moved shard"),
-        (Disposition, aborted, "is upload-aborted, not disposition-executed"),
-        (Disposition, sealed, "is sealed, not disposition-executed"),
+    for (reason, index) in [
+        (AbortedUpload, sealed),
+        (AbortedUpload, LogIndex(9_999)),
+        (AbortedUpload, LogIndex(u64::MAX)),
+        (SupersededAttempt, aborted),
+        (SupersededAttempt, sealed),
+        (Moved, aborted),
+        (Disposition, aborted),
+        (Disposition, sealed),
     ] {
-        assert_rejected(&*store, write.key, authorization(reason, index), expected).await;
+        let expected = format!("authorizes only aborted-upload, by entry {aborted}");
+        assert_rejected(&*store, write.key, authorization(reason, index), &expected).await;
     }
     let valid = authorization(AbortedUpload, aborted);
     let mixed = store.remove(&[write.key, shard_of(id(2), 0, 1000).key], valid).await;
@@ -202,49 +235,52 @@ async fn i3_a_deletion_needs_a_matching_custody_log_entry() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn i3_the_last_and_the_sealed_attempt_of_a_chunk_are_kept() {
+async fn i3_an_attempt_is_deleted_only_if_the_sealed_manifest_names_another() {
     let rig = Rig::new();
     let (node, store) = start(&rig).await;
-    let sealed = seal(&rig.ledger.records, id(2)).await;
+    let [first, second, decoy] = [attempt(0, 1), attempt(1, 2), attempt(1, 3)];
+    let manifest_with = |entry| {
+        let chunks = [first.1, entry].map(|it| (it, custos_codec::ChainingValue([0; 32])));
+        let bytes =
+            EvidenceManifest::encode(&DataKey::new([1; 32]), id(2), SEALED_ATTEMPT, &chunks);
+        let key = ShardKey { chunk: ChunkIndex::MANIFEST, salt: SEALED_ATTEMPT, ..first.0.key };
+        ShardWrite { key, header: Default::default(), payload: bytes.into(), ..first.0.clone() }
+    };
+    let (manifest, forged) = (manifest_with(second.1), manifest_with(decoy.1));
+    for write in [&first.0, &second.0, &decoy.0, &forged] {
+        store.write(write.clone()).await.expect("written");
+    }
+    let head = ManifestEntry::of_manifest(SEALED_ATTEMPT, &manifest.payload);
+    let sealed = seal_with(&rig.ledger.records, id(2), 9 << 20, head).await;
     let authorization = authorization(RemovalReason::SupersededAttempt, sealed);
-    let [one, two, head] = [Salt([1; 16]), Salt([2; 16]), SEALED_ATTEMPT].map(|salt| {
-        let write = attempt(id(2), 0, salt);
-        (write.key, write)
-    });
-    store.write(one.1).await.expect("written");
-    store.write(two.1).await.expect("written");
-    // The removal of both would leave no attempt, so both are kept.
-    store.remove(&[one.0, two.0], authorization).await.expect("both kept");
-    store.read(&two.0, None).await.expect("kept");
-    store.remove(&[two.0], authorization).await.expect("removed");
-    assert!(store.read(&two.0, None).await.is_err());
-    store.remove(&[one.0], authorization).await.expect("kept");
-    store.read(&one.0, None).await.expect("kept");
-    store.write(head.1).await.expect("written");
-    assert_rejected(&*store, head.0, authorization, "the seal names this attempt").await;
-    store.remove(&[one.0], authorization).await.expect("removed");
-    assert!(store.read(&one.0, None).await.is_err());
+    for key in [second.0.key, decoy.0.key] {
+        store.remove(&[key], authorization).await.expect_err("a forged manifest proves nothing");
+    }
+
+    store.write(manifest.clone()).await.expect("it replaces the forged one");
+    for key in [first.0.key, second.0.key, manifest.key] {
+        assert_rejected(&*store, key, authorization, "the sealed manifest names this").await;
+        store.remove(&[decoy.0.key, key], authorization).await.expect_err("rejected as a whole");
+    }
+    store.remove(&[decoy.0.key], authorization).await.expect("removed");
+    assert!(matches!(store.read(&decoy.0.key, None).await, Err(ShardError::NotFound { .. })));
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn i3_concurrent_deletions_of_two_attempts_keep_one() {
+async fn i3_only_the_sealed_shard_replaces_another_under_its_key() {
     let rig = Rig::new();
     let (node, store) = start(&rig).await;
-    let sealed = seal(&rig.ledger.records, id(2)).await;
-    let authorization = authorization(RemovalReason::SupersededAttempt, sealed);
-    for number in 0..20 {
-        let writes = [Salt([1; 16]), Salt([2; 16])].map(|salt| attempt(id(2), number, salt));
-        for write in &writes {
-            store.write(write.clone()).await.expect("written");
-        }
-        let [one, two] = writes.map(|write| [write.key]);
-        let (first, second) =
-            tokio::join!(store.remove(&one, authorization), store.remove(&two, authorization));
-        first.and(second).expect("removed or kept");
-        let kept = [store.read(&one[0], None).await, store.read(&two[0], None).await];
-        assert_eq!(kept.iter().filter(|read| read.is_ok()).count(), 1, "shard {number}");
-    }
+    let (genuine, head) = attempt(0, 1);
+    let forged = ShardWrite { payload: vec![0; genuine.payload.len()].into(), ..genuine.clone() };
+    open_upload(&rig.ledger.records, id(2)).await;
+    store.write(forged.clone()).await.expect("written");
+    assert!(matches!(store.write(genuine.clone()).await, Err(ShardError::Conflict { .. })));
+
+    seal_with(&rig.ledger.records, id(2), 10, head).await;
+    store.write(genuine.clone()).await.expect("replaced");
+    assert!(matches!(store.write(forged).await, Err(ShardError::Conflict { .. })));
+    assert_eq!(store.read(&genuine.key, None).await.expect("read").payload, genuine.payload);
     node.shutdown().await;
 }
 
@@ -270,7 +306,7 @@ async fn i8_sealed_shards_are_deleted_by_a_disposition_after_the_retention_on_th
     let executed = dispose(ledger, id(2)).await;
     // The entry before it belongs to the disposition, not to the evidence.
     let other = authorization(RemovalReason::Disposition, LogIndex(executed.0 - 1));
-    assert_rejected(&*store, key, other, "is not about").await;
+    assert_rejected(&*store, key, other, "authorizes only disposition").await;
     let authorization = authorization(RemovalReason::Disposition, executed);
     assert_rejected(&*store, key, authorization, "this disk retains it until").await;
 
@@ -296,7 +332,7 @@ async fn i3_i8_a_restored_ledger_authorizes_no_destruction_until_it_is_confirmed
 
     let restore = Command::RestoreLedger { token: [9; 16], source: "backup 7".to_owned() };
     submit(ledger, &Actor::system(), restore).await;
-    assert_rejected(&*store, key, authorization, "was restored from backup 7").await;
+    assert_rejected(&*store, key, authorization, "was restored from a backup").await;
     confirm_clock(ledger).await;
     store.remove(&[key], authorization).await.expect("removed");
     node.shutdown().await;
@@ -315,11 +351,11 @@ async fn i8_an_authorization_of_a_forged_ledger_is_rejected() {
     seal(&forged, id(2)).await;
     let executed = dispose(&forged, id(2)).await;
     let authorization = authorization(RemovalReason::Disposition, executed);
-    assert_rejected(&*store, key, authorization, "custody log has no entry").await;
+    assert_rejected(&*store, key, authorization, "authorizes only superseded-attempt").await;
     // The real custody log has another entry at this index.
     for number in 0..=u8::try_from(executed.0).expect("few entries") {
         seal(&rig.ledger.records, id(100 + number)).await;
     }
-    assert_rejected(&*store, key, authorization, "not disposition-executed").await;
+    assert_rejected(&*store, key, authorization, "authorizes only superseded-attempt").await;
     node.shutdown().await;
 }

@@ -151,18 +151,30 @@ async fn an_invalid_write_is_rejected_and_not_stored() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn i8_storage_nodes_and_people_cannot_read_shards() {
+async fn i8_people_and_storage_nodes_without_a_slot_cannot_read_shards() {
     let rig = Rig::new();
     let caller = Caller::new(&rig).await;
     let authority = &caller.remote.authority;
+    let request = |placement_group| ListAllRequest {
+        target: Some(caller.target.to_proto()),
+        placement_group,
+        ..Default::default()
+    };
+    // The node reads the map with the placement group.
+    caller.client.clone().list_all(request(Some(0))).await.expect("a gateway may");
     for tls in [
         authority.node("s2", &[NodeRole::Storage, NodeRole::Ledger]),
         authority.client("li.na", Role::Developer),
         authority.client("station-1", Role::Station),
     ] {
         let mut client = client(&caller.remote, tls).await;
-        let response = client.list_all(ListAllRequest::default()).await;
-        assert_status(response, Code::PermissionDenied, "must name a node with the role gateway");
+        let response = client.list_all(request(Some(0))).await;
+        assert_status(response, Code::PermissionDenied, "client_certificate");
+    }
+    let mut holder = client(&caller.remote, authority.node("a", &[NodeRole::Storage])).await;
+    holder.list_all(request(Some(0))).await.expect("it has a slot");
+    for other in [Some(1), None] {
+        assert_status(holder.list_all(request(other)).await, Code::PermissionDenied, "has no slot");
     }
     caller.remote.node.shutdown().await;
 }

@@ -7,20 +7,18 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use custos_core::{
-    ChunkIndex, ClusterMap, CustodyAction, CustodyEntry, DeletionAuthorization, DiskId, DiskReport,
-    Epoch, ErasureProfile, EvidenceId, FailureDomain, Labels, NodeRole, Parameters,
-    PlacementGroupId, PlacementGroupRecord, Quarantined, ShardEntry, ShardKey, ShardPage,
-    ShardRead, ShardWrite,
+    ChunkIndex, ClusterMap, DeletionAuthorization, DiskId, DiskReport, Epoch, ErasureProfile,
+    EvidenceId, FailureDomain, Labels, NodeRole, PlacementGroupId, PlacementGroupRecord,
+    Quarantined, ShardEntry, ShardKey, ShardPage, ShardRead, ShardWrite,
 };
-use custos_ledger::{Command, EntryPage, Envelope, ListEntries, Outcome, Query, QueryResponse};
+use custos_ledger::{Command, Envelope, Outcome, Query, QueryResponse, ShardPolicy};
 use custos_ports::fakes::conformance;
 use custos_ports::{Cluster, Ledger, LedgerError, ShardError, ShardStore};
 use custos_remote::fakes::{TestAuthority, TestServer};
 use custos_remote::{Channels, ClusterOptions, ClusterPeers};
 use custos_storage_node::{StorageDeps, StorageNode, StorageNodeHandle};
-use parking_lot::Mutex;
 
-use crate::rig::{Rig, TestLedger, now, shard};
+use crate::rig::{Rig, TestLedger, shard};
 
 /// A node with a gRPC server, and the connections of another process.
 pub(crate) struct Remote {
@@ -31,7 +29,7 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    /// Starts node `a` with three disks.
+    /// Starts node `a` with three disks. `tests/tests/attacks.rs` tests the checks of writes.
     pub(crate) async fn start(rig: &Rig, ledger: Arc<dyn Ledger>) -> Self {
         let options = rig.options("a", 3);
         let deps = StorageDeps {
@@ -41,7 +39,7 @@ impl Remote {
         };
         let node = StorageNode::start(options, deps).await.expect("started");
         let authority = TestAuthority::new();
-        let service = node.service();
+        let service = node.unchecked_service();
         let server =
             TestServer::start(authority.server(), |mut server| server.add_service(service));
         rig.submit(Command::RegisterNode {
@@ -71,8 +69,6 @@ fn peers(rig: &Rig, ledger: Arc<dyn Ledger>, channels: Option<Channels>) -> Clus
 /// A ledger with the placement groups and the authorization that the conformance tests use.
 struct PermissiveLedger {
     inner: Arc<TestLedger>,
-    /// The evidence of the authorization.
-    evidence_id: Mutex<EvidenceId>,
 }
 
 impl PermissiveLedger {
@@ -95,27 +91,14 @@ impl Ledger for PermissiveLedger {
     }
 
     async fn query(&self, query: Query) -> Result<QueryResponse, LedgerError> {
-        let cited = conformance::AUTHORIZATION.ledger_index;
-        let entries = matches!(&query, Query::Entries(ListEntries { from, .. }) if *from == cited);
         match self.inner.query(query).await? {
             QueryResponse::ClusterMap(Some(map)) => {
                 let map = ClusterMap { placement_groups: Self::placement_groups(Epoch(1)), ..*map };
                 Ok(QueryResponse::ClusterMap(Some(Box::new(map))))
             }
-            QueryResponse::Entries(EntryPage { .. }) if entries => {
-                Ok(QueryResponse::Entries(EntryPage {
-                    items: vec![CustodyEntry {
-                        index: cited,
-                        time: now(),
-                        action: CustodyAction::UploadAborted,
-                        evidence_id: Some(*self.evidence_id.lock()),
-                        actor: None,
-                        parameters: Parameters::default(),
-                        record: None,
-                        leaf: Vec::new(),
-                    }],
-                    next: None,
-                }))
+            QueryResponse::ShardPolicy(policy) => {
+                let deletion = Some(conformance::AUTHORIZATION);
+                Ok(QueryResponse::ShardPolicy(ShardPolicy { deletion, ..policy }))
             }
             other => Ok(other),
         }
@@ -125,23 +108,19 @@ impl Ledger for PermissiveLedger {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_disk_conforms_in_the_same_process_and_over_the_network() {
     let rig = Rig::new();
-    let ledger = Arc::new(PermissiveLedger {
-        inner: rig.ledger.clone(),
-        evidence_id: Mutex::new(EvidenceId::from_bytes([0; 16])),
-    });
+    let ledger = Arc::new(PermissiveLedger { inner: rig.ledger.clone() });
     let remote = Remote::start(&rig, ledger.clone()).await;
     let in_process = remote.node.stores()[0].1.clone();
     let over_network = remote.peers.store(remote.disk(1));
     for store in [in_process, over_network] {
-        conformance::check(Arc::new(AuthorizedStore { store, ledger: ledger.clone() })).await;
+        conformance::check(Arc::new(AuthorizedStore { store })).await;
     }
     remote.node.shutdown().await;
 }
 
-/// Splits removals by evidence item and authorizes each of them in the ledger.
+/// Splits removals by evidence item, because an authorization covers only one.
 struct AuthorizedStore {
     store: Arc<dyn ShardStore>,
-    ledger: Arc<PermissiveLedger>,
 }
 
 #[async_trait]
@@ -207,8 +186,7 @@ impl ShardStore for AuthorizedStore {
         for key in keys {
             by_evidence.entry(key.evidence_id).or_default().push(*key);
         }
-        for (evidence_id, keys) in by_evidence {
-            *self.ledger.evidence_id.lock() = evidence_id;
+        for keys in by_evidence.into_values() {
             self.store.remove(&keys, authorization).await?;
         }
         Ok(())
