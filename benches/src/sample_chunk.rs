@@ -42,6 +42,7 @@ impl SampleChunk {
                     cv: custos_codec::ChainingValue([0; 32]),
                     root_if_only: custos_core::Blake3Hash([0; 32]),
                 },
+                entry: custos_codec::ManifestEntry::of_manifest(Salt([0; 16]), &[]),
                 headers: Vec::new(),
             },
         };

@@ -2,6 +2,7 @@
 
 import importlib
 import re
+import subprocess
 import uuid
 
 import grpc
@@ -30,7 +31,7 @@ def expect(call, *expected):
     raise AssertionError(f"not rejected with {expected}")
 
 
-def rejected(method, request, *expected):
+def call(method, request):
     service, name = method.split("/")
     module = messages(service)
     message = json_format.ParseDict(request, getattr(module, name + "Request")())
@@ -38,7 +39,7 @@ def rejected(method, request, *expected):
         "/custos.v1." + method,
         request_serializer=lambda it: it.SerializeToString(),
         response_deserializer=getattr(module, name + "Response").FromString)
-    expect(lambda: stub(message), *expected)
+    return stub(message)
 
 
 new = lambda **fields: {"request_id": str(uuid.uuid4()), **fields}
@@ -69,8 +70,31 @@ for method, request, *expected in [
      "ABORTED", "REVISION_MISMATCH", "etag"),
     ("RetentionService/CreateHold", new(reason="HOLD_REASON_LITIGATION", target={"case": "none"}),
      "NOT_FOUND", "NOT_FOUND", "target"),
+    ("CustodyLogService/ListEntries", {"record": "org_unit/traffic"}, "INVALID_ARGUMENT", "INVALID_VALUE", "record"),
+    ("EvidenceService/ListNotes", {"evidence": str(uuid.uuid4())}, "NOT_FOUND", "NOT_FOUND", "evidence"),
+    ("EvidenceService/CheckRecording", {}, "INVALID_ARGUMENT", "FIELD_REQUIRED", "recording"),
+    ("DirectoryService/IssueCertificate", {}, "INVALID_ARGUMENT", "FIELD_REQUIRED", "name"),
+    *(("DirectoryService/UpdateOrgUnit", new(org_unit={"id": "traffic", "title": "x"}, update_mask=mask, etag=etag), *rest)
+      for mask, etag, *rest in [
+          ("title", "", "INVALID_ARGUMENT", "FIELD_REQUIRED", "etag"),
+          ("title", "1", "ABORTED", "REVISION_MISMATCH", "etag"),
+          ("title", "9", "ABORTED", "REVISION_MISMATCH", "etag"),
+          ("name", "2", "INVALID_ARGUMENT", "INVALID_VALUE", "update_mask")]),
 ]:
-    rejected(method, request, *expected)
+    expect(lambda: call(method, request), *expected)
+
+# A partial update keeps the other fields, and its retry returns the first result, also after later changes.
+evidence = call("EvidenceService/ListEvidence", {}).evidence[0]
+update = lambda etag, **fields: new(evidence=evidence.id, etag=etag, reason="typo", descriptor=fields, update_mask=",".join(fields))
+request = update(evidence.metadata.revision.etag, location="North Gate")
+first = call("EvidenceService/UpdateEvidence", request)
+second = call("EvidenceService/UpdateEvidence", update(first.metadata.revision.etag, note="seen"))
+assert (second.metadata.descriptor.location, second.metadata.descriptor.note) == ("North Gate", "seen")
+assert call("EvidenceService/UpdateEvidence", request) == first
+
+custos = lambda *arguments: subprocess.run(["custos", *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+assert "North Gate" in custos("show", evidence.id) and "North Gate" in custos("ls", "-l")
+assert '"reason":"LEGAL_HOLD_ACTIVE"' in custos("dispose", "propose", evidence.id, "--reason", "old", "--json")
 
 uploads = messages("UploadService")
 start = uploads.UploadStart(upload_key=bytes(32), descriptor=messages("EvidenceService").Descriptor(kind=1))

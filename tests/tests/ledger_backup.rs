@@ -93,7 +93,7 @@ fn a_lost_ledger_is_restored_with_everything_before_its_backup() {
     assert_eq!(number(&second, "custody_size"), entries + 1);
     let (late_id, late) = put_some(&cli, &scratch, "late", 1).remove(0);
     let verify = ["cluster", "backup", "verify", "--from", to];
-    assert!(cli.run_json_lines(&verify).iter().all(|backup| backup["whole"] == true));
+    assert!(cli.run_json_lines(&verify).iter().all(|backup| backup["intact"] == true));
 
     for member in &mut group.members {
         member.daemon.kill9();

@@ -5,7 +5,7 @@ use std::{
 
 use custos_backup::BackupError;
 use custos_client::ClientError;
-use custos_core::{ErrorKind, EvidenceId, Rejection, Rule};
+use custos_core::{ErrorKind, EvidenceId, Rejection, RejectionCode, Rule};
 
 use crate::{
     cluster::NameError, interrupt::Signal, output_file::OutputError, policy_file::PolicyFileError,
@@ -117,6 +117,16 @@ impl CliError {
             Self::About { source, .. } => source.rule(),
             Self::Descriptor(rejection) => Some(rejection.rule),
             Self::PolicyFile { .. } => Some(PolicyFileError::RULE),
+            _ => None,
+        }
+    }
+
+    /// Returns the reason of a rejection.
+    pub(crate) fn code(&self) -> Option<RejectionCode> {
+        match self {
+            Self::Client(ClientError::Server(error)) => error.code,
+            Self::About { source, .. } => source.code(),
+            Self::Descriptor(rejection) => Some(rejection.code),
             _ => None,
         }
     }

@@ -10,7 +10,9 @@ pub(crate) fn line(error: &CliError, format: OutputFormat) -> String {
         OutputFormat::Human => format!("custos: {}", printable::lines(&error.to_string())),
         OutputFormat::Json => {
             let rule = error.rule().map(|rule| rule.name());
-            error_object(error.kind(), rule, error.field(), &error.to_string()).to_string()
+            let mut object = error_object(error.kind(), rule, error.field(), &error.to_string());
+            object["error"]["reason"] = json!(error.code().map(|code| code.name()));
+            object.to_string()
         }
     }
 }

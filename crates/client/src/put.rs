@@ -86,7 +86,7 @@ pub struct PutReport {
     pub retries: u32,
 }
 
-/// Returns an upload key for evidence that is new although the same file was put before.
+/// Returns an upload key for evidence that is new although the same file was uploaded before.
 #[must_use]
 pub fn random_upload_key() -> UploadKey {
     let mut key = [0; 32];
@@ -95,7 +95,7 @@ pub fn random_upload_key() -> UploadKey {
 }
 
 /// Derives the upload key of a file from its path, size, modification time and descriptor. A client
-/// that crashed finds its upload again, and a file that was put before returns its first receipt.
+/// that crashed finds its upload again, and a file that was uploaded before returns its first receipt.
 #[must_use]
 pub fn upload_key_of(path: &Path, metadata: &Metadata, descriptor: &Descriptor) -> UploadKey {
     let mut hasher = blake3::Hasher::new_derive_key("custos.v1 upload key of a file");

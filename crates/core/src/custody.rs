@@ -18,7 +18,7 @@ named_enum!(
         DamageFound = "damage-found",
         DamageRepaired = "damage-repaired",
         /// A unit, person, recorder or station was registered or updated.
-        RegisterChanged = "register-changed",
+        DirectoryChanged = "directory-changed",
         PolicySet = "policy-set",
         /// Cluster time was confirmed after a large step.
         ClockConfirmed = "clock-confirmed",
@@ -31,7 +31,7 @@ named_enum!(
         Assigned = "assigned",
         Noted = "noted",
         /// The descriptor of evidence was updated.
-        Described = "described",
+        EvidenceUpdated = "evidence-updated",
         Related = "related",
         /// Evidence or a case was classified, or a lower classification was requested.
         Classified = "classified",
@@ -42,7 +42,7 @@ named_enum!(
         /// The release of a hold needs a second approval.
         HoldReleaseRequested = "hold-release-requested",
         HoldReleased = "hold-released",
-        GrantApplied = "grant-applied",
+        GrantRequested = "grant-requested",
         GrantApproved = "grant-approved",
         GrantDenied = "grant-denied",
         GrantRevoked = "grant-revoked",

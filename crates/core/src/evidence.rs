@@ -141,6 +141,15 @@ pub struct EvidenceSummary {
 }
 
 impl EvidenceSummary {
+    /// Returns the descriptor with all corrections that the reader may know.
+    #[must_use]
+    pub fn current_descriptor(&self) -> &Descriptor {
+        match self.metadata.as_ref().map(|it| &it.record) {
+            Some(Record::Evidence(it)) => it.descriptor.as_ref().unwrap_or(&self.descriptor),
+            _ => &self.descriptor,
+        }
+    }
+
     /// Whether the evidence belongs to no case. `None` if the reader may not know.
     #[must_use]
     pub fn unassigned(&self) -> Option<bool> {

@@ -7,9 +7,9 @@ use prometheus_client::{
 #[derive(Debug, Clone, Default)]
 pub struct GatewayMetrics {
     /// Acknowledged plaintext bytes.
-    pub ingest_bytes: Counter,
+    pub upload_bytes: Counter,
     /// Acknowledged chunks.
-    pub ingest_chunks: Counter,
+    pub upload_chunks: Counter,
     /// Sealed evidence.
     pub sealed: Counter,
     /// Uploads in progress.
@@ -50,8 +50,8 @@ impl GatewayMetrics {
             registry.register(name, help, gauge.clone());
         }
         for (name, help, counter) in [
-            ("ingest_bytes", "Acknowledged plaintext bytes", &self.ingest_bytes),
-            ("ingest_chunks", "Acknowledged chunks", &self.ingest_chunks),
+            ("upload_bytes", "Acknowledged plaintext bytes", &self.upload_bytes),
+            ("upload_chunks", "Acknowledged chunks", &self.upload_chunks),
             ("sealed", "Sealed evidence", &self.sealed),
             ("missing_shards", "Shards missing at acknowledgement", &self.missing_shards),
             ("playback_bytes", "Plaintext bytes that were streamed", &self.playback_bytes),

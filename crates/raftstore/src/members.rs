@@ -299,7 +299,7 @@ fn change_error(error: &RaftError<u64, ClientWriteError<u64, GroupNode>>) -> Led
 }
 
 fn rejected(code: RejectionCode, reason: String) -> LedgerError {
-    Rejection::new(code, Rule::I6, "node", reason).into()
+    Rejection::new(code, Rule::I6, "member", reason).into()
 }
 
 fn unknown_member(id: LedgerMemberId) -> LedgerError {

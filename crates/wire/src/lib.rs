@@ -12,8 +12,8 @@ mod error;
 mod proto_field;
 
 pub use convert::{
-    CommandParts, CommandRequest, GetRequest, ListRequest, PublicCommand, Resource, parse_etag,
-    parse_request_id,
+    CommandParts, CommandRequest, GetRequest, ListRequest, PartialUpdate, PublicCommand, Resource,
+    parse_etag, parse_request_id,
 };
 pub use error::WireError;
 pub use proto_field::{FieldError, ProtoField, parse_field};

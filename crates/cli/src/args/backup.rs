@@ -34,7 +34,7 @@ const VERIFY_HELP: &str = "\
 Reads every file and compares its hash. The exit code is 5 if a file is damaged. To
 repair it, remove it from LOCATION/files and make a new backup.
 
-JSON, one line per backup, oldest first: name, files, bytes, whole, damage (a list of
+JSON, one line per backup, oldest first: name, files, bytes, intact, damage (a list of
 messages).";
 
 #[derive(Debug, Args)]

@@ -26,7 +26,7 @@ pub(crate) enum NodeCommand {
     /// List the storage nodes
     #[command(after_help = LS_HELP)]
     Ls,
-    /// Make the certificates of a storage node or gateway worthless
+    /// Revoke the certificates of a storage node or gateway
     #[command(after_help = REVOKE_HELP)]
     Revoke {
         /// Role and name, such as gateway/gateway-2

@@ -267,7 +267,7 @@ async fn verify(from: &str, only: Option<&str>, console: &Console) -> Result<()>
             "name": name.as_str(),
             "files": manifest.map(|it| it.files.len()),
             "bytes": manifest.map(BackupManifest::bytes),
-            "whole": backup.damage.is_empty(),
+            "intact": backup.damage.is_empty(),
             "damage": backup.damage,
         });
         let lines = match manifest {

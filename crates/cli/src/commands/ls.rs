@@ -25,7 +25,7 @@ pub(super) async fn run(session: &Session<'_>, args: LsArgs) -> Result<()> {
 }
 
 fn row(evidence: &EvidenceSummary, is_long: bool) -> Row {
-    let descriptor = &evidence.descriptor;
+    let descriptor = evidence.current_descriptor();
     // Evidence can be assigned to another case than its descriptor names.
     let (case, stage) = match evidence.metadata.as_ref().map(|it| &it.record) {
         Some(Record::Evidence(it)) => (&it.case, it.stage),

@@ -224,7 +224,7 @@ fn lines(file: &str, report: &PutReport, unassigned: Option<bool>) -> Vec<String
         fields.push(("  unassigned", note.to_owned()));
     }
     if receipt.already_sealed {
-        let note = "this file was put before; use --again to create new evidence";
+        let note = "this file was uploaded before; use --again to create new evidence";
         fields.push(("  note", note.to_owned()));
     } else if report.resumed_from > 0 {
         fields.push(("  resumed", format!("from byte {}", units::grouped(report.resumed_from))));

@@ -17,7 +17,7 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
 }
 
 fn fields(evidence: &EvidenceSummary) -> Fields {
-    let descriptor = &evidence.descriptor;
+    let descriptor = evidence.current_descriptor();
     let recording = match (&descriptor.recording, descriptor.sequence) {
         (Some(recording), Some(number)) => format!("{recording}, segment {number}"),
         (recording, _) => recording.or_dash(),
@@ -59,8 +59,12 @@ fn fields(evidence: &EvidenceSummary) -> Fields {
         let late = format!("{count} were not yet written when their chunk was acknowledged");
         fields.push(("late shards", late));
     }
-    if !evidence.missing_fields.is_empty() {
-        fields.push(("missing", evidence.missing_fields.join(", ")));
+    if *descriptor != evidence.descriptor {
+        fields.push(("corrected", "yes; --json also shows the sealed descriptor".to_owned()));
+    }
+    let missing = descriptor.missing_fields();
+    if !missing.is_empty() {
+        fields.push(("missing", missing.join(", ")));
     }
     if let Some(metadata) = &evidence.metadata {
         fields.push(("metadata", records::state(&metadata.record)));

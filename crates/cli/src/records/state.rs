@@ -83,7 +83,7 @@ fn hold(hold: &Hold) -> String {
 
 fn grant(grant: &Grant) -> String {
     match grant.state {
-        GrantState::Pending => format!("pending, answer by {}", grant.response_due),
+        GrantState::Pending => format!("pending, decision due {}", grant.response_due),
         GrantState::Approved => {
             let until = grant.valid_until.map(|time| format!(" until {time}")).unwrap_or_default();
             format!("approved{until}, used {} of {} times", grant.uses, grant.max_uses)

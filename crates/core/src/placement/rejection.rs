@@ -46,7 +46,7 @@ impl PlacementRejection {
 impl From<PlacementRejection> for Rejection {
     fn from(rejection: PlacementRejection) -> Self {
         let (rule, field) = match rejection {
-            PlacementRejection::TooFewDomains { .. } => (Rule::I1, "level"),
+            PlacementRejection::TooFewDomains { .. } => (Rule::I1, "failure_domain"),
             PlacementRejection::EnoughPlacementGroups { .. } | PlacementRejection::Count { .. } => {
                 (Rule::I10, "count")
             }

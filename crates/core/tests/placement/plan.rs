@@ -67,7 +67,7 @@ fn rejections_state_the_number_of_failure_domains() {
     assert_eq!(rejection.to_string(), "4+2 needs 6 disks; the cluster has 5 (on 4 hosts)");
     let rejection = Rejection::from(rejection);
     assert_eq!((rejection.kind(), rejection.rule), (ErrorKind::FailedPrecondition, Rule::I1));
-    assert_eq!(rejection.field, "level");
+    assert_eq!(rejection.field, "failure_domain");
 }
 
 #[test]

@@ -61,6 +61,9 @@ impl Gateway {
 
     /// Returns the role of an active person or station.
     async fn role_in_directory(&self, actor: &Actor, name: &str) -> Result<Role, GatewayError> {
+        if name.is_empty() {
+            return Err(super::no_record("name", name).into());
+        }
         for kind in [RecordKind::Person, RecordKind::Station] {
             let found = self.read_as(actor, RecordName { kind, id: name.to_owned() }).await?;
             let (role, active) = match found.map(|it| it.record) {

@@ -50,6 +50,27 @@ impl Gateway {
         found.ok_or_else(|| no_record(&kind.name().replace('-', "_"), id).into())
     }
 
+    /// Returns the revision of a record that an etag names.
+    pub(crate) async fn revision(
+        &self,
+        reader: &Actor,
+        kind: RecordKind,
+        id: String,
+        number: u32,
+    ) -> Result<Revision, GatewayError> {
+        let current = self.record(reader, kind, &id).await?;
+        if current.version == number {
+            return Ok(current);
+        }
+        // A retry names an earlier revision.
+        let page = HistoryPage { kind, id, after: number.saturating_sub(1), limit: 1 };
+        let found = self.read_as(reader, page).await?.items.pop();
+        found.filter(|it| it.version == number).ok_or_else(|| {
+            let reason = format!("is {number}, but the current revision is {}", current.version);
+            Rejection::new(RejectionCode::RevisionMismatch, Rule::R26, "etag", reason).into()
+        })
+    }
+
     /// Returns a page of the revisions of a record, oldest first.
     ///
     /// # Errors

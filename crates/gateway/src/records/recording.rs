@@ -35,6 +35,9 @@ impl Gateway {
         reader: &Actor,
         recording: &str,
     ) -> Result<CheckedRecording, GatewayError> {
+        if recording.is_empty() {
+            return Err(super::no_record("recording", recording).into());
+        }
         let limits = self.time_limits().await?;
         let (mut segments, is_complete) = self.segments(&Actor::system(), recording).await?;
         // Without this check, segments that the reader may not see would look like gaps.

@@ -1,4 +1,7 @@
-use custos_core::{ErrorKind, LogIndex, records::HistoryPage};
+use custos_core::{
+    ErrorKind, LogIndex,
+    records::{HistoryPage, RecordKind},
+};
 use custos_ledger::{GetCheckpoint, ListEntries, ProveConsistency, ProveInclusion};
 use custos_remote::actor_of;
 use custos_wire::{
@@ -33,6 +36,11 @@ impl CustodyLogService for Api {
         let request = request.into_inner();
         if request.evidence.is_some() && request.record.is_some() {
             return Err(exclusive("record").into());
+        }
+        if let Some(path) = &request.record {
+            // A misspelled kind must not look like a record without entries.
+            let kind = path.split_once('/').map_or("", |(kind, _)| kind);
+            parse::<_, RecordKind>("record", kind.to_owned())?;
         }
         let evidence_id = parse("evidence", request.evidence)?;
         let query =

@@ -30,7 +30,7 @@ impl DirectoryService for Api {
         &self,
         request: Request<UpdateOrgUnitRequest>,
     ) -> Reply<UpdateOrgUnitResponse> {
-        self.execute(request).await
+        self.update(request).await
     }
 
     async fn get_person(&self, request: Request<GetPersonRequest>) -> Reply<GetPersonResponse> {
@@ -48,7 +48,7 @@ impl DirectoryService for Api {
         &self,
         request: Request<UpdatePersonRequest>,
     ) -> Reply<UpdatePersonResponse> {
-        self.execute(request).await
+        self.update(request).await
     }
 
     async fn get_recorder(
@@ -69,7 +69,7 @@ impl DirectoryService for Api {
         &self,
         request: Request<UpdateRecorderRequest>,
     ) -> Reply<UpdateRecorderResponse> {
-        self.execute(request).await
+        self.update(request).await
     }
 
     async fn get_station(&self, request: Request<GetStationRequest>) -> Reply<GetStationResponse> {
@@ -87,7 +87,7 @@ impl DirectoryService for Api {
         &self,
         request: Request<UpdateStationRequest>,
     ) -> Reply<UpdateStationResponse> {
-        self.execute(request).await
+        self.update(request).await
     }
 
     async fn issue_certificate(

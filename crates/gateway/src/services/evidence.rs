@@ -1,11 +1,11 @@
 use custos_core::{
     Actor, EvidenceSummary,
-    records::{ListPage, RecordList},
+    records::{ListPage, RecordKind, RecordList},
 };
 use custos_ledger::ListEvidence;
 use custos_remote::actor_of;
 use custos_wire::{
-    FieldError, ProtoField,
+    FieldError, PartialUpdate, ProtoField, WireError,
     v1::{
         AssignEvidenceRequest, AssignEvidenceResponse, CheckRecordingRequest,
         CheckRecordingResponse, ClassifyEvidenceRequest, ClassifyEvidenceResponse,
@@ -102,8 +102,22 @@ impl EvidenceService for Api {
 
     async fn update_evidence(
         &self,
-        request: Request<UpdateEvidenceRequest>,
+        mut request: Request<UpdateEvidenceRequest>,
     ) -> Reply<UpdateEvidenceResponse> {
+        if let Some((id, number)) = request.get_ref().base().map_err(WireError::from)? {
+            let reader = actor_of(&request)?;
+            let mut base = self.gateway.evidence(&reader, parse("evidence", id)?).await?;
+            let id = base.evidence_id.to_string();
+            // Revision 0 is the evidence as it was sealed, and is not stored.
+            base.metadata = match number {
+                0 => None,
+                _ => Some(self.gateway.revision(&reader, RecordKind::Evidence, id, number).await?),
+            };
+            request
+                .get_mut()
+                .complete(base.current_descriptor().to_proto())
+                .map_err(WireError::from)?;
+        }
         self.execute(request).await
     }
 
@@ -126,6 +140,8 @@ impl EvidenceService for Api {
     }
 
     async fn list_notes(&self, request: Request<ListNotesRequest>) -> Reply<ListNotesResponse> {
+        let id = parse("evidence", request.get_ref().evidence.clone())?;
+        self.gateway.evidence(&actor_of(&request)?, id).await?;
         self.list(request).await
     }
 

@@ -25,7 +25,8 @@ use custos_remote::{
     payload::crc32c,
 };
 use custos_wire::{
-    CommandRequest, FieldError, GetRequest, ListRequest, ProtoField, Resource, WireError,
+    CommandRequest, FieldError, GetRequest, ListRequest, PartialUpdate, ProtoField, Resource,
+    WireError,
     v1::{
         case_service_server::CaseServiceServer, cluster_service_server::ClusterServiceServer,
         custody_log_service_server::CustodyLogServiceServer,
@@ -86,6 +87,21 @@ impl Api {
         let parts = request.into_inner().into_parts().map_err(WireError::from)?;
         let (log_index, revision) = self.gateway.execute(&actor, parts).await?;
         Ok(Response::new(R::response(log_index, revision.as_ref())))
+    }
+
+    /// Executes an update of a record, which can be partial.
+    async fn update<R>(&self, mut request: Request<R>) -> Reply<R::Response>
+    where
+        R: PartialUpdate<Fields: Resource>,
+    {
+        if let Some((id, number)) = request.get_ref().base().map_err(WireError::from)? {
+            let base =
+                self.gateway.revision(&actor_of(&request)?, R::Fields::KIND, id, number).await?;
+            let base = R::Fields::from_revision(&base)
+                .ok_or_else(|| GatewayError::unexpected("ListRevisions"))?;
+            request.get_mut().complete(base).map_err(WireError::from)?;
+        }
+        self.execute(request).await
     }
 
     /// Reads one record.

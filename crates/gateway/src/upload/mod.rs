@@ -279,8 +279,8 @@ impl Upload {
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
         self.durable += done.plain_len as u64;
         let metrics = self.gateway.metrics();
-        metrics.ingest_bytes.inc_by(done.plain_len as u64);
-        metrics.ingest_chunks.inc();
+        metrics.upload_bytes.inc_by(done.plain_len as u64);
+        metrics.upload_chunks.inc();
         metrics.missing_shards.inc_by(u64::from(written.missing));
         Ok(self.durable)
     }

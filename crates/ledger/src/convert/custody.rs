@@ -7,9 +7,9 @@ use crate::proto;
 
 stored_enum!(CustodyAction => {
     Genesis, UploadOpened, Sealed, UploadAborted, Viewed, Rejected, ClusterChanged, DamageFound,
-    DamageRepaired, RegisterChanged, PolicySet, ClockConfirmed, CaseOpened, CaseChanged, CaseClosed,
-    CaseArchived, CaseReopened, Assigned, Noted, Described, Related, Classified, RetentionExtended,
-    CopyRegistered, HoldPlaced, HoldReleaseRequested, HoldReleased, GrantApplied, GrantApproved,
+    DamageRepaired, DirectoryChanged, PolicySet, ClockConfirmed, CaseOpened, CaseChanged, CaseClosed,
+    CaseArchived, CaseReopened, Assigned, Noted, EvidenceUpdated, Related, Classified, RetentionExtended,
+    CopyRegistered, HoldPlaced, HoldReleaseRequested, HoldReleased, GrantRequested, GrantApproved,
     GrantDenied, GrantRevoked, Copied, TakenOut, DispositionProposed, DispositionApproved,
     DispositionCancelled, DispositionExecuted, Destroyed,
 });

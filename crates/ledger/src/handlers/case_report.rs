@@ -38,7 +38,7 @@ pub(super) fn missing_of(
 pub(super) fn text(rule: Rule, stage: Stage) -> String {
     match rule {
         Rule::R9 => format!("{stage} has no audio-visual recording"),
-        _ => format!("nothing is recorded of {stage}"),
+        _ => format!("no evidence for stage {stage}"),
     }
 }
 

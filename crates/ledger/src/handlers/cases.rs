@@ -12,7 +12,7 @@ use super::{
     case_report,
     checks::{
         CASE_BYTES_MAX, ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX, check_count, check_id,
-        check_optional, check_reason, check_text, reject,
+        check_optional, check_reason, check_text, reject, within,
     },
     classify::{self, Classified},
     context::{
@@ -340,8 +340,9 @@ fn check_certified(kv: &impl KvRead, field: &str, case: &Case) -> Result<(), Rej
 fn check_parties(parties: &[Party]) -> Result<(), Rejection> {
     check_count("parties", parties.len(), PARTIES_MAX)?;
     for party in parties {
-        check_text(Rule::R26, "parties", &party.name, TITLE_BYTES_MAX)?;
-        check_text(Rule::R26, "parties", &party.role, ID_BYTES_MAX)?;
+        check_text(Rule::R26, "name", &party.name, TITLE_BYTES_MAX)
+            .and_then(|()| check_text(Rule::R26, "role", &party.role, ID_BYTES_MAX))
+            .map_err(within("parties"))?;
     }
     Ok(())
 }

@@ -101,3 +101,8 @@ pub(super) fn check_count(field: &str, count: usize, items_max: usize) -> Result
     let reason = format!("has {count} items; must have at most {items_max}");
     reject(RejectionCode::TooManyItems, Rule::I10, field, reason)
 }
+
+/// Turns the rejection of a nested field into one of `field`: "parties: role is empty".
+pub(super) fn within(field: &str) -> impl FnOnce(Rejection) -> Rejection {
+    move |it| Rejection::new(it.code, it.rule, field, format!("{} {}", it.field, it.reason))
+}

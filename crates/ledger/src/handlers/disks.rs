@@ -122,7 +122,7 @@ fn check_claim(
         let reason = format!(
             "disk {disk_id} was decommissioned; wipe it, and it can be added with a new identity"
         );
-        return reject(RejectionCode::InvalidState, Rule::R14, "disk_id", reason);
+        return reject(RejectionCode::InvalidState, Rule::R14, "disk", reason);
     }
     let node = || node_name(kv, recorded.node_id);
     if claim.generation > recorded.generation {
@@ -174,7 +174,7 @@ pub(super) fn release(
         DiskState::Released => return Ok(Outcome::MapChanged(cluster_map::epoch(kv))),
         DiskState::Removed => {
             let reason = format!("disk {disk_id} was decommissioned");
-            return reject(RejectionCode::InvalidState, Rule::R14, "disk_id", reason);
+            return reject(RejectionCode::InvalidState, Rule::R14, "disk", reason);
         }
     }
     let parameters = Parameters::default()
@@ -206,7 +206,7 @@ pub(super) fn remove(
     if used > 0 {
         let reason =
             format!("disk {disk_id} has slots of {used} placement groups, so it must remain");
-        return reject(RejectionCode::ResourceInUse, Rule::I1, "disk_id", reason);
+        return reject(RejectionCode::ResourceInUse, Rule::I1, "disk", reason);
     }
     let parameters = Parameters::default()
         .with(ParameterKey::Disk, disk_id)
@@ -220,6 +220,6 @@ pub(super) fn remove(
 pub(super) fn known_disk(kv: &impl KvRead, disk_id: DiskId) -> Result<DiskRecord, Rejection> {
     cluster_map::disk(kv, disk_id).ok_or_else(|| {
         let reason = format!("there is no disk {disk_id}");
-        Rejection::new(RejectionCode::NotFound, Rule::R14, "disk_id", reason)
+        Rejection::new(RejectionCode::NotFound, Rule::R14, "disk", reason)
     })
 }

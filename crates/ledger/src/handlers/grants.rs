@@ -9,7 +9,7 @@ use custos_core::{
 use super::{
     checks::{
         ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX, check_optional, check_reason, check_text,
-        reject,
+        reject, within,
     },
     context::{
         CommandContext, effective_classification, find_case, find_grant, known, known_case,
@@ -32,9 +32,10 @@ pub(super) fn create(
     context.principal.check(kv, Permission::Apply, context.principal.org_unit.as_deref())?;
     check_text(Rule::R18, "purpose", &request.purpose, REASON_BYTES_MAX)?;
     if let Some(party) = &request.external_party {
-        check_text(Rule::R26, "external_party", &party.name, TITLE_BYTES_MAX)?;
-        check_text(Rule::R26, "external_party", &party.relationship, ID_BYTES_MAX)?;
-        check_optional("external_party", party.contact.as_deref(), TITLE_BYTES_MAX)?;
+        check_text(Rule::R26, "name", &party.name, TITLE_BYTES_MAX)
+            .and_then(|()| check_text(Rule::R26, "relationship", &party.relationship, ID_BYTES_MAX))
+            .and_then(|()| check_optional("contact", party.contact.as_deref(), TITLE_BYTES_MAX))
+            .map_err(within("external_party"))?;
     }
     let org_unit = check_subject(kv, context, request)?;
     let grant = Grant {
@@ -62,7 +63,7 @@ pub(super) fn create(
         .with_all(ParameterKey::Case, request.case.as_ref())
         .with_all(ParameterKey::Count, count)
         .with(ParameterKey::Purpose, &request.purpose);
-    context.save(kv, CustodyAction::GrantApplied, parameters, Record::Grant(grant))
+    context.save(kv, CustodyAction::GrantRequested, parameters, Record::Grant(grant))
 }
 
 /// Checks the requested evidence or case, and returns its unit. All evidence must belong to one

@@ -141,13 +141,13 @@ pub fn check_retire_ledger_member<'m>(
     check_reason(reason)?;
     let Some(member) = members.iter().find(|member| member.id == id) else {
         let reason = format!("there is no ledger member {id}");
-        return reject(RejectionCode::NotFound, Rule::R14, "id", reason);
+        return reject(RejectionCode::NotFound, Rule::R14, "member", reason);
     };
     let mut admitted = members.iter().filter(|it| it.state == LedgerMemberState::Admitted);
     if member.state == LedgerMemberState::Admitted && admitted.all(|it| it.id == id) {
         let reason =
             format!("{id} {:?} is the last ledger node; admit another one first", member.name);
-        return reject(RejectionCode::QuorumRequired, Rule::R14, "id", reason);
+        return reject(RejectionCode::QuorumRequired, Rule::R14, "member", reason);
     }
     Ok(member)
 }

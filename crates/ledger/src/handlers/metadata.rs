@@ -162,7 +162,7 @@ pub(super) fn update(
     metadata.descriptor = Some(request.descriptor.clone());
     metadata.reason = Some(request.reason.clone());
     let parameters = Parameters::default().with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::Described, parameters, Record::Evidence(metadata))
+    context.save(kv, CustodyAction::EvidenceUpdated, parameters, Record::Evidence(metadata))
 }
 
 fn check_immutable(sealed: &Descriptor, given: &Descriptor) -> Result<(), Rejection> {

@@ -137,7 +137,7 @@ impl<'a> Reader<'a> {
             (Some(found), _) => self.check_record(kv, &found.record),
             // The entry is about a person, whom leaves do not name, or about a nonexistent record.
             // It belongs to the unit of its actor.
-            (None, CustodyAction::RegisterChanged | CustodyAction::Rejected) => {
+            (None, CustodyAction::DirectoryChanged | CustodyAction::Rejected) => {
                 let org_unit = entry.actor.as_deref().and_then(|name| unit_of_named(kv, name));
                 match org_unit {
                     Some(org_unit) => self.principal.check(kv, Permission::Read, Some(&org_unit)),

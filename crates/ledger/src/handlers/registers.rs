@@ -44,7 +44,7 @@ pub(super) fn update_org_unit(
         .with(ParameterKey::Title, &org_unit.title)
         .with(ParameterKey::Active, org_unit.active);
     let record = Record::OrgUnit(org_unit.clone());
-    context.save(kv, CustodyAction::RegisterChanged, parameters, record)
+    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
 }
 
 pub(super) fn update_person(
@@ -73,7 +73,7 @@ pub(super) fn update_person(
         .with(ParameterKey::Clearance, person.clearance)
         .with(ParameterKey::Active, person.active);
     let record = Record::Person(person.clone());
-    context.save(kv, CustodyAction::RegisterChanged, parameters, record)
+    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
 }
 
 fn check_certificate(kv: &impl KvRead, person: &Person) -> Result<(), Rejection> {
@@ -135,7 +135,7 @@ pub(super) fn update_recorder(
         .with_all(ParameterKey::Holder, recorder.issued_to.as_ref())
         .with(ParameterKey::Active, recorder.active);
     let record = Record::Recorder(recorder.clone());
-    context.save(kv, CustodyAction::RegisterChanged, parameters, record)
+    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
 }
 
 pub(super) fn update_station(
@@ -150,5 +150,5 @@ pub(super) fn update_station(
         .with(ParameterKey::OrgUnit, &station.org_unit)
         .with(ParameterKey::Active, station.active);
     let record = Record::Station(station.clone());
-    context.save(kv, CustodyAction::RegisterChanged, parameters, record)
+    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
 }

@@ -44,7 +44,7 @@ pub(crate) fn retain_until(
     record: &EvidenceRecord,
     metadata: &EvidenceMetadata,
 ) -> (Timestamp, String) {
-    let mut longest = (record.retain_until, "as it was sealed".to_owned());
+    let mut longest = (record.retain_until, "the policy at sealing".to_owned());
     let mut consider = |until: Timestamp, reason: String| {
         if until > longest.0 {
             longest = (until, reason);

@@ -327,10 +327,8 @@ fn r1_r9_a_case_report_names_the_stages_without_evidence() {
         agency.put(&station(), Descriptor { kind, ..descriptor_of("C-1", *stage) });
     }
     let found = report(&agency);
-    let missing = [
-        "R1: nothing is recorded of initiation",
-        "R9: investigation has no audio-visual recording",
-    ];
+    let missing =
+        ["R1: no evidence for stage initiation", "R9: investigation has no audio-visual recording"];
     assert_eq!(found.missing, missing);
     assert!(!found.truncated);
     let required: Vec<Stage> =

@@ -33,7 +33,7 @@ fn r10_evidence_is_kept_for_the_longest_period_that_applies() {
     let expect = |agency: &Agency, days, reason: &str| {
         assert_eq!(kept(agency, &record), (days, reason.to_owned()));
     };
-    expect(&agency, 365, "as it was sealed");
+    expect(&agency, 365, "the policy at sealing");
     assert_eq!(kept(&agency, &unassigned), (730, "policy for unassigned evidence".to_owned()));
     agency.update_policy(|policy| policy.kinds.iter_mut().for_each(|it| it.retention_days = 400));
     expect(&agency, 400, "policy for photo");

@@ -376,7 +376,7 @@ pub(crate) fn parts(id: EvidenceId) -> SealedParts {
         blake3: blake3_of(id),
         sha256: Sha256Hash([0x2a; 32]),
         head_salt: Some(Salt([0x11; 16])),
-        manifest_root: Blake3Hash([0x12; 32]),
+        manifest_root: custos_core::Blake3Hash([0x12; 32]),
         missing_shards: 0,
     }
 }

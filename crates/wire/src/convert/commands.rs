@@ -105,19 +105,19 @@ pub fn parse_request_id(text: &str) -> Result<[u8; 16], FieldError> {
 }
 
 proto_message!(UpdateOrgUnit => v1::UpdateOrgUnitRequest {
-} required { org_unit } header { request_id, etag });
+} required { org_unit } header { request_id, etag, update_mask });
 command!(UpdateOrgUnit(UpdateOrgUnitRequest [etag]) -> UpdateOrgUnitResponse { org_unit: OrgUnit });
 
 proto_message!(UpdatePerson => v1::UpdatePersonRequest {
-} required { person } header { request_id, etag });
+} required { person } header { request_id, etag, update_mask });
 command!(UpdatePerson(UpdatePersonRequest [etag]) -> UpdatePersonResponse { person: Person });
 
 proto_message!(UpdateRecorder => v1::UpdateRecorderRequest {
-} required { recorder } header { request_id, etag });
+} required { recorder } header { request_id, etag, update_mask });
 command!(UpdateRecorder(UpdateRecorderRequest [etag]) -> UpdateRecorderResponse { recorder: Recorder });
 
 proto_message!(UpdateStation => v1::UpdateStationRequest {
-} required { station } header { request_id, etag });
+} required { station } header { request_id, etag, update_mask });
 command!(UpdateStation(UpdateStationRequest [etag]) -> UpdateStationResponse { station: Station });
 
 proto_message!(UpdatePolicy => v1::UpdatePolicyRequest {
@@ -162,7 +162,7 @@ command!(ClassifyCase(ClassifyCaseRequest [etag]) -> ClassifyCaseResponse { case
 
 proto_message!(UpdateEvidence => v1::UpdateEvidenceRequest {
     evidence, reason,
-} required { descriptor } header { request_id, etag });
+} required { descriptor } header { request_id, etag, update_mask });
 command!(UpdateEvidence(UpdateEvidenceRequest [etag]) -> UpdateEvidenceResponse { metadata: EvidenceMetadata });
 
 proto_message!(AssignEvidence => v1::AssignEvidenceRequest {

@@ -6,7 +6,9 @@ mod reads;
 mod records;
 mod shards;
 mod status;
+mod update_mask;
 
 pub use commands::{CommandParts, CommandRequest, PublicCommand, parse_request_id};
 pub use reads::{GetRequest, ListRequest};
 pub use records::{Resource, parse_etag};
+pub use update_mask::PartialUpdate;

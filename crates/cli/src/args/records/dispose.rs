@@ -15,7 +15,7 @@ const HELP: &str = help!(
 const CERTIFICATE_HELP: &str = "\
 Examples:
   custos dispose certificate 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20
-  custos dispose certificate 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --json > end.json
+  custos dispose certificate 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --json > certificate.json
 
 Shows what remains of destroyed evidence, with proofs (RFC 6962 section 2.1.1) of the
 custody log entries that record its sealing and its destruction. Verifies the proofs and

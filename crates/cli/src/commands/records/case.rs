@@ -132,7 +132,9 @@ fn timeline(report: &CaseReport, evidence: &[EvidenceSummary]) -> Vec<String> {
     }
     let mut lines = Vec::new();
     let mut add = |heading: String, mut items: Vec<&EvidenceSummary>| {
-        items.sort_by_key(|it| (it.descriptor.captured_at.unwrap_or(it.sealed_at), it.evidence_id));
+        items.sort_by_key(|it| {
+            (it.current_descriptor().captured_at.unwrap_or(it.sealed_at), it.evidence_id)
+        });
         lines.push(heading);
         let table = table::lines(items.into_iter().map(evidence_row).collect());
         lines.extend(table.into_iter().map(|line| format!("  {line}")));
@@ -158,7 +160,7 @@ fn stage_heading(report: &StageReport) -> String {
 }
 
 fn evidence_row(evidence: &EvidenceSummary) -> Row {
-    let descriptor = &evidence.descriptor;
+    let descriptor = evidence.current_descriptor();
     let recording = match (&descriptor.recording, descriptor.sequence) {
         (Some(recording), Some(number)) => format!("{recording} #{number}"),
         (recording, _) => recording.or_dash(),

@@ -33,11 +33,7 @@ pub(super) async fn run(session: &Session<'_>, command: EvidenceCommand) -> Resu
 async fn update(session: &Session<'_>, args: EvidenceUpdateArgs) -> Result<()> {
     let given = DescriptorFields::read(args.descriptor.as_deref())?;
     let evidence = session.evidence(args.evidence).await?;
-    let current = match evidence.metadata.as_ref().map(|it| &it.record) {
-        Some(Record::Evidence(metadata)) => metadata.descriptor.as_ref(),
-        _ => None,
-    };
-    let current = current.unwrap_or(&evidence.descriptor);
+    let current = evidence.current_descriptor();
     let descriptor = DescriptorFields::default()
         .with(current)
         .with(&given)

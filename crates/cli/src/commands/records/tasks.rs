@@ -122,7 +122,7 @@ fn heading(list: RecordList) -> &'static str {
         RecordList::ArchiveDue => "Closed cases to be archived",
         RecordList::ArchiveOverdue => "Closed cases whose archiving is overdue",
         RecordList::HoldsToReview => "Holds to be reviewed",
-        RecordList::GrantsPending => "Grant applications without an answer",
+        RecordList::GrantsPending => "Pending grant requests",
         RecordList::DispositionsPending => "Pending dispositions",
         RecordList::RecordersSilent => "Recorders without recent uploads",
         RecordList::RetentionExpired => "Evidence whose retention has expired",

@@ -193,7 +193,7 @@ scenarios! {
 
     fn r14_a_removed_disk_cannot_register_again(world = with_generation_7()) {
         developer: remove_disk(1) => done;
-        developer: disk(claim(1, 9)), release_disk(1) => InvalidState R14 disk_id;
+        developer: disk(claim(1, 9)), release_disk(1) => InvalidState R14 disk;
     }
 
     fn r14_i10_disk_fields_are_checked(world = with_nodes(1)) {
@@ -218,8 +218,8 @@ scenarios! {
     }
 
     fn r14_unknown_disks_and_members_are_rejected(world = with_nodes(1)) {
-        developer: remove_disk(9), release_disk(9), report(9, damage(1, 0)) => NotFound R14 disk_id;
-        developer: retire(1) => NotFound R14 id;
+        developer: remove_disk(9), release_disk(9), report(9, damage(1, 0)) => NotFound R14 disk;
+        developer: retire(1) => NotFound R14 member;
         developer: revoke("ledger/ledger-1") => InvalidValue I8 node;
     }
 
@@ -268,9 +268,9 @@ scenarios! {
     }
 
     fn i1_a_disk_of_a_placement_group_cannot_be_removed(world = with_placement_group()) {
-        developer: remove_disk(3) => ResourceInUse I1 disk_id;
+        developer: remove_disk(3) => ResourceInUse I1 disk;
         developer: release_disk(3) => done;
-        developer: remove_disk(3) => ResourceInUse I1 disk_id;
+        developer: remove_disk(3) => ResourceInUse I1 disk;
     }
 
     fn i10_placement_groups_are_limited_per_command_and_cluster(world = with_nodes(6)) {
@@ -326,8 +326,8 @@ scenarios! {
 
     fn r14_the_last_ledger_member_cannot_be_retired(world = with_members(2)) {
         developer: retire(1) => done;
-        developer: retire(2) => QuorumRequired R14 id;
-        developer: retire(0), retire(3), retire(u64::MAX) => NotFound R14 id;
+        developer: retire(2) => QuorumRequired R14 member;
+        developer: retire(0), retire(3), retire(u64::MAX) => NotFound R14 member;
     }
 
     fn r14_only_a_single_ledger_member_can_lack_an_endpoint(world = World::begun()) {

@@ -114,19 +114,19 @@ impl Model {
         let (record, action) = match command {
             RecordsCommand::UpdateOrgUnit(it) => {
                 self.units.insert(it.org_unit.id.clone(), it.org_unit.clone());
-                (Record::OrgUnit(it.org_unit.clone()), CustodyAction::RegisterChanged)
+                (Record::OrgUnit(it.org_unit.clone()), CustodyAction::DirectoryChanged)
             }
             RecordsCommand::UpdatePerson(it) => {
                 self.persons.insert(it.person.id.clone(), it.person.clone());
-                (Record::Person(it.person.clone()), CustodyAction::RegisterChanged)
+                (Record::Person(it.person.clone()), CustodyAction::DirectoryChanged)
             }
             RecordsCommand::UpdateRecorder(it) => {
                 self.recorders.insert(it.recorder.id.clone(), it.recorder.clone());
-                (Record::Recorder(it.recorder.clone()), CustodyAction::RegisterChanged)
+                (Record::Recorder(it.recorder.clone()), CustodyAction::DirectoryChanged)
             }
             RecordsCommand::UpdateStation(it) => {
                 self.stations.insert(it.station.id.clone(), it.station.clone());
-                (Record::Station(it.station.clone()), CustodyAction::RegisterChanged)
+                (Record::Station(it.station.clone()), CustodyAction::DirectoryChanged)
             }
             RecordsCommand::UpdatePolicy(it) => {
                 self.policies.push(it.policy.clone());
@@ -174,7 +174,7 @@ impl Model {
                 (Record::Note(self.do_create_note(actor, it)), CustodyAction::Noted)
             }
             RecordsCommand::UpdateEvidence(it) => {
-                (Record::Evidence(self.do_update_evidence(it)), CustodyAction::Described)
+                (Record::Evidence(self.do_update_evidence(it)), CustodyAction::EvidenceUpdated)
             }
             RecordsCommand::CreateRelation(it) => {
                 (Record::Relation(self.do_create_relation(it)), CustodyAction::Related)
@@ -201,7 +201,7 @@ impl Model {
                 (Record::Hold(hold), action)
             }
             RecordsCommand::CreateGrant(it) => {
-                (Record::Grant(self.do_create_grant(actor, it)), CustodyAction::GrantApplied)
+                (Record::Grant(self.do_create_grant(actor, it)), CustodyAction::GrantRequested)
             }
             RecordsCommand::ApproveGrant(it) => {
                 (Record::Grant(self.do_approve_grant(actor, it)), CustodyAction::GrantApproved)
