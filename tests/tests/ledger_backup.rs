@@ -44,6 +44,10 @@ fn put_some(cli: &Cli, scratch: &Scratch, name: &str, files: usize) -> Vec<(Stri
     (0..files).map(put).collect()
 }
 
+fn key_file(cluster: &DevCluster) -> PathBuf {
+    cluster.options.data_dir.join("backup-key")
+}
+
 fn files_of(location: &Path, name: &str) -> Vec<BackupFile> {
     let manifest = location.join("backups").join(format!("{name}.manifest"));
     let manifest = fs::read_to_string(&manifest).expect("the manifest");
@@ -95,6 +99,13 @@ fn a_lost_ledger_is_restored_with_everything_before_its_backup() {
     let verify = ["cluster", "backup", "verify", "--from", to];
     assert!(cli.run_json_lines(&verify).iter().all(|backup| backup["whole"] == true));
 
+    // The members that joined have received the key of the first one.
+    let key_of = |number: usize| group.members[number].config.data_dir().join("backup-key");
+    let keys = [0, 1, 2].map(|number| fs::read(key_of(number)).expect("a key"));
+    assert!(keys.iter().all(|key| *key == keys[0]));
+    let key = scratch.path().join("key-at-another-site");
+    fs::copy(key_of(2), &key).expect("copied");
+    let key = key.to_str().expect("UTF-8");
     for member in &mut group.members {
         member.daemon.kill9();
     }
@@ -105,7 +116,7 @@ fn a_lost_ledger_is_restored_with_everything_before_its_backup() {
     }
     let config = group.members[0].config.file();
     let config = config.to_str().expect("UTF-8");
-    let restored = run_custosd(["restore", "--from", to, "--config", config], &[]);
+    let restored = run_custosd(["restore", "--from", to, "--config", config, "--key", key], &[]);
     restored.expect_exit(0);
     assert!(String::from_utf8_lossy(&restored.stdout).contains("ledger node 4"), "{restored:?}");
     for number in 0..3 {
@@ -204,8 +215,12 @@ impl Backups {
     }
 
     fn restore(&self, location: &Path, target: &Path, options: &[&str]) -> CliRun {
-        let [from, data] = [location, target].map(|path| path.to_str().expect("UTF-8"));
-        run_custosd([&["restore", "--from", from, "--data", data], options].concat(), &[])
+        let key = key_file(&self.cluster);
+        let [from, data, key] = [location, target, &key].map(|path| path.to_str().expect("UTF-8"));
+        run_custosd(
+            [&["restore", "--from", from, "--data", data, "--key", key], options].concat(),
+            &[],
+        )
     }
 
     fn verify(&self, location: &Path) -> CliRun {
@@ -356,8 +371,14 @@ impl Backups {
         self.verify(&self.location).expect_exit(0);
 
         let scratch = Scratch::new("backup-other-cluster");
-        let other = backup(&DevCluster::start(&scratch).cli(), &to, &[]);
-        other.expect_exit(5).expect_message(&["holds backups of cluster"]);
+        let other = DevCluster::start(&scratch);
+        backup(&other.cli(), &to, &[]).expect_exit(5).expect_message(&["holds backups of cluster"]);
+
+        // With another key, the ledger would make backups that the saved key cannot restore.
+        self.cluster.daemon.kill9();
+        fs::copy(key_file(&other), key_file(&self.cluster)).expect("copied");
+        DevCluster::expect_failure(&self.cluster.options, "it has another backup key")
+            .expect(5, &["but this ledger encrypts backups with key"]);
     }
 }
 
@@ -376,10 +397,13 @@ fn backups_in_a_bucket_are_incremental_and_can_be_verified_and_restored() {
     assert!(number(&second, "sent_bytes") < number(&second, "bytes"), "{second}");
     let verify = ["cluster", "backup", "verify", "--from", location];
     assert_eq!(cli.run_json_lines(&verify).len(), 2);
+    let key = key_file(&cluster);
+    let key = key.to_str().expect("UTF-8");
     let restore = |target: &str, options: &[&str]| {
         let target = scratch.path().join(target);
         let target = target.to_str().expect("UTF-8");
-        let args = [&["restore", "--from", location, "--data", target], options].concat();
+        let args =
+            [&["restore", "--from", location, "--data", target, "--key", key], options].concat();
         run_custosd(args, &environment)
     };
     restore("newest", &[]).expect_exit(0);

@@ -15,7 +15,10 @@ fn restore(data_dir: &Path, location: &str) {
     let lost = data_dir.with_extension("lost");
     fs::rename(data_dir, &lost).expect("renamed");
     let target = data_dir.to_str().expect("UTF-8");
-    run_custosd(["restore", "--from", location, "--data", target], &[]).expect_exit(0);
+    let key = lost.join("backup-key");
+    let key = key.to_str().expect("UTF-8");
+    run_custosd(["restore", "--from", location, "--key", key, "--data", target], &[])
+        .expect_exit(0);
     for entry in fs::read_dir(&lost).expect("listed") {
         let entry = entry.expect("an entry");
         let target = data_dir.join(entry.file_name());

@@ -1,7 +1,6 @@
 use std::{
     collections::{HashMap, HashSet},
-    fs,
-    io::{self, Read},
+    fs, io,
     os::unix::fs::{FileExt, MetadataExt},
     sync::Arc,
     time::Duration,
@@ -27,12 +26,12 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tracing::{info, warn};
 
+use crate::{BackupKey, BackupSignature, backup_key::PIECE_BYTES};
+
 /// Most simultaneous backups of a member.
 const BACKUPS_MAX: usize = 2;
 /// Most hashes of known files in a request.
 const KNOWN_FILES_MAX: usize = 65_536;
-/// Bytes in one message.
-const PIECE_BYTES: usize = 512 << 10;
 /// Most queued messages: 2 MiB.
 const PARTS_AHEAD: usize = 4;
 /// A backup is aborted if the caller receives nothing for this time.
@@ -42,10 +41,11 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 type Blake3 = [u8; 32];
 
-/// Streams backups of the ledger. Clones share the limit and the known hashes.
+/// Streams encrypted backups of the ledger. Clones share the limit and the known hashes.
 #[derive(Clone)]
 pub(crate) struct BackupSource {
     store: RaftStoreHandle,
+    key: BackupKey,
     permits: Arc<Semaphore>,
     hashes: Arc<Mutex<HashMap<FileIdentity, Blake3>>>,
 }
@@ -64,6 +64,7 @@ struct FileIdentity {
 /// A running backup.
 struct Backup {
     store: RaftStoreHandle,
+    key: BackupKey,
     export: LedgerExport,
     known_files: HashSet<Blake3>,
     hashes: Arc<Mutex<HashMap<FileIdentity, Blake3>>>,
@@ -79,8 +80,8 @@ enum Aborted {
 }
 
 impl BackupSource {
-    pub(crate) fn new(store: RaftStoreHandle) -> Self {
-        Self { store, permits: Arc::new(Semaphore::new(BACKUPS_MAX)), hashes: Arc::default() }
+    pub(crate) fn new(store: RaftStoreHandle, key: BackupKey) -> Self {
+        Self { store, key, permits: Arc::new(Semaphore::new(BACKUPS_MAX)), hashes: Arc::default() }
     }
 
     /// Streams a copy of the ledger without the files whose hashes are in `known_files`.
@@ -92,8 +93,8 @@ impl BackupSource {
         })?;
         let export = self.store.export().await?;
         let (parts, receiver) = mpsc::channel(PARTS_AHEAD);
-        let (store, hashes) = (self.store.clone(), self.hashes.clone());
-        let backup = Backup { store, export, known_files, hashes, parts, _permit: permit };
+        let (store, key, hashes) = (self.store.clone(), self.key.clone(), self.hashes.clone());
+        let backup = Backup { store, key, export, known_files, hashes, parts, _permit: permit };
         tokio::spawn(backup.run());
         Ok(Box::pin(ReceiverStream::new(receiver)))
     }
@@ -117,22 +118,34 @@ impl Backup {
     }
 
     async fn stream(&self) -> Result<(), Aborted> {
-        let files = &self.export.files;
+        let LedgerExport { taken, by, position, checkpoint, files, .. } = &self.export;
         self.send(Message::Head(self.head(files))).await?;
+        let mut signature = BackupSignature::new(&self.key, *taken, *by, *position, checkpoint);
         let mut known = HashMap::new();
         for file in files {
             let (identity, hash) = self.hash(file).await?;
             known.insert(identity, hash);
-            let sent = !self.known_files.contains(&hash);
-            let (name, size) = (file.name.clone(), file.bytes);
-            let head = BackupFile { name, size, blake3: hash.to_vec(), sent };
-            self.send(Message::File(head)).await?;
-            if sent {
+            let size = BackupKey::encrypted_size(file.bytes);
+            signature.add(&file.name, size, &hash);
+            if self.announce(&file.name, size, hash).await? {
                 self.send_bytes(file).await?;
             }
         }
         *self.hashes.lock() = known;
+        let data = Bytes::from(signature.encode());
+        let hash = blake3::hash(&data).into();
+        if self.announce(BackupSignature::FILE, BackupSignature::BYTES, hash).await? {
+            self.send(Message::Data(BackupData { data })).await?;
+        }
         Ok(())
+    }
+
+    /// Starts a file. Returns whether its content must follow.
+    async fn announce(&self, name: &str, size: u64, hash: Blake3) -> Result<bool, Aborted> {
+        let sent = !self.known_files.contains(&hash);
+        let file = BackupFile { name: name.to_owned(), size, blake3: hash.to_vec(), sent };
+        self.send(Message::File(file)).await?;
+        Ok(sent)
     }
 
     fn head(&self, files: &[ExportedFile]) -> BackupHead {
@@ -146,15 +159,16 @@ impl Backup {
             log_index: position.index,
             custody_size: checkpoint.size,
             custody_root: checkpoint.root.to_vec(),
-            files: u32::try_from(files.len()).expect("a directory has few files"),
-            size: files.iter().map(|file| file.bytes).sum(),
+            files: u32::try_from(files.len() + 1).expect("a directory has few files"),
+            size: files.iter().map(|file| BackupKey::encrypted_size(file.bytes)).sum::<u64>()
+                + BackupSignature::BYTES,
             recorded_at: 0,
         }
     }
 
-    /// Hashes a file. Table files that were hashed for the previous backup are not read again.
+    /// Hashes an encrypted file. Table files of the previous backup are not read again.
     async fn hash(&self, file: &ExportedFile) -> Result<(FileIdentity, Blake3), Aborted> {
-        let (file, hashes) = (file.clone(), self.hashes.clone());
+        let (file, key, hashes) = (file.clone(), self.key.clone(), self.hashes.clone());
         blocking(move || {
             let failed = |error: io::Error| read_error(&file, &error);
             let identity = identity(&file).map_err(failed)?;
@@ -162,7 +176,7 @@ impl Backup {
             let known = hashes.lock().get(&identity).copied().filter(|_| is_table);
             let hash = match known {
                 Some(hash) => hash,
-                None => hash_of(&file).map_err(failed)?,
+                None => hash_of(&file, &key).map_err(failed)?,
             };
             Ok((identity, hash))
         })
@@ -170,14 +184,12 @@ impl Backup {
     }
 
     async fn send_bytes(&self, file: &ExportedFile) -> Result<(), Aborted> {
-        let mut at = 0;
-        while at < file.bytes {
-            let len = PIECE_BYTES.min(usize::try_from(file.bytes - at).unwrap_or(PIECE_BYTES));
-            let piece = file.clone();
-            let data =
-                blocking(move || read(&piece, at, len).map_err(|error| read_error(&piece, &error)));
+        for at in (0..file.bytes).step_by(PIECE_BYTES) {
+            let (file, key) = (file.clone(), self.key.clone());
+            let data = blocking(move || {
+                encrypted_piece(&file, at, &key).map_err(|error| read_error(&file, &error))
+            });
             self.send(Message::Data(BackupData { data: data.await? })).await?;
-            at += len as u64;
         }
         Ok(())
     }
@@ -239,20 +251,19 @@ fn identity(file: &ExportedFile) -> io::Result<FileIdentity> {
     })
 }
 
-fn hash_of(file: &ExportedFile) -> io::Result<Blake3> {
+fn hash_of(file: &ExportedFile, key: &BackupKey) -> io::Result<Blake3> {
     let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(fs::File::open(&file.path)?.take(file.bytes))?;
-    if hasher.count() < file.bytes {
-        return Err(io::ErrorKind::UnexpectedEof.into());
+    for at in (0..file.bytes).step_by(PIECE_BYTES) {
+        hasher.update(&encrypted_piece(file, at, key)?);
     }
     Ok(hasher.finalize().into())
 }
 
-fn read(file: &ExportedFile, at: u64, len: usize) -> io::Result<Bytes> {
-    let open = fs::File::open(&file.path)?;
+fn encrypted_piece(file: &ExportedFile, at: u64, key: &BackupKey) -> io::Result<Bytes> {
+    let len = PIECE_BYTES.min(usize::try_from(file.bytes - at).unwrap_or(PIECE_BYTES));
     let mut bytes = vec![0; len];
-    open.read_exact_at(&mut bytes, at)?;
-    Ok(bytes.into())
+    fs::File::open(&file.path)?.read_exact_at(&mut bytes, at)?;
+    Ok(key.encrypt(bytes).into())
 }
 
 fn read_error(file: &ExportedFile, error: &io::Error) -> LedgerError {

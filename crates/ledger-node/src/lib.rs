@@ -6,11 +6,13 @@
 //! forwarded commands mean. Start at [`LedgerHandler`].
 
 mod backup;
+mod backup_key;
 mod bootstrap;
 mod raft_admin;
 mod raft_service;
 mod service;
 
+pub use backup_key::{BackupKey, BackupSignature};
 pub use bootstrap::Bootstrap;
 pub use raft_admin::RaftAdmin;
 pub use raft_service::RaftHandler;

@@ -11,7 +11,7 @@ use custos_remote::BackupParts;
 use tokio::time::timeout;
 use tracing::info;
 
-use crate::backup::BackupSource;
+use crate::{BackupKey, backup::BackupSource};
 
 /// Longest wait for the names of the members, which are unavailable without a leader.
 const RECORD_DEADLINE: Duration = Duration::from_millis(1500);
@@ -26,8 +26,8 @@ pub struct RaftAdmin {
 impl RaftAdmin {
     /// Administers the group of `store`.
     #[must_use]
-    pub fn new(store: RaftStoreHandle) -> Self {
-        Self { backups: BackupSource::new(store.clone()), store }
+    pub fn new(store: RaftStoreHandle, backup_key: BackupKey) -> Self {
+        Self { backups: BackupSource::new(store.clone(), backup_key), store }
     }
 
     /// Lists the members that are in the Raft group or recorded as admitted. Works without a
@@ -79,7 +79,7 @@ impl RaftAdmin {
         self.store.lead(id).await
     }
 
-    /// Streams a copy of the ledger. `known_files` has the BLAKE3 hashes of files to leave out.
+    /// Streams an encrypted copy of the ledger. `known_files` has the hashes of files to leave out.
     ///
     /// # Errors
     /// `Unavailable` if this member is behind or stopped, or already streams too many backups.

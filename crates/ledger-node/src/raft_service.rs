@@ -23,19 +23,27 @@ use futures::{Stream, StreamExt, stream::BoxStream};
 use tonic::{Request, Response, Status, Streaming};
 use tracing::info;
 
+use crate::BackupKey;
+
 /// Serves a member of the ledger's Raft group to the other members. Rejects all other callers.
 #[derive(Clone)]
 pub struct RaftHandler {
     store: RaftStoreHandle,
     origin: String,
     entropy: Arc<dyn Entropy>,
+    backup_key: BackupKey,
 }
 
 impl RaftHandler {
     /// Serves `store`. `origin` is the origin line of the cluster's custody log.
     #[must_use]
-    pub fn new(store: RaftStoreHandle, origin: String, entropy: Arc<dyn Entropy>) -> Self {
-        Self { store, origin, entropy }
+    pub fn new(
+        store: RaftStoreHandle,
+        origin: String,
+        entropy: Arc<dyn Entropy>,
+        backup_key: BackupKey,
+    ) -> Self {
+        Self { store, origin, entropy, backup_key }
     }
 
     /// Returns the service for a tonic router.
@@ -78,7 +86,9 @@ impl RaftHandler {
             .into_iter()
             .map(|RaftPeer { id, name, endpoint }| JoinedMember { id: id.0, endpoint, name });
         let origin = self.origin.clone();
-        Ok(JoinResponse { origin, id: id.0, members: members.collect() })
+        // A member gets the whole ledger anyway.
+        let backup_key = [&self.backup_key.id[..], &self.backup_key.secret[..]].concat();
+        Ok(JoinResponse { origin, id: id.0, members: members.collect(), backup_key })
     }
 }
 

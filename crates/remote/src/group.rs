@@ -40,6 +40,8 @@ pub struct Joined {
     pub id: LedgerMemberId,
     /// The members of the group.
     pub members: Vec<RaftPeer>,
+    /// ID and secret of the key of backups.
+    pub backup_key: Vec<u8>,
 }
 
 impl RaftTransport {
@@ -82,14 +84,14 @@ impl RaftTransport {
             Ok(client(channel).join(request).await?.into_inner())
         });
         let response = response.await.map_err(|error| peer.error(error))?;
-        let JoinResponse { origin, id, members } = response;
+        let JoinResponse { origin, id, members, backup_key } = response;
         let members = members.into_iter().map(|JoinedMember { id, endpoint, name }| RaftPeer {
             id: LedgerMemberId(id),
             name,
             endpoint,
         });
         let members = members.collect();
-        Ok(Joined { origin, id: LedgerMemberId(id), members })
+        Ok(Joined { origin, id: LedgerMemberId(id), members, backup_key })
     }
 }
 

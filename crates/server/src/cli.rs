@@ -133,6 +133,9 @@ pub(crate) struct RestoreArgs {
     /// Name of the backup, as `custos cluster backup ls` prints it [default: the newest]
     #[arg(long, value_name = "NAME")]
     pub(crate) backup: Option<String>,
+    /// Copy of the ledger's backup key file [default: backup_key_file of the configuration]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: Option<PathBuf>,
     /// Data directory; must be empty or not exist [default: data_dir of the configuration]
     #[arg(long, value_name = "DIR")]
     pub(crate) data: Option<PathBuf>,

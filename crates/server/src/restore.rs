@@ -8,9 +8,10 @@ use std::{
     sync::Arc,
 };
 
-use custos_backup::{BackupManifest, BackupName, Repository};
+use custos_backup::{BackupManifest, BackupName, ManifestFile, Repository};
 use custos_core::{ErrorKind, LedgerMemberId, LogIndex};
 use custos_ledger::{Command, ListEntries, ListLedgerMembers, Outcome, merkle};
+use custos_ledger_node::{BackupKey, BackupSignature};
 use custos_ports::{Entropy, Ledger};
 use custos_raftstore::{LogPosition, Options, RaftStore, RestoreDraft, RestoredState};
 use tokio::task::spawn_blocking;
@@ -23,6 +24,7 @@ use crate::{
     data_dir::{DataDir, ForeignFiles, LEDGER_DIR, Manifest},
     durable_file,
     entropy::{SystemEntropy, system_envelope},
+    keys::{KekId, backup_key},
     raft_start,
 };
 
@@ -31,7 +33,8 @@ const DRAFT_DIR: &str = "restore.draft";
 /// Names that an empty data directory can have.
 const IGNORED_NAMES: [&str; 2] = ["lock", "lost+found"];
 /// Names that an interrupted restore can leave.
-const DRAFT_NAMES: [&str; 3] = [DRAFT_DIR, "custosd.json", raft_start::TOKEN_FILE];
+const DRAFT_NAMES: [&str; 4] =
+    [DRAFT_DIR, "custosd.json", raft_start::TOKEN_FILE, backup_key::FILE_DEFAULT];
 
 /// Restores a backup. Returns a summary for the user. A failed restore leaves an empty directory.
 pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
@@ -40,6 +43,8 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     let data_dir = args.data.or_else(|| config.as_ref().map(|config| config.data_dir.clone()));
     let data_dir = data_dir.expect("the command line requires --data or --config");
     let cluster_name = args.cluster.or_else(|| ledger.map(|ledger| ledger.cluster_name.clone()));
+    let key_file = args.key.or_else(|| ledger?.backup_key_file.clone());
+    let key = load_key(key_file.as_deref())?;
 
     let repository = Repository::open(args.from.parse()?).await?;
     let name = repository.find(args.backup.as_deref()).await?;
@@ -55,7 +60,11 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     check_empty(dir)?;
     let draft = dir.join(DRAFT_DIR);
     durable_file::remove_dir(&draft)?;
-    let restored = restore_to(&draft, &repository, &name, &backup).await;
+    let restored = restore_to(&draft, &repository, &name, &backup, &key).await;
+    let restored = restored.and_then(|restored| {
+        backup_key::install(&backup_key::path(dir, ledger), &key)?;
+        Ok(restored)
+    });
     let (member, token) = restored.inspect_err(|_| {
         // If this fails too, the next restore removes the draft.
         let _ = durable_file::remove_dir(&draft);
@@ -63,7 +72,8 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     // The ledger moves last: without it, `custosd run` does not start.
     raft_start::write_token(&dir.join(raft_start::TOKEN_FILE), &token)?;
     let profile = config.as_ref().and_then(ServerConfig::own_placement_group_profile);
-    Manifest { profile, ..Manifest::of_cluster(origin.clone()) }.save(dir)?;
+    let backup_key_id = Some(KekId(key.id));
+    Manifest { profile, backup_key_id, ..Manifest::of_cluster(origin.clone()) }.save(dir)?;
     durable_file::rename(&draft.join(LEDGER_DIR), &dir.join(LEDGER_DIR))?;
     durable_file::remove_dir(&draft)?;
     Ok(format!(
@@ -82,8 +92,10 @@ async fn restore_to(
     repository: &Repository,
     name: &BackupName,
     backup: &BackupManifest,
+    key: &BackupKey,
 ) -> Result<(LedgerMemberId, [u8; 16]), ServerError> {
     durable_file::create_dir(draft)?;
+    let signed = signed_files(draft, repository, name, backup, key).await?;
     let ledger = draft.join(LEDGER_DIR);
     let restoring = RestoreDraft::begin(&ledger)?;
     let files = restoring.files_dir();
@@ -92,8 +104,13 @@ async fn restore_to(
         backup.files.len(),
         backup.bytes()
     ));
-    for file in &backup.files {
-        repository.fetch(name, file, &files.join(&file.name)).await?;
+    for file in signed {
+        let (encrypted, plain, key) =
+            (draft.join("encrypted"), files.join(&file.name), key.clone());
+        repository.fetch(name, file, &encrypted).await?;
+        let decrypt =
+            move || decrypt(&key, &encrypted, &plain).map_err(ServerError::file("decrypt", &plain));
+        spawn_blocking(decrypt).await.map_err(ServerError::internal)??;
     }
     custos_fsutil::sync_directory(&files).map_err(ServerError::file("sync", &files))?;
 
@@ -133,10 +150,64 @@ async fn restore_to(
     }
 }
 
+fn load_key(path: Option<&Path>) -> Result<BackupKey, ServerError> {
+    path.map(backup_key::load).transpose()?.flatten().ok_or_else(|| {
+        let problem = match path {
+            Some(path) => format!("key file {} does not exist", path.display()),
+            None => "backups are encrypted".to_owned(),
+        };
+        let message = format!("{problem}; give a copy of the ledger's backup key file with --key");
+        ServerError::new(ErrorKind::Invalid, message)
+    })
+}
+
+/// Checks that a holder of `key` made the backup, before RocksDB reads any of it. Returns the files
+/// of the ledger.
+async fn signed_files<'a>(
+    draft: &Path,
+    repository: &Repository,
+    name: &BackupName,
+    backup: &'a BackupManifest,
+    key: &BackupKey,
+) -> Result<&'a [ManifestFile], ServerError> {
+    let forged =
+        || damaged(format!("backup {name} was altered or forged: it has no valid signature"));
+    let (last, files) = backup.files.split_last().ok_or_else(forged)?;
+    if (last.name.as_str(), last.bytes) != (BackupSignature::FILE, BackupSignature::BYTES) {
+        return Err(forged());
+    }
+    let path = draft.join(BackupSignature::FILE);
+    repository.fetch(name, last, &path).await?;
+    let stored = fs::read(&path).map_err(ServerError::file("read", &path))?;
+    let (needed, found) = (KekId(*stored.first_chunk().ok_or_else(forged)?), KekId(key.id));
+    if needed != found {
+        return Err(damaged(format!(
+            "backup {name} is encrypted with key {needed}, but the key file has key {found}"
+        )));
+    }
+    let mut signature =
+        BackupSignature::new(key, backup.taken, backup.taken_by, position(backup), &backup.custody);
+    for file in files {
+        signature.add(&file.name, file.bytes, &file.blake3.0);
+    }
+    signature.matches(&stored).then_some(files).ok_or_else(forged)
+}
+
+/// Replaces the file `encrypted` with the synced file `plain`.
+fn decrypt(key: &BackupKey, encrypted: &Path, plain: &Path) -> io::Result<()> {
+    let out = fs::File::create_new(plain)?;
+    key.decrypt(fs::File::open(encrypted)?, &out)?;
+    out.sync_all()?;
+    fs::remove_file(encrypted)
+}
+
+fn position(backup: &BackupManifest) -> LogPosition {
+    LogPosition { term: backup.log_term, node: backup.log_node, index: backup.log_index }
+}
+
 /// Checks that a restored ledger is the one that the manifest of its backup describes.
 fn verify(state: &RestoredState, backup: &BackupManifest) -> Result<(), ServerError> {
-    let BackupManifest { log_term: term, log_node: node, log_index: index, .. } = *backup;
-    let expected = LogPosition { term, node, index };
+    let expected = position(backup);
     if state.position() != expected {
         let found = state.position();
         return Err(damaged(format!(

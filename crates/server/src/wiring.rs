@@ -19,7 +19,7 @@ use crate::{
     first_placement_group, gateway_key,
     grpc::Services,
     joining,
-    keys::{Kek, LocalKeyRing},
+    keys::{Kek, KekId, LocalKeyRing, backup_key},
     ledger_start,
     local_disks::LocalDisks,
     local_raft_admin::LocalRaftAdmin,
@@ -79,6 +79,8 @@ struct Wiring<'a> {
 struct LedgerAccess {
     ledger: Arc<dyn Ledger>,
     admin: Arc<dyn LedgerAdmin>,
+    /// `None` if the ledger is in other processes.
+    local: Option<RaftAdmin>,
 }
 
 impl Wiring<'_> {
@@ -101,8 +103,7 @@ impl Wiring<'_> {
             Some(self.channels.clone()),
             self.deps.entropy.clone(),
         );
-        if let Some(store) = &roles.ledger {
-            let raft = RaftAdmin::new(store.clone());
+        if let Some(raft) = access.local.clone() {
             let handler = LedgerHandler::new(ledger.clone(), raft, manifest.origin.clone());
             services =
                 services.add_ledger(handler.into_server(Some(Arc::new(peers.clone())))).await;
@@ -162,18 +163,22 @@ impl Wiring<'_> {
             None => None,
         };
         let mut options = Options::new(&dir, self.deps.clock.clone());
-        let (manifest, beginning, introduced) = match (manifest, &member) {
+        let key_file = backup_key::path(data_dir, Some(config));
+        let (mut manifest, beginning, introduced) = match (manifest, &member) {
             (Some(manifest), _) => {
                 options.node_id = RaftStore::node_of(&dir)?.unwrap_or(options.node_id);
                 (manifest, Beginning::Founding, Vec::new())
             }
             (None, Some(member)) => {
-                let Joined { origin, id, members } = member.join().await?;
+                let Joined { origin, id, members, backup_key } = member.join().await?;
+                backup_key::install_received(&key_file, backup_key)?;
                 options.node_id = id;
                 (Manifest::of_cluster(origin), Beginning::Joining, members)
             }
             (None, None) => unreachable!("a process without a Raft group has a manifest"),
         };
+        let key = backup_key::resolve(&key_file, manifest.backup_key_id, &**entropy)?;
+        manifest.backup_key_id = Some(KekId(key.id));
         // The cluster of a joining member is initialized already.
         let cluster_stage =
             if beginning == Beginning::Joining { Stage::Initialized } else { stage };
@@ -183,8 +188,12 @@ impl Wiring<'_> {
         let ledger = ledger_start::open(options, stage).await?;
         roles.ledger = Some(ledger.clone());
         if let Some(listener) = listener {
-            let service =
-                RaftHandler::new(ledger.clone(), manifest.origin.clone(), entropy.clone());
+            let service = RaftHandler::new(
+                ledger.clone(),
+                manifest.origin.clone(),
+                entropy.clone(),
+                key.clone(),
+            );
             roles.tasks.spawn(raft_start::serve(&self.config.tls, listener, service)?);
         }
         let cluster = (manifest.origin.as_str(), cluster_stage);
@@ -196,8 +205,9 @@ impl Wiring<'_> {
         if stage == Stage::FirstStart {
             manifest.save(data_dir)?;
         }
-        let admin = Arc::new(LocalRaftAdmin(RaftAdmin::new(ledger.clone())));
-        Ok((LedgerAccess { ledger: Arc::new(ledger), admin }, manifest))
+        let local = RaftAdmin::new(ledger.clone(), key);
+        let admin = Arc::new(LocalRaftAdmin(local.clone()));
+        Ok((LedgerAccess { ledger: Arc::new(ledger), admin, local: Some(local) }, manifest))
     }
 
     /// Connects to a ledger in other processes.
@@ -216,7 +226,10 @@ impl Wiring<'_> {
                 manifest
             }
         };
-        Ok((LedgerAccess { ledger: joined.ledger.clone(), admin: joined.ledger }, manifest))
+        Ok((
+            LedgerAccess { ledger: joined.ledger.clone(), admin: joined.ledger, local: None },
+            manifest,
+        ))
     }
 
     async fn start_storage(

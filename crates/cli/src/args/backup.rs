@@ -14,7 +14,10 @@ Examples:
 Makes a consistent backup while the cluster serves requests. It contains everything that
 was acknowledged before, and the custody log records it. Only files that LOCATION does
 not have are transferred. An interrupted backup is incomplete; the same command resumes
-it. Shards and the key file are not included: back up the key file separately.
+it. Shards and key files are not included.
+
+The ledger encrypts backups with its backup key. Keep a copy of that key file at another
+site, apart from the backups. Only a restore needs it.
 
 `custosd restore` restores a ledger from a backup (deploy/README.md).
 

@@ -126,6 +126,7 @@ async fn make(
             units::size(sent.bytes),
             units::grouped(manifest.custody.size),
         ),
+        "a restore needs the ledger's backup key file; keep a copy at another site".to_owned(),
     ];
     if !pruned.backups.is_empty() || pruned.files > 0 {
         let backups = units::count(pruned.backups.len() as u64, "older backup", "older backups");

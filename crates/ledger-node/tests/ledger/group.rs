@@ -92,11 +92,16 @@ impl Group {
         let store = RaftStore::open(options).await.expect("it opens");
         let address = endpoint.trim_start_matches("https://").parse().expect("an address");
         let origin = || ORIGIN.to_owned();
-        let service = RaftHandler::new(store.clone(), origin(), self.entropy.clone());
+        let service = RaftHandler::new(
+            store.clone(),
+            origin(),
+            self.entropy.clone(),
+            crate::world::backup_key(),
+        );
         let for_members = TestServer::start_at(address, self.authority.server(), |mut server| {
             server.add_service(service.into_server())
         });
-        let admin = RaftAdmin::new(store.clone());
+        let admin = RaftAdmin::new(store.clone(), crate::world::backup_key());
         let service = LedgerHandler::new(Arc::new(store.clone()), admin, origin());
         let for_cluster = TestServer::start(self.authority.server(), |mut server| {
             server.add_service(service.into_server(None))

@@ -10,7 +10,7 @@ use std::{
 use async_trait::async_trait;
 use custos_core::{Actor, Labels, NodeId, NodeIdentity, NodeRole, RunId, Timestamp};
 use custos_ledger::{Command, Envelope, Outcome, Query, QueryResponse};
-use custos_ledger_node::{LedgerHandler, RaftAdmin};
+use custos_ledger_node::{BackupKey, LedgerHandler, RaftAdmin};
 use custos_ports::{
     Ledger, LedgerError,
     fakes::{CountingEntropy, FixedClock, MemoryLedger},
@@ -105,7 +105,7 @@ impl World {
         let folder = TempDir::new().expect("a directory is created");
         let clock = Arc::new(FixedClock(now()));
         let store = RaftStore::open(Options::new(folder.path(), clock)).await.expect("it opens");
-        let group = RaftAdmin::new(store.clone());
+        let group = RaftAdmin::new(store.clone(), backup_key());
         let service =
             LedgerHandler::new(ledger.clone(), group, ORIGIN.to_owned()).into_server(None);
         let server =
@@ -115,7 +115,7 @@ impl World {
 
     /// The Raft group of the served member, which has no others.
     pub(crate) fn group(&self) -> RaftAdmin {
-        RaftAdmin::new(self.store.clone())
+        RaftAdmin::new(self.store.clone(), backup_key())
     }
 
     pub(crate) fn channels(&self) -> Channels {
@@ -173,4 +173,8 @@ pub(crate) fn command(request: u8, command: Command) -> Envelope {
         entry_salt: [request; 16],
         command,
     }
+}
+
+pub(crate) fn backup_key() -> BackupKey {
+    BackupKey { id: [1; 8], secret: [2; 32].into() }
 }

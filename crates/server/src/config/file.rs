@@ -27,6 +27,7 @@ pub(super) struct ConfigFile {
     pub(super) expect_nodes: Option<u32>,
     pub(super) chunk_size_mib: Option<u32>,
     pub(super) key_file: Option<PathBuf>,
+    pub(super) backup_key_file: Option<PathBuf>,
     pub(super) disks: Option<Vec<DiskEntry>>,
     pub(super) node: Option<NodeTable>,
     pub(super) scrub: Option<ScrubConfig>,

@@ -34,7 +34,7 @@ const COUNT: &str = "at least 1";
 pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
     ensure(!file.roles.is_empty(), "roles", &[""; 0], "at least one role")?;
     check_roles(&file)?;
-    let ledger = file.roles.contains(&Role::Ledger).then(|| ledger(&file)).transpose()?;
+    let ledger = file.roles.contains(&Role::Ledger).then(|| ledger(&file, dir)).transpose()?;
     let gateway = file.roles.contains(&Role::Gateway).then(|| gateway(&file, dir)).transpose()?;
     let storage = file.roles.contains(&Role::Storage).then(|| storage(&file, dir)).transpose()?;
     let ledger_endpoints = match ledger {
@@ -74,12 +74,13 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
 /// Rejects keys of roles that the process does not have.
 fn check_roles(file: &ConfigFile) -> Result<(), String> {
     use Role::{Gateway, Ledger, Storage};
-    let keys: [(&str, bool, &[Role]); 12] = [
+    let keys: [(&str, bool, &[Role]); 13] = [
         ("ledger", file.ledger.is_some() && file.roles.contains(&Ledger), &[]),
         ("profile", file.profile.is_some(), &[Ledger, Gateway]),
         ("cluster_name", file.cluster_name.is_some(), &[Ledger]),
         ("expect_nodes", file.expect_nodes.is_some(), &[Ledger]),
         ("policy", file.policy.is_some(), &[Ledger]),
+        ("backup_key_file", file.backup_key_file.is_some(), &[Ledger]),
         ("raft", file.raft.is_some(), &[Ledger]),
         ("disks", file.disks.is_some(), &[Storage]),
         ("node", file.node.is_some(), &[Storage]),
@@ -99,7 +100,7 @@ fn check_roles(file: &ConfigFile) -> Result<(), String> {
     }
 }
 
-fn ledger(file: &ConfigFile) -> Result<LedgerConfig, String> {
+fn ledger(file: &ConfigFile, dir: &Path) -> Result<LedgerConfig, String> {
     let cluster_name = file.cluster_name.as_deref().unwrap_or(CLUSTER_NAME_DEFAULT);
     let is_name = (1..=CLUSTER_NAME_BYTES_MAX).contains(&cluster_name.len())
         && cluster_name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte));
@@ -114,6 +115,7 @@ fn ledger(file: &ConfigFile) -> Result<LedgerConfig, String> {
     ] {
         ensure(days >= RETENTION_DAYS_MIN, key, &days, "at least 365 days (rule R10)")?;
     }
+    let backup_key_file = file.backup_key_file.as_ref().map(|it| path(dir, "backup_key_file", it));
     Ok(LedgerConfig {
         cluster_name: cluster_name.to_owned(),
         policy: RecordsPolicy {
@@ -123,6 +125,7 @@ fn ledger(file: &ConfigFile) -> Result<LedgerConfig, String> {
         },
         profile: file.profile.unwrap_or(ErasureProfile::P4_2),
         expect_nodes,
+        backup_key_file: backup_key_file.transpose()?,
         raft: file.raft.as_ref().map(raft).transpose()?,
     })
 }

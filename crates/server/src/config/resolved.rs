@@ -59,6 +59,8 @@ pub(crate) struct LedgerConfig {
     pub(crate) profile: ErasureProfile,
     /// Storage nodes that must join before the first placement groups are created.
     pub(crate) expect_nodes: u32,
+    /// File of the backup key; in the data directory if `None`.
+    pub(crate) backup_key_file: Option<PathBuf>,
     /// `None` if one process runs the ledger alone.
     pub(crate) raft: Option<RaftConfig>,
 }

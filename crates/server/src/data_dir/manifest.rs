@@ -28,6 +28,9 @@ pub(crate) struct Manifest {
     /// Key-encryption key that the gateway of this process has used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) key_id: Option<KekId>,
+    /// Backup key that the ledger of this process has used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) backup_key_id: Option<KekId>,
 }
 
 /// The field that all formats have.
@@ -39,7 +42,7 @@ struct FormatOnly {
 impl Manifest {
     /// Describes a process that joins an existing cluster.
     pub(crate) fn of_cluster(origin: String) -> Self {
-        Self { format_version: FORMAT, origin, profile: None, key_id: None }
+        Self { format_version: FORMAT, origin, profile: None, key_id: None, backup_key_id: None }
     }
 
     /// Chooses the origin of a new cluster.

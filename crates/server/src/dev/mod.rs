@@ -52,6 +52,7 @@ pub(crate) fn configuration(
             },
             profile,
             expect_nodes: 1,
+            backup_key_file: None,
             raft: None,
         }),
         storage: Some(StorageConfig {

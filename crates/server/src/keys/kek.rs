@@ -22,7 +22,8 @@ use crate::{
 };
 
 const FORMAT: u32 = 1;
-const TITLE: &str = "custos key-encryption key, format ";
+/// In the first line of the file. The file of the backup key differs only in this.
+const KIND: &str = "key-encryption key";
 
 /// ID of a key-encryption key. Each wrapped data key names it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,8 +52,8 @@ impl TryFrom<String> for KekId {
 
 /// A key-encryption key.
 pub(crate) struct Kek {
-    id: KekId,
-    key: Zeroizing<[u8; 32]>,
+    pub(super) id: KekId,
+    pub(super) key: Zeroizing<[u8; 32]>,
 }
 
 impl Kek {
@@ -65,12 +66,20 @@ impl Kek {
         let mut key = Zeroizing::new([0; 32]);
         entropy.fill(key.as_mut_slice());
         let kek = Self { id, key };
-        durable_file::replace(path, kek.text().as_bytes(), Readers::OwnerOnly)?;
+        kek.write(path, KIND)?;
         Ok(kek)
+    }
+
+    pub(super) fn write(&self, path: &Path, kind: &str) -> Result<(), ServerError> {
+        durable_file::replace(path, self.text(kind).as_bytes(), Readers::OwnerOnly)
     }
 
     /// Reads a key file. Returns `None` if it does not exist.
     pub(crate) fn load(path: &Path) -> Result<Option<Self>, ServerError> {
+        Self::read(path, KIND)
+    }
+
+    pub(super) fn read(path: &Path, kind: &str) -> Result<Option<Self>, ServerError> {
         let Some(text) = durable_file::read_text(path)?.map(Zeroizing::new) else {
             return Ok(None);
         };
@@ -83,7 +92,7 @@ impl Kek {
             );
             return Err(ServerError::new(ErrorKind::Invalid, message));
         }
-        Self::parse(path, &text).map(Some)
+        Self::parse(path, kind, &text).map(Some)
     }
 
     pub(crate) fn id(&self) -> KekId {
@@ -94,21 +103,31 @@ impl Kek {
         &self.key
     }
 
-    fn text(&self) -> Zeroizing<String> {
+    fn text(&self, kind: &str) -> Zeroizing<String> {
         let key = Zeroizing::new(HEXLOWER.encode(self.key.as_slice()));
-        let body = Zeroizing::new(format!("{TITLE}{FORMAT}\nid {}\nkey {}\n", self.id, *key));
+        let body = Zeroizing::new(format!(
+            "custos {kind}, format {FORMAT}\nid {}\nkey {}\n",
+            self.id, *key
+        ));
         Zeroizing::new(format!("{}check {}\n", *body, check(&body)))
     }
 
-    fn parse(path: &Path, text: &str) -> Result<Self, ServerError> {
+    fn parse(path: &Path, kind: &str, text: &str) -> Result<Self, ServerError> {
         let damaged = |reason| {
             let message =
                 format!("key file {} is damaged: {reason}; restore it from a copy", path.display());
             ServerError::new(ErrorKind::Integrity, message)
         };
-        let format = text.lines().next().and_then(|line| line.strip_prefix(TITLE));
+        let title = format!("custos {kind}, format ");
+        let format = text.lines().next().and_then(|line| line.strip_prefix(&title));
         let format = format.and_then(|format| format.parse::<u32>().ok());
-        let format = format.ok_or_else(|| damaged("its first line is unknown"))?;
+        let format = format.ok_or_else(|| {
+            let message = format!(
+                "key file {} is damaged or not a {kind}: its first line must start with {title:?}",
+                path.display()
+            );
+            ServerError::new(ErrorKind::Integrity, message)
+        })?;
         if format > FORMAT {
             let message = format!(
                 "key file {} was written by a newer custosd: its format is {format}, this version \
@@ -176,8 +195,8 @@ mod tests {
     #[test]
     fn every_altered_or_missing_character_is_detected() {
         let key = Zeroizing::new([7; 32]);
-        let text = Kek { id: ID, key }.text().to_string();
-        let parse = |text: &str| Kek::parse(Path::new("kek"), text);
+        let text = Kek { id: ID, key }.text(KIND).to_string();
+        let parse = |text: &str| Kek::parse(Path::new("kek"), KIND, text);
         parse(&text).expect("not altered");
         // The final line feed is optional.
         for at in 0..text.len() - 1 {
@@ -187,7 +206,7 @@ mod tests {
             assert!(parse(&altered).is_err(), "character {at}");
             assert!(parse(&text[..at]).is_err(), "cut at {at}");
         }
-        let newer = parse(&format!("{TITLE}2\nwhatever\n")).expect_err("newer");
+        let newer = parse(&format!("custos {KIND}, format 2\nwhatever\n")).expect_err("newer");
         assert_eq!(newer.kind(), ErrorKind::Invalid);
     }
 }

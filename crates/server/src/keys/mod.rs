@@ -1,5 +1,6 @@
-//! The key-encryption key and the key ring that uses it.
+//! The key-encryption key, the key ring that uses it, and the backup key.
 
+pub(crate) mod backup_key;
 mod kek;
 mod local_key_ring;
 

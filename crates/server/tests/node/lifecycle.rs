@@ -73,9 +73,11 @@ fn a_missing_key_or_ledger_stops_the_start() {
     let node = Node::dev(&data);
     node.ready();
     node.stop();
-    for (name, exit_code, message) in
-        [("keys/kek", 6, "keys/kek does not exist"), ("ledger", 5, "ledger is missing")]
-    {
+    for (name, exit_code, message) in [
+        ("keys/kek", 6, "keys/kek does not exist"),
+        ("backup-key", 6, "backup-key does not exist"),
+        ("ledger", 5, "ledger is missing"),
+    ] {
         fs::rename(data.join(name), dir.path().join("moved")).expect("renamed");
         check_rejected(dev(&data), exit_code, &[message]);
         fs::rename(dir.path().join("moved"), data.join(name)).expect("renamed");
