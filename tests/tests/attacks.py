@@ -160,6 +160,9 @@ def forged_raft_messages():
                 assert found in ("PERMISSION_DENIED", "FAILED_PRECONDITION"), f"{who} as {sender}: {found} {details}"
 
 
-for attack in sys.argv[1].split(","):
-    globals()[attack]()
-    print(attack, "failed, as it must")
+if __name__ == "__main__":
+    for attack in sys.argv[1].split(","):
+        # An attack of another module is named MODULE.ATTACK.
+        module, _, name = attack.rpartition(".")
+        getattr(importlib.import_module(module or "__main__"), name)()
+        print(attack, "failed, as it must")

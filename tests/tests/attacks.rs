@@ -10,6 +10,7 @@ use std::{
 };
 
 use custos_tests::{Content, LedgerGroup, Member, NodeCluster, Scratch, wait_until};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::{Value, json};
 
 /// Directory with `python` and its packages; set by `cargo xtask`.
@@ -127,6 +128,7 @@ fn run(python: &Path, scratch: &Scratch, attacks: &str, cluster: &Value) {
     let script = root.join("tests/tests/attacks.py");
     execute(
         Command::new(python)
+            .arg("-B")
             .arg(script)
             .arg(attacks)
             .arg(description)
@@ -138,4 +140,60 @@ fn execute(command: &mut Command) {
     let output = command.output().expect("it starts");
     let text = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
+}
+
+#[test]
+fn i8_a_gateway_or_thief_can_neither_read_nor_forge_a_backup() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("backup-attacks");
+    let cluster = NodeCluster::start(&scratch);
+    let (ledger, gateway) = (cluster.config(Member::Ledger), cluster.config(Member::Gateway(0)));
+    run(
+        &python,
+        &scratch,
+        "attacks_backup.read_backup,attacks_backup.forge_backup",
+        &json!({
+            "addresses": { "ledger": ledger.listen, "g0": gateway.listen },
+            "certificates": {
+                "gateway": gateway.tls,
+                "developer": cluster.issue("somebody", "developer"),
+            },
+            "gateway_key": gateway.key_file(),
+            "ledger_dir": ledger.data_dir(),
+            "custosd": custos_tests::program("custosd"),
+            "scratch": scratch.path(),
+        }),
+    );
+}
+
+#[test]
+fn i10_one_certificate_cannot_use_up_the_connections_or_the_memory_of_a_server() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("lockout-attacks");
+    // The servers inherit a limit of open files that silent connections would use up.
+    let files = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: Some(200), ..files }).expect("lowered");
+    let mut cluster = NodeCluster::start(&scratch);
+    setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files }).expect("raised");
+    let gateway = cluster.config(Member::Gateway(0));
+    let description = json!({
+        "addresses": {
+            "ledger": cluster.config(Member::Ledger).listen,
+            "g0": gateway.listen,
+            "metrics": gateway.metrics,
+        },
+        "certificates": {
+            "storage": cluster.config(Member::Storage(1)).tls,
+            "gateway": gateway.tls,
+            "station": cluster.issue("station-1", "station"),
+            "developer": cluster.issue("somebody", "developer"),
+        },
+    });
+    run(&python, &scratch, "attacks_lockout.all_lockouts", &description);
+    // The attacker sends 1,536 MiB in incomplete messages to each.
+    for member in [Member::Ledger, Member::Gateway(0)] {
+        let peak_mib = cluster.daemon(member).process.memory_peak_bytes() >> 20;
+        println!("{member:?} needs {peak_mib} MiB");
+        assert!(peak_mib < 1024, "{member:?} needs {peak_mib} MiB");
+    }
 }

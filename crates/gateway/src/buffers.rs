@@ -1,6 +1,7 @@
 use std::{
+    collections::HashMap,
     ops::{Deref, DerefMut},
-    sync::Arc,
+    sync::{Arc, Weak},
     time::Duration,
 };
 
@@ -15,6 +16,8 @@ use crate::GatewayError;
 const ALIGNMENT: usize = 4096;
 /// Unit in which the semaphore counts memory.
 const BLOCK_BYTES: usize = 64 << 10;
+/// The whole budget has this many shares, so that one client cannot hold all of it.
+const SHARES: usize = 2;
 
 /// A fixed budget of page-aligned transfer buffers (invariant I10).
 ///
@@ -22,10 +25,15 @@ const BLOCK_BYTES: usize = 64 << 10;
 #[derive(Clone)]
 pub(crate) struct BufferPool {
     shared: Arc<Shared>,
+    /// The part of the budget that the client of this handle may use.
+    share: Arc<Semaphore>,
 }
 
 struct Shared {
     budget: Arc<Semaphore>,
+    /// The shares that are in use, by client.
+    shares: Mutex<HashMap<String, Weak<Semaphore>>>,
+    /// Size of a share.
     limit_bytes: usize,
     wait_max: Duration,
     free: Mutex<Free>,
@@ -41,9 +49,27 @@ struct Free {
 
 impl BufferPool {
     pub(crate) fn new(limit_bytes: usize, wait_max: Duration) -> Self {
-        let budget = Arc::new(Semaphore::new(limit_bytes / BLOCK_BYTES));
-        let shared = Shared { budget, limit_bytes, wait_max, free: Mutex::default() };
-        Self { shared: Arc::new(shared) }
+        let budget = Arc::new(Semaphore::new(limit_bytes / BLOCK_BYTES * SHARES));
+        let shared = Shared {
+            budget,
+            shares: Mutex::default(),
+            limit_bytes,
+            wait_max,
+            free: Mutex::default(),
+        };
+        Self { shared: Arc::new(shared), share: new_share(limit_bytes) }
+    }
+
+    /// Returns the same pool with the share of `client`.
+    pub(crate) fn share_of(&self, client: &str) -> Self {
+        let mut shares = self.shared.shares.lock();
+        let share = shares.get(client).and_then(Weak::upgrade).unwrap_or_else(|| {
+            shares.retain(|_, share| share.strong_count() > 0);
+            let share = new_share(self.shared.limit_bytes);
+            shares.insert(client.to_owned(), Arc::downgrade(&share));
+            share
+        });
+        Self { shared: self.shared.clone(), share }
     }
 
     /// Returns the limit that `count` buffers of `len` bytes need.
@@ -68,8 +94,13 @@ impl BufferPool {
             return Err(GatewayError::internal(reason));
         }
         let blocks = u32::try_from(blocks).map_err(GatewayError::internal)?;
-        match tokio::time::timeout(*wait_max, budget.clone().acquire_many_owned(blocks)).await {
-            Ok(permit) => Ok(Reservation { permit: permit.expect("the budget is never closed") }),
+        // The share comes first, so that a client beyond its share does not queue before others.
+        let (share, budget) = (self.share.clone(), budget.clone());
+        let acquire = async {
+            [share.acquire_many_owned(blocks).await, budget.acquire_many_owned(blocks).await]
+        };
+        match tokio::time::timeout(*wait_max, acquire).await {
+            Ok(permits) => Ok(Reservation { permits: permits.map(|it| it.expect("never closed")) }),
             Err(_) => {
                 let message = format!("all {limit_bytes} bytes of transfer buffers are in use");
                 Err(GatewayError::new(ErrorKind::Exhausted, message))
@@ -95,16 +126,23 @@ impl BufferPool {
     }
 }
 
+fn new_share(limit_bytes: usize) -> Arc<Semaphore> {
+    Arc::new(Semaphore::new(limit_bytes / BLOCK_BYTES))
+}
+
 /// A part of the budget. It is released on drop.
 pub(crate) struct Reservation {
-    permit: OwnedSemaphorePermit,
+    /// Of the share and of the whole budget.
+    permits: [OwnedSemaphorePermit; 2],
 }
 
 impl Reservation {
     /// Reduces the reservation to `len` bytes.
     pub(crate) fn shrink(&mut self, len: usize) {
-        let surplus = self.permit.num_permits().saturating_sub(len.div_ceil(BLOCK_BYTES));
-        drop(self.permit.split(surplus));
+        for permit in &mut self.permits {
+            let surplus = permit.num_permits().saturating_sub(len.div_ceil(BLOCK_BYTES));
+            drop(permit.split(surplus));
+        }
     }
 }
 

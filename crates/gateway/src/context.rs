@@ -24,10 +24,11 @@ pub struct GatewayOptions {
     pub profile: ErasureProfile,
     /// Plaintext bytes of a chunk.
     pub chunk_size: ChunkSize,
-    /// Transfer buffers of all uploads. The minimum is three chunks of the largest allowed size.
+    /// Transfer buffers of the uploads of one client; all clients together have twice as much. The
+    /// minimum is three chunks of the largest allowed size.
     pub ingest_buffer_bytes_max: usize,
-    /// Transfer buffers of all streams. The minimum is one degraded read of a chunk of the largest
-    /// allowed size.
+    /// Transfer buffers of the streams of one client; all clients together have twice as much. The
+    /// minimum is one degraded read of a chunk of the largest allowed size.
     pub playback_buffer_bytes_max: usize,
     /// A request fails if no buffer is free within this time.
     pub buffer_wait_max: Duration,
@@ -120,13 +121,13 @@ pub struct GatewayDeps {
 #[derive(Clone)]
 pub struct Gateway {
     pub(crate) inner: Arc<Inner>,
+    pub(crate) ingest_buffers: BufferPool,
+    pub(crate) playback_buffers: BufferPool,
 }
 
 pub(crate) struct Inner {
     pub(crate) options: GatewayOptions,
     pub(crate) deps: GatewayDeps,
-    pub(crate) ingest_buffers: BufferPool,
-    pub(crate) playback_buffers: BufferPool,
     pub(crate) stores: Stores,
     /// Number of new uploads, for the round robin over placement groups.
     pub(crate) placement_group_turn: AtomicU64,
@@ -149,9 +150,9 @@ impl Gateway {
             slow_min: options.slow_store_min,
             probe_after_min: options.probe_after_min,
         };
+        let ingest_buffers = pool(options.ingest_buffer_bytes_max.max(ingest_bytes_min()));
+        let playback_buffers = pool(options.playback_buffer_bytes_max.max(playback_bytes_min()));
         let inner = Inner {
-            ingest_buffers: pool(options.ingest_buffer_bytes_max.max(ingest_bytes_min())),
-            playback_buffers: pool(options.playback_buffer_bytes_max.max(playback_bytes_min())),
             stores: Stores::new(deadlines, limits, deps.metrics.suspect_stores.clone()),
             placement_group_turn: AtomicU64::new(0),
             hedging: Hedging::new(options.hedge_after_min),
@@ -160,7 +161,16 @@ impl Gateway {
             options,
             deps,
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Arc::new(inner), ingest_buffers, playback_buffers }
+    }
+
+    /// Returns a clone whose transfer buffers count for the share of `client`.
+    pub(crate) fn for_client(&self, client: &Actor) -> Self {
+        Self {
+            inner: self.inner.clone(),
+            ingest_buffers: self.ingest_buffers.share_of(&client.name),
+            playback_buffers: self.playback_buffers.share_of(&client.name),
+        }
     }
 
     pub(crate) fn metrics(&self) -> &GatewayMetrics {

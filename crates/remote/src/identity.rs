@@ -25,8 +25,8 @@ enum Identity {
     },
 }
 
-/// The client of a connection. Servers use it as `Connected::ConnectInfo`, so that the certificate is
-/// parsed only once.
+/// The client of a connection. Servers add it to the extensions of each request, so that the
+/// certificate is parsed only once.
 #[derive(Debug, Clone)]
 pub struct Caller(Arc<Result<Identity, String>>);
 
@@ -35,6 +35,17 @@ impl Caller {
     #[must_use]
     pub fn of(certificate: Option<&[u8]>) -> Self {
         Self(Arc::new(certificate.ok_or_else(|| "is missing".to_owned()).and_then(parse)))
+    }
+
+    /// Returns a name that all certificates of one person, service or node share. It is empty if
+    /// the certificate names nobody.
+    #[must_use]
+    pub fn name(&self) -> String {
+        match &*self.0 {
+            Ok(Identity::Actor(actor)) => actor.name.clone(),
+            Ok(Identity::Node { nodes, .. }) => nodes[0].to_string(),
+            Err(_) => String::new(),
+        }
     }
 
     /// Returns whether the certificate is that of a node of the cluster.

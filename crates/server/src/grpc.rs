@@ -9,16 +9,20 @@ use custos_storage_node::ShardHandler;
 use custos_wire::internal_v1::{
     ledger_service_server::LedgerServiceServer, shard_service_server::ShardServiceServer,
 };
-use tonic::transport::{Server, server::Router};
+use tonic::transport::Server;
 use tonic_health::{ServingStatus, server::HealthReporter};
+use tower_layer::{Identity, Stack};
 use tracing::info_span;
 
-use crate::ServerError;
+use crate::{ServerError, message_budget::MessageBudget};
+
+type Layers = Stack<MessageBudget, Identity>;
+pub(crate) type Router = tonic::transport::server::Router<Layers>;
 
 /// HTTP/2 flow-control window of a stream.
-const STREAM_WINDOW_BYTES: u32 = 4 << 20;
+pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;
 /// HTTP/2 flow-control window of a connection.
-const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
+pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
 /// Largest HTTP/2 frame.
 const FRAME_BYTES_MAX: u32 = 1 << 20;
 /// Concurrent streams of a connection; more wait at the client.
@@ -74,7 +78,7 @@ impl Services {
 }
 
 /// Returns a server without services.
-pub(crate) fn server() -> Server {
+pub(crate) fn server() -> Server<Layers> {
     Server::builder()
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
@@ -84,6 +88,7 @@ pub(crate) fn server() -> Server {
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
         .trace_fn(|request| info_span!("rpc", path = %request.uri().path()))
+        .layer(MessageBudget)
 }
 
 /// Describes the public services only.

@@ -26,9 +26,11 @@ mod keys;
 mod ledger_start;
 mod local_disks;
 mod local_raft_admin;
+mod message_budget;
 mod metrics;
 mod node_admin;
 mod node_peers;
+mod quota;
 mod raft_start;
 mod restore;
 mod roles;
@@ -36,6 +38,7 @@ mod server;
 mod shutdown;
 mod sockets;
 mod storage_start;
+mod strangers;
 mod telemetry;
 mod tls;
 mod waiting;
@@ -148,6 +151,7 @@ fn serve(
     let collector = collector.filter(|url| !url.is_empty());
     let runtime = runtime(Some(&config))?;
     let telemetry = runtime.block_on(async { Telemetry::start(log, collector.as_deref()) })?;
+    sockets::raise_file_limit();
     let result = runtime.block_on(async {
         let mut signals = StopSignals::catch()?;
         let server = tokio::select! {

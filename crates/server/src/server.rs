@@ -3,13 +3,13 @@ use std::{future::pending, net::SocketAddr, sync::Arc, time::Duration};
 use custos_core::{ClusterMap, ErasureProfile};
 use tokio::{sync::watch, time::timeout};
 use tokio_rustls::TlsAcceptor;
-use tonic::transport::server::Router;
 use tonic_health::{ServingStatus, server::HealthReporter};
 
 use crate::{
     ServerError,
     connections::accept,
     data_dir::DataDir,
+    grpc::Router,
     metrics::{self, MetricsPage},
     roles::Roles,
     sockets::{Sockets, cannot_listen},
@@ -59,8 +59,7 @@ impl Server {
         let (draining, _) = watch::channel(false);
         let mut serving =
             tokio::spawn(router.serve_with_incoming_shutdown(accept(api, tls), drained(&draining)));
-        let metrics = metrics
-            .map(|listener| tokio::spawn(metrics::serve(listener, page, drained(&draining))));
+        let metrics = metrics.map(|listener| tokio::spawn(metrics::serve(listener, page)));
         tracing::info!(%address, "serving");
 
         let announced = async {

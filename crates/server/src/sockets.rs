@@ -1,9 +1,26 @@
 use std::{io, net::SocketAddr};
 
 use custos_core::ErrorKind;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpSocket};
 
 use crate::ServerError;
+
+/// The ports of a process accept 2,304 connections. The rest is for its files and its own calls.
+const OPEN_FILES_MIN: u64 = 8192;
+
+/// Raises the limit of open files to its maximum. With the usual limit of 1,024, connections could
+/// leave no file descriptors for the disks and the ledger.
+pub(crate) fn raise_file_limit() {
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let raised = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+    if let Some(limit @ ..OPEN_FILES_MIN) = raised.map_or(current, |()| maximum) {
+        tracing::warn!(
+            "the limit of open files is {limit}, so connections can use it up; set LimitNOFILE or \
+             `ulimit -n` to at least {OPEN_FILES_MIN}"
+        );
+    }
+}
 
 /// The sockets of a process, bound before it writes any file.
 #[derive(Debug)]

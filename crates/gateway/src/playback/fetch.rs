@@ -93,7 +93,7 @@ impl Gateway {
             wanted.push((piece, store));
         }
         let data_bytes = layout.shard_len() * source.profile.data();
-        let mut buffer = self.inner.playback_buffers.acquire(data_bytes).await?;
+        let mut buffer = self.playback_buffers.acquire(data_bytes).await?;
         let mut reads: FuturesUnordered<_> = wanted
             .into_iter()
             .map(|(piece, store)| async move {

@@ -63,7 +63,7 @@ impl Gateway {
         let layout = source.layout();
         let data_bytes = layout.shard_len() * source.profile.data();
         // k shards and the rebuilt chunk.
-        let mut reservation = self.inner.playback_buffers.reserve(2 * data_bytes).await?;
+        let mut reservation = self.playback_buffers.reserve(2 * data_bytes).await?;
         let mut reads = ShardReads::start(self, assigned, source);
         let rebuilt = gather_and_open(&mut reads, key, source, &frames).await?;
         self.repair(key, source, std::mem::take(&mut reads.findings));
@@ -86,7 +86,7 @@ impl Gateway {
         let layout = source.layout();
         let shard_len = layout.shard_len();
         let needed = shard_len * (2 * source.profile.data() + slots.len());
-        let reservation = self.inner.playback_buffers.reserve(needed).await?;
+        let reservation = self.playback_buffers.reserve(needed).await?;
         let mut reads = ShardReads::start(self, &assigned, source);
         let rebuilt = gather_and_open(&mut reads, key, source, &(0..layout.frames())).await?;
         let verified = selected(&reads.good, &rebuilt.selection);

@@ -47,7 +47,7 @@ struct Api {
 
 /// Adds all public services to a server. Returns their names for health checks.
 #[must_use]
-pub fn add_services(gateway: Gateway, mut router: Router) -> (Router, Vec<&'static str>) {
+pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, Vec<&'static str>) {
     let api = Api { gateway };
     let mut names = Vec::new();
     macro_rules! add {

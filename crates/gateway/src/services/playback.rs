@@ -66,7 +66,8 @@ impl PlaybackService for Api {
             resume_offset: request.resume_offset,
         };
         let span = info_span!("PlaybackService.StreamEvidence", actor = %actor.name, %evidence);
-        let view = self.gateway.open_view(&actor, stream_request).instrument(span.clone()).await?;
+        let gateway = self.gateway.for_client(&actor);
+        let view = gateway.open_view(&actor, stream_request).instrument(span.clone()).await?;
         let (messages, queued) = mpsc::channel(MESSAGES_QUEUED_MAX);
         let (abort, aborted) = oneshot::channel();
         let metrics = self.gateway.metrics().clone();

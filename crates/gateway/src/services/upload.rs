@@ -38,7 +38,7 @@ impl UploadService for Api {
         let span = info_span!("UploadService.UploadEvidence", actor = %actor.name);
         let (responses, receiver) = mpsc::channel(RESPONSES_QUEUED_MAX);
         let upload = RunningUpload {
-            gateway: self.gateway.clone(),
+            gateway: self.gateway.for_client(&actor),
             requests: request.into_inner(),
             responses: responses.clone(),
         };
@@ -160,6 +160,7 @@ impl RunningUpload {
                 WireError { kind: ErrorKind::Invalid | ErrorKind::Internal, message, .. } => {
                     Err(WireError::invalid("message", message).into())
                 }
+                error @ WireError { kind: ErrorKind::Exhausted, .. } => Err(error.into()),
                 _ => Ok(None),
             },
             Err(_) => Err(GatewayError::idle(idle_max.as_secs())),

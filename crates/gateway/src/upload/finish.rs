@@ -66,7 +66,7 @@ impl Upload {
         let UploadSession { evidence_id, profile, .. } = self.session;
         let (chunk, chunk_size) = (ChunkIndex::MANIFEST, manifest_chunk_size(bytes.len()));
         let layout = ChunkLayout::new(profile, chunk_size.bytes());
-        let mut buffer = self.gateway.inner.ingest_buffers.acquire(layout.total_len()).await?;
+        let mut buffer = self.gateway.ingest_buffers.acquire(layout.total_len()).await?;
         let salt = Salt(self.gateway.inner.deps.entropy.array());
         let mut encoder =
             ChunkEncoder::new(&self.key, evidence_id, chunk, chunk_size, profile, salt);

@@ -209,7 +209,7 @@ impl Upload {
     async fn begin_chunk(&self) -> Result<OpenChunk, GatewayError> {
         let UploadSession { evidence_id, profile, chunk_size, .. } = self.session;
         let len = ChunkLayout::new(profile, chunk_size.bytes()).total_len();
-        let buffer = self.gateway.inner.ingest_buffers.acquire(len).await?;
+        let buffer = self.gateway.ingest_buffers.acquire(len).await?;
         let salt = Salt(self.gateway.inner.deps.entropy.array());
         let index = u32::try_from(self.manifest.len()).expect("evidence has at most 1 TiB");
         let encoder =

@@ -1,4 +1,4 @@
-use std::{io, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     Router,
@@ -11,13 +11,18 @@ use custos_core::Timestamp;
 use custos_gateway::GatewayMetrics;
 use custos_raftstore::RaftStoreHandle;
 use custos_storage_node::LocalNode;
+use hyper::server::conn::http1;
+use hyper_util::{rt::TokioIo, service::TowerToHyperService};
 use prometheus_client::{encoding::text::encode, registry::Registry};
 use tokio::{net::TcpListener, time::timeout};
 
 use super::{disks::DiskMetrics, ledger::LedgerMetrics, process::ProcessMetrics};
+use crate::strangers::Strangers;
 
 /// Longest wait for the status of the disks.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
+/// Limits the headers of a request.
+const BUFFER_BYTES_MAX: usize = 16 << 10;
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// The metrics of all roles of a process.
@@ -69,14 +74,19 @@ impl MetricsPage {
     }
 }
 
-/// Serves the page as `GET /metrics` until `stop` resolves.
-pub(crate) async fn serve(
-    listener: TcpListener,
-    page: MetricsPage,
-    stop: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
+/// Serves the page as `GET /metrics`, once for each connection. Never ends.
+pub(crate) async fn serve(listener: TcpListener, page: MetricsPage) {
     let app = Router::new().route("/metrics", get(show)).with_state(Arc::new(page));
-    axum::serve(listener, app).with_graceful_shutdown(stop).await
+    let mut http = http1::Builder::new();
+    http.keep_alive(false).max_buf_size(BUFFER_BYTES_MAX);
+    let respond =
+        |stream| http.serve_connection(TokioIo::new(stream), TowerToHyperService::new(app.clone()));
+    let mut connections = Strangers::new(listener);
+    loop {
+        if let (address, Err(error)) = connections.next(respond).await {
+            tracing::debug!(%address, %error, "request for the metrics page failed");
+        }
+    }
 }
 
 async fn show(State(page): State<Arc<MetricsPage>>) -> Response {
