@@ -80,7 +80,11 @@ impl Senders {
         let (members, introduced) = (self.members(), self.introduced.read());
         let is_newer = introduced.index > members.index || members.peers.is_empty();
         let newest = if is_newer { &introduced } else { &members };
-        newest.name_of(id).map(str::to_owned)
+        // A restored member has no name in its first snapshot. A later entry names it.
+        match newest.name_of(id)? {
+            "" => introduced.name_of(id).map(str::to_owned),
+            name => Some(name.to_owned()),
+        }
     }
 
     /// Asks all known members, and keeps the newest list.
