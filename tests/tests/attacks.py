@@ -82,7 +82,7 @@ def sample(message):
     for field in message.DESCRIPTOR.fields:
         if field.containing_oneof and len(field.containing_oneof.fields) > 1:
             continue
-        repeated = field.label == field.LABEL_REPEATED
+        repeated = field.is_repeated
         if field.message_type:
             value = getattr(message, field.name)
             sample(value.add() if repeated else value)
