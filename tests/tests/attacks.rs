@@ -12,6 +12,7 @@ use std::{
 use custos_tests::{
     Authority, Content, LedgerGroup, Member, NodeCluster, Scratch, TlsFiles, wait_until,
 };
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::{Value, json};
 
 /// Directory with `python` and its packages; set by `cargo xtask`.
@@ -22,8 +23,15 @@ const ON_NODES: &str =
     "every_internal_call,every_ledger_command,nodes_act_for_nobody,silent_clients";
 
 /// Attacks of `attacks_evidence.py`.
-const ON_EVIDENCE: &str = "decoys_after_the_seal,decoys_before_the_seal,decoys_before_a_resume,\
-                           storage_node_reads,gateway_reads_and_alters,stolen_station,outsider";
+const ON_EVIDENCE: [&str; 7] = [
+    "decoys_after_the_seal",
+    "decoys_before_the_seal",
+    "decoys_before_a_resume",
+    "storage_node_reads",
+    "gateway_reads_and_alters",
+    "stolen_station",
+    "outsider",
+];
 
 /// For all nodes to read a new cluster map.
 const REVOCATION_LIMIT: Duration = Duration::from_secs(30);
@@ -54,7 +62,7 @@ fn i8_nobody_with_the_keys_of_one_node_can_destroy_forge_or_secretly_read_eviden
                 },
                 "evidence": sealed.iter().map(|(id, file)| json!({ "id": id, "file": file.path })).collect::<Vec<_>>(),
     });
-    run(&python, &scratch, "attacks", ON_NODES, &description);
+    run(&python, &scratch, ON_NODES, &description);
 
     let ip = address(Member::Ledger).ip();
     let outsider = Authority::new(&scratch.folder("outsider")).issue_node("g1", &["gateway"], ip);
@@ -69,7 +77,8 @@ fn i8_nobody_with_the_keys_of_one_node_can_destroy_forge_or_secretly_read_eviden
     for station in ["station-1", "station-2"] {
         cli.run_json(&["station", "add", station, "--unit", "city"]);
     }
-    run(&python, &scratch, "attacks_evidence", ON_EVIDENCE, &description);
+    let attacks = ON_EVIDENCE.map(|name| format!("attacks_evidence.{name}")).join(",");
+    run(&python, &scratch, &attacks, &description);
     for (id, file) in &sealed {
         cli.expect_same(&file.path, id);
     }
@@ -101,7 +110,7 @@ fn i8_a_minority_of_the_ledger_cannot_authorize_a_deletion() {
             "liars": liars,
             "scratch": scratch.path(),
         });
-        run(&python, &scratch, "attacks_evidence", "lying_members", &description);
+        run(&python, &scratch, "attacks_evidence.lying_members", &description);
     }
 }
 
@@ -117,7 +126,6 @@ fn i8_only_members_of_the_ledger_can_send_raft_messages_and_only_in_their_own_na
     run(
         &python,
         &scratch,
-        "attacks",
         "forged_raft_messages",
         &json!({
             "addresses": { "raft": raft },
@@ -148,7 +156,7 @@ fn python() -> Option<PathBuf> {
 }
 
 /// Runs attacks against a cluster, and checks that all of them fail.
-fn run(python: &Path, scratch: &Scratch, module: &str, attacks: &str, cluster: &Value) {
+fn run(python: &Path, scratch: &Scratch, attacks: &str, cluster: &Value) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let (proto, generated) = (root.join("proto"), scratch.folder("generated"));
     let mut files = Vec::new();
@@ -166,13 +174,13 @@ fn run(python: &Path, scratch: &Scratch, module: &str, attacks: &str, cluster: &
     );
     let description = scratch.path().join("cluster.json");
     fs::write(&description, cluster.to_string()).expect("written");
-    let script = root.join(format!("tests/tests/{module}.py"));
+    let script = root.join("tests/tests/attacks.py");
     execute(
         Command::new(python)
+            .arg("-B")
             .arg(script)
             .arg(attacks)
             .arg(description)
-            .env("PYTHONDONTWRITEBYTECODE", "1")
             .env("PYTHONPATH", &generated),
     );
 }
@@ -181,4 +189,60 @@ fn execute(command: &mut Command) {
     let output = command.output().expect("it starts");
     let text = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
+}
+
+#[test]
+fn i8_a_gateway_or_thief_can_neither_read_nor_forge_a_backup() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("backup-attacks");
+    let cluster = NodeCluster::start(&scratch);
+    let (ledger, gateway) = (cluster.config(Member::Ledger), cluster.config(Member::Gateway(0)));
+    run(
+        &python,
+        &scratch,
+        "attacks_backup.read_backup,attacks_backup.forge_backup",
+        &json!({
+            "addresses": { "ledger": ledger.listen, "g0": gateway.listen },
+            "certificates": {
+                "gateway": gateway.tls,
+                "developer": cluster.issue("somebody", "developer"),
+            },
+            "gateway_key": gateway.key_file(),
+            "ledger_dir": ledger.data_dir(),
+            "custosd": custos_tests::program("custosd"),
+            "scratch": scratch.path(),
+        }),
+    );
+}
+
+#[test]
+fn i10_one_certificate_cannot_use_up_the_connections_or_the_memory_of_a_server() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("lockout-attacks");
+    // The servers inherit a limit of open files that silent connections would use up.
+    let files = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: Some(200), ..files }).expect("lowered");
+    let mut cluster = NodeCluster::start(&scratch);
+    setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files }).expect("raised");
+    let gateway = cluster.config(Member::Gateway(0));
+    let description = json!({
+        "addresses": {
+            "ledger": cluster.config(Member::Ledger).listen,
+            "g0": gateway.listen,
+            "metrics": gateway.metrics,
+        },
+        "certificates": {
+            "storage": cluster.config(Member::Storage(1)).tls,
+            "gateway": gateway.tls,
+            "station": cluster.issue("station-1", "station"),
+            "developer": cluster.issue("somebody", "developer"),
+        },
+    });
+    run(&python, &scratch, "attacks_lockout.all_lockouts", &description);
+    // The attacker sends 1,536 MiB in incomplete messages to each.
+    for member in [Member::Ledger, Member::Gateway(0)] {
+        let peak_mib = cluster.daemon(member).process.memory_peak_bytes() >> 20;
+        println!("{member:?} needs {peak_mib} MiB");
+        assert!(peak_mib < 1024, "{member:?} needs {peak_mib} MiB");
+    }
 }

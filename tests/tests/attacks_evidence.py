@@ -338,7 +338,3 @@ def lying_members():
             return
         assert time.monotonic() < deadline, f"{found}: {details}"
         time.sleep(0.1)
-
-
-if __name__ == "__main__":
-    play(globals())

@@ -46,7 +46,7 @@ impl Gateway {
         let layout = source.layout();
         let data_bytes = layout.shard_len() * source.profile.data();
         // k shards and the rebuilt chunk.
-        let mut reservation = self.inner.playback_buffers.reserve(2 * data_bytes).await?;
+        let mut reservation = self.playback_buffers.reserve(2 * data_bytes).await?;
         let (shards, findings) = ShardReads::gather(self, assigned, source).await?;
         let (header, mut sealed) = rebuild(source, shards)?;
         let outboard = open_frames(&ChunkDecoder::new(key, &header), &layout, &frames, &mut sealed);
@@ -67,7 +67,7 @@ impl Gateway {
         let Some(entry) = sealed.entry(ChunkIndex::MANIFEST) else { return Ok(sealed) };
         let source = ChunkSource::of_evidence(record, ChunkIndex::MANIFEST, entry);
         let assigned = self.assigned_disks(source.placement_group, source.profile).await?;
-        let _reservation = self.inner.playback_buffers.reserve(source.shard_len()).await?;
+        let _reservation = self.playback_buffers.reserve(source.shard_len()).await?;
         self.inner.hedging.earn();
         let (copies, findings) = ShardReads::gather(self, &assigned, source).await?;
         self.repair(source, findings);
@@ -84,8 +84,7 @@ impl Gateway {
         let assigned = self.assigned_disks(source.placement_group, source.profile).await?;
         let is_manifest = source.chunk == ChunkIndex::MANIFEST;
         let in_memory = if is_manifest { 1 } else { 2 * source.profile.data() + slots.len() };
-        let reservation =
-            self.inner.playback_buffers.reserve(in_memory * source.shard_len()).await?;
+        let reservation = self.playback_buffers.reserve(in_memory * source.shard_len()).await?;
         let (shards, _) = ShardReads::gather(self, &assigned, source).await?;
         let shards = match is_manifest {
             true => slots.iter().map(|&slot| EncodedShard { slot, ..shards[0].clone() }).collect(),

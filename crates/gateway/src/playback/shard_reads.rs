@@ -1,6 +1,6 @@
 use std::collections::{BTreeSet, VecDeque};
 
-use custos_codec::verify_shard;
+use custos_codec::{FormatError, verify_shard};
 use custos_core::{DiskId, ErrorKind, ShardSlot};
 use custos_ports::{ShardError, ShardKey, ShardRead};
 use tokio::{
@@ -215,7 +215,7 @@ impl<'a> ShardReads<'a> {
         let store = store.name().to_owned();
         match verify_shard(&self.source.key(slot), &header, &payload) {
             Ok(entry) if entry == self.source.entry => Ok(EncodedShard { slot, header, payload }),
-            Ok(_) => Err(ShardUnusable::Inconsistent { store }),
+            Ok(_) | Err(FormatError::Hash { .. }) => Err(ShardUnusable::Inconsistent { store }),
             Err(reason) => Err(ShardUnusable::Format { store, reason }),
         }
     }
@@ -224,7 +224,8 @@ impl<'a> ShardReads<'a> {
         let ChunkSource { evidence_id, chunk, .. } = self.source;
         let (found, needed) = (self.good_slots().len(), self.source.shards_needed());
         let failures = join_failures(&self.failures);
-        let altered = self.failures.iter().filter(|it| !matches!(it, ShardUnusable::Store(_)));
+        let altered =
+            self.failures.iter().filter(|it| matches!(it, ShardUnusable::Inconsistent { .. }));
         if found + altered.count() >= needed {
             return GatewayError::damaged(evidence_id, chunk, failures);
         }

@@ -69,7 +69,7 @@ impl Upload {
         let salt = Salt(self.gateway.inner.deps.entropy.array());
         let bytes = EvidenceManifest::encode(&self.key, evidence_id, salt, &self.manifest);
         let entry = ManifestEntry::of_manifest(salt, &bytes);
-        let reservation = self.gateway.inner.ingest_buffers.reserve(bytes.len()).await?;
+        let reservation = self.gateway.ingest_buffers.reserve(bytes.len()).await?;
         let payload = with_guard(bytes, reservation);
         let copy = move |slot| EncodedShard {
             slot: ShardSlot(slot),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use custos_core::{
     Actor, ClusterMap, Descriptor, DiskId, DiskState, Epoch, ErasureProfile, EvidenceId,
     EvidenceKind, EvidenceRecord, FailureDomain, LedgerMember, LedgerMemberState, PlacementGroupId,
-    Role, RunId, Salt, SealedParts, Timestamp, records::RecordsQuery,
+    RejectionCode, Role, RunId, Salt, SealedParts, Timestamp, records::RecordsQuery,
 };
 use custos_ledger::{
     Command, CommandBatch, DiskClaim, Envelope, GetCheckpoint, GetClusterMap, GetEvidence,
@@ -242,7 +242,12 @@ fn check_members(old: &[LedgerMember], new: &[LedgerMember]) {
     assert!(admitted.len() < 2 || admitted.iter().all(|member| !member.endpoint.is_empty()));
 }
 
-fn check_step(before: &MemoryKv, after: &MemoryKv, envelope: &Envelope, is_rejected: bool) {
+fn check_step(
+    before: &MemoryKv,
+    after: &MemoryKv,
+    envelope: &Envelope,
+    rejected: Option<RejectionCode>,
+) {
     let (old, new) = (ask(before, GetCheckpoint), ask(after, GetCheckpoint));
     assert!(new.size >= old.size && new.size <= old.size + 1, "at most one entry per command");
     let proof = ask(after, ProveConsistency { old: old.size }).expect("the log only grows");
@@ -255,13 +260,16 @@ fn check_step(before: &MemoryKv, after: &MemoryKv, envelope: &Envelope, is_rejec
     }
     assert_eq!(open_uploads(after), counted_uploads(after));
     check_cluster(before, after);
-    if is_rejected {
+    if let Some(code) = rejected {
         assert_eq!(without_log(before), without_log(after), "a rejected command changes no record");
         let has_begun = old.size > 0;
-        let is_attempt = matches!(
-            envelope.command,
-            Command::Seal { .. } | Command::AbortUpload { .. } | Command::RecordView { .. }
-        );
+        let is_attempt = match envelope.command {
+            Command::Seal { .. } | Command::AbortUpload { .. } | Command::RecordView { .. } => true,
+            Command::OpenUpload { .. } => {
+                matches!(code, RejectionCode::NotOwner | RejectionCode::AlreadyExists)
+            }
+            _ => false,
+        };
         assert!(new.size - old.size <= u64::from(has_begun && is_attempt));
     }
 }
@@ -276,7 +284,7 @@ proptest! {
             for envelope in &batch.envelopes {
                 let before = kv.clone();
                 let done = apply(&mut kv, envelope, batch.stamped);
-                check_step(&before, &kv, envelope, done.is_err());
+                check_step(&before, &kv, envelope, done.err().map(|it| it.code));
             }
         }
         let mut replica = MemoryKv::new();

@@ -200,8 +200,12 @@ impl World {
             Some(count) => *count += 1,
             None => drop(fields.insert(rejection.field.clone(), 1)),
         }
-        // Rejected uploads and restores have no entry.
-        let has_entry = !matches!(step.request, Request::Put(_) | Request::Restore(_));
+        // Rejected uploads and restores have no entry, except an attempt to replace evidence.
+        let has_entry = match step.request {
+            Request::Put(_) => rejection.field == "evidence",
+            Request::Restore(_) => false,
+            _ => true,
+        };
         let is_entry = match entries {
             [] => !has_entry,
             [entry] => {
