@@ -1,6 +1,6 @@
 """Plays attackers who have the keys of one machine, over the real ports. Uses only the proto files of Custos.
 
-Arguments: the name of an attack, and a JSON file that describes the cluster (see attacks.rs).
+Arguments: the attacks as [MODULE:]NAME,NAME, and a JSON file that describes the cluster (see attacks.rs).
 """
 
 import importlib
@@ -168,8 +168,7 @@ def forged_raft_messages():
 
 
 if __name__ == "__main__":
-    for attack in sys.argv[1].split(","):
-        # An attack of another module is named MODULE.ATTACK.
-        module, _, name = attack.rpartition(".")
-        getattr(importlib.import_module(module or "__main__"), name)()
+    module, _, names = sys.argv[1].rpartition(":")
+    for attack in names.split(","):
+        getattr(importlib.import_module(module or "__main__"), attack)()
         print(attack, "failed, as it must")

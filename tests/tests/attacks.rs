@@ -77,8 +77,7 @@ fn i8_nobody_with_the_keys_of_one_node_can_destroy_forge_or_secretly_read_eviden
     for station in ["station-1", "station-2"] {
         cli.run_json(&["station", "add", station, "--unit", "city"]);
     }
-    let attacks = ON_EVIDENCE.map(|name| format!("attacks_evidence.{name}")).join(",");
-    run(&python, &scratch, &attacks, &description);
+    run(&python, &scratch, &format!("attacks_evidence:{}", ON_EVIDENCE.join(",")), &description);
     for (id, file) in &sealed {
         cli.expect_same(&file.path, id);
     }
@@ -110,7 +109,7 @@ fn i8_a_minority_of_the_ledger_cannot_authorize_a_deletion() {
             "liars": liars,
             "scratch": scratch.path(),
         });
-        run(&python, &scratch, "attacks_evidence.lying_members", &description);
+        run(&python, &scratch, "attacks_evidence:lying_members", &description);
     }
 }
 
@@ -155,7 +154,8 @@ fn python() -> Option<PathBuf> {
     python
 }
 
-/// Runs attacks against a cluster, and checks that all of them fail.
+/// Runs attacks against a cluster, and checks that all of them fail. `attacks` can start with the
+/// name of a module and a colon.
 fn run(python: &Path, scratch: &Scratch, attacks: &str, cluster: &Value) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let (proto, generated) = (root.join("proto"), scratch.folder("generated"));
@@ -200,7 +200,7 @@ fn i8_a_gateway_or_thief_can_neither_read_nor_forge_a_backup() {
     run(
         &python,
         &scratch,
-        "attacks_backup.read_backup,attacks_backup.forge_backup",
+        "attacks_backup:read_backup,forge_backup",
         &json!({
             "addresses": { "ledger": ledger.listen, "g0": gateway.listen },
             "certificates": {
@@ -238,11 +238,90 @@ fn i10_one_certificate_cannot_use_up_the_connections_or_the_memory_of_a_server()
             "developer": cluster.issue("somebody", "developer"),
         },
     });
-    run(&python, &scratch, "attacks_lockout.all_lockouts", &description);
+    run(&python, &scratch, "attacks_lockout:all_lockouts", &description);
     // The attacker sends 1,536 MiB in incomplete messages to each.
     for member in [Member::Ledger, Member::Gateway(0)] {
         let peak_mib = cluster.daemon(member).process.memory_peak_bytes() >> 20;
         println!("{member:?} needs {peak_mib} MiB");
         assert!(peak_mib < 1024, "{member:?} needs {peak_mib} MiB");
     }
+}
+
+#[test]
+fn i8_a_member_of_the_ledger_cannot_replace_the_log_or_the_state_of_the_others() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("member-attacks");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    let file = scratch.source_file("before.bin", Content { seed: 1, size: 50_000 });
+    let id = group.cli.put(&file).evidence_id;
+    let checkpoint = group.cli.run(["log", "checkpoint", "--json"]).json();
+    (0..3).for_each(|member| group.wait_until_current(member));
+    assert!(group.member(2).terminate().success());
+    let cluster = json!({
+        "raft": [group.raft_address(0), group.raft_address(1)],
+        "origin": checkpoint["origin"],
+        "data": group.members[2].config.data_dir(),
+        "certificates": { "2": group.members[1].config.tls, "3": group.members[2].config.tls },
+    });
+    let attacks = "attacks_ledger:forwarded_restore,foreign_votes,forged_entries,forged_snapshots";
+    run(&python, &scratch, attacks, &cluster);
+    // These need both remaining members.
+    assert_eq!(group.cli.run(["log", "checkpoint", "--json"]).json(), checkpoint);
+    group.cli.expect_same(&file.path, &id);
+}
+
+#[test]
+fn i8_the_certificate_of_a_removed_or_revoked_node_is_worthless_at_once() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("revocation-attacks");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    let (removed, ip) = (group.members[2].config.clone(), group.raft_address(0).ip());
+    let mut stolen = removed.tls.clone();
+    for path in [&mut stolen.certificate, &mut stolen.key] {
+        fs::copy(&path, path.with_extension("stolen")).expect("copied");
+        path.set_extension("stolen");
+    }
+    let cluster = json!({
+        "raft": [group.raft_address(0), group.raft_address(1)],
+        "ledger": [group.members[0].config.listen, group.members[1].config.listen],
+        "gateway": group.gateway.listen(),
+        "origin": group.cli.run(["log", "checkpoint", "--json"]).json()["origin"],
+        "certificates": {
+            "3": stolen,
+            "4": removed.tls,
+            "gateway": group.authority.issue_node("g9", &["gateway"], ip),
+            "developer": group.authority.issue("somebody", "developer"),
+        },
+    });
+    assert!(group.member(2).terminate().success());
+    run(&python, &scratch, "attacks_ledger:revoked_gateway,removed_member", &cluster);
+    let removed_at = std::time::Instant::now();
+
+    fs::remove_dir_all(removed.data_dir()).expect("removed");
+    let failed = removed.prepare().spawn().wait_until_ready().expect_err("it cannot join");
+    failed
+        .expect(3, &["was revoked", "URI:custos://ledger/ledger-2", "validity that starts after"]);
+    // The validity of a certificate starts at a whole second.
+    wait_until("the next second", REVOCATION_LIMIT, || removed_at.elapsed().as_secs() > 0);
+    group.authority.issue_node(&removed.name, &["ledger"], ip);
+    group.member(2).restart();
+    run(&python, &scratch, "attacks_ledger:replaced_member", &cluster);
+}
+
+#[test]
+fn i8_a_revocation_reaches_all_storage_nodes_or_names_them() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("storage-revocation");
+    let mut cluster = NodeCluster::start(&scratch);
+    let [stopped, running @ ..] = cluster.storage_nodes();
+    cluster.daemon(stopped).kill9();
+    let description = json!({
+        "storage": running.map(|node| cluster.config(node).listen),
+        "gateway": cluster.config(Member::Gateway(0)).listen,
+        "certificates": {
+            "gateway": cluster.config(Member::Gateway(1)).tls,
+            "developer": cluster.issue("somebody", "developer"),
+        },
+    });
+    run(&python, &scratch, "attacks_ledger:revoked_on_storage_nodes", &description);
 }

@@ -10,7 +10,8 @@ use std::{
 };
 
 use custos_tests::{
-    Cli, ClientConfig, Content, DevCluster, DevOptions, Scratch, SmallDisk, free_address, put_args,
+    Authority, Cli, ClientConfig, Content, DaemonConfig, DevCluster, DevOptions, Role, Scratch,
+    SmallDisk, free_address, put_args,
 };
 use serde_json::Value;
 use toml::Table;
@@ -57,6 +58,35 @@ fn invalid_directories_ports_and_configurations_are_rejected() {
     cluster.daemon.restart();
     cli.expect_same(&file.path, &id);
     cli.expect_working(&[&id], &scratch);
+}
+
+#[test]
+fn i8_a_node_with_a_wrong_certificate_says_what_to_issue() {
+    let scratch = Scratch::new("bad-certificate");
+    let authority = Authority::new(&scratch.folder("tls"));
+    let (dir, listen) = (scratch.folder("s1"), free_address());
+    for (name, roles, found) in [
+        ("s1", &[][..], "found: names no node"),
+        ("s2", &["storage"], "found: URI:custos://storage/s2"),
+        ("s1", &["gateway"], "found: URI:custos://gateway/s1"),
+    ] {
+        let config = DaemonConfig {
+            name: "s1".to_owned(),
+            dir: dir.clone(),
+            listen,
+            metrics: free_address(),
+            namespace: None,
+            tls: authority.issue_node(name, roles, listen.ip()),
+            role: Role::Storage {
+                ledger: free_address(),
+                disks: vec![dir.join("d0")],
+                bucket: None,
+            },
+        };
+        let failed = config.prepare().spawn().wait_until_ready().expect_err("it does not start");
+        let advice = "issue one with the subject alternative name URI:custos://storage/s1";
+        failed.expect(2, &[advice, found]);
+    }
 }
 
 fn expect_client_config_errors(cluster: &DevCluster, scratch: &Scratch) {

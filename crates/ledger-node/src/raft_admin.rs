@@ -19,7 +19,7 @@ const RECORD_DEADLINE: Duration = Duration::from_millis(1500);
 /// Administration of the ledger's Raft group. Any member can serve it, and forwards to the leader.
 #[derive(Clone)]
 pub struct RaftAdmin {
-    store: RaftStoreHandle,
+    pub(crate) store: RaftStoreHandle,
     backups: BackupSource,
 }
 

@@ -7,6 +7,7 @@ use custos_ports::{Entropy, Ledger, LedgerError, PeerFault, PeerInbox, RaftPeer}
 use custos_raftstore::RaftStoreHandle;
 use custos_remote::{
     access::Authorized,
+    check_not_revoked,
     failure::ledger_error_to_status,
     limits::{GROUP_CALLS_MAX, GROUP_MESSAGE_BYTES_MAX},
     node_of,
@@ -20,7 +21,7 @@ use custos_wire::{
     },
 };
 use futures::{Stream, StreamExt, stream::BoxStream};
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Extensions, Request, Response, Status, Streaming};
 use tracing::info;
 
 use crate::BackupKey;
@@ -52,7 +53,8 @@ impl RaftHandler {
         let server = RaftServiceServer::new(self)
             .max_decoding_message_size(GROUP_MESSAGE_BYTES_MAX)
             .max_encoding_message_size(GROUP_MESSAGE_BYTES_MAX);
-        Authorized::new(server, None)
+        // The methods check the revocations, because a stream outlasts them.
+        Authorized::new(server, Arc::default)
     }
 
     async fn admit(
@@ -97,8 +99,8 @@ impl RaftService for RaftHandler {
     type ExchangeStream = BoxStream<'static, Result<ExchangeResponse, Status>>;
 
     async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
-        let sender = sender_of(&request)?;
-        let body = self.store.receive(&sender, request.into_inner().body).await;
+        let sender = Sender::of(&request)?;
+        let body = sender.deliver(&self.store, request.into_inner().body).await;
         let body = body.map_err(|fault| status_of(&fault))?;
         Ok(Response::new(CallResponse { body }))
     }
@@ -107,25 +109,43 @@ impl RaftService for RaftHandler {
         &self,
         request: Request<Streaming<ExchangeRequest>>,
     ) -> Result<Response<Self::ExchangeStream>, Status> {
-        let sender = sender_of(&request)?.into();
+        let sender = Sender::of(&request)?.into();
         Ok(Response::new(responses(self.store.clone(), sender, request.into_inner()).boxed()))
     }
 
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let node = node_of(request.extensions(), &[NodeRole::Ledger])?;
+        self.store.wait_until_current().await.map_err(|error| ledger_error_to_status(&error))?;
+        check_not_revoked(request.extensions(), &self.store.revocations())?;
         let joined = self.admit(node, request.into_inner()).await;
         Ok(Response::new(joined.map_err(|error| ledger_error_to_status(&error))?))
     }
 }
 
-/// Returns the name of the ledger node in the certificate of the caller.
-fn sender_of<T>(request: &Request<T>) -> Result<String, Status> {
-    Ok(node_of(request.extensions(), &[NodeRole::Ledger])?.name)
+/// The ledger node in the certificate of a caller.
+struct Sender {
+    name: String,
+    caller: Extensions,
+}
+
+impl Sender {
+    fn of<T>(request: &Request<T>) -> Result<Self, Status> {
+        let caller = request.extensions().clone();
+        Ok(Self { name: node_of(&caller, &[NodeRole::Ledger])?.name, caller })
+    }
+
+    /// The name is not enough, because a new member can have that of a removed one.
+    async fn deliver(&self, store: &RaftStoreHandle, message: Bytes) -> Result<Bytes, PeerFault> {
+        match check_not_revoked(&self.caller, &store.revocations()) {
+            Ok(()) => store.receive(&self.name, message).await,
+            Err(error) => store.receive_revoked(message, error.message).await,
+        }
+    }
 }
 
 fn responses(
     store: RaftStoreHandle,
-    sender: Arc<str>,
+    sender: Arc<Sender>,
     requests: Streaming<ExchangeRequest>,
 ) -> impl Stream<Item = Result<ExchangeResponse, Status>> {
     requests
@@ -133,7 +153,7 @@ fn responses(
             let (store, sender) = (store.clone(), sender.clone());
             async move {
                 let ExchangeRequest { number, body } = request?;
-                let (body, rejected) = match store.receive(&sender, body).await {
+                let (body, rejected) = match sender.deliver(&store, body).await {
                     Ok(body) => (body, None),
                     Err(fault) => (Bytes::new(), Some(fault.to_string())),
                 };

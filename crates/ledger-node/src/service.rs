@@ -7,7 +7,7 @@ use custos_core::{
 use custos_ledger::{Envelope, GetClusterMap, Query};
 use custos_ports::{Ledger, LedgerError, LedgerExt};
 use custos_remote::{
-    access::{self, AccessControl, Authorized, DISKS_PER_NODE_MAX},
+    access::{self, Authorized, DISKS_PER_NODE_MAX},
     failure::ledger_error_to_status,
     node_of,
 };
@@ -42,14 +42,14 @@ impl LedgerHandler {
         Self { ledger, group, origin }
     }
 
-    /// Returns the service for a tonic router.
+    /// Returns the service for a tonic router. It rejects revoked nodes.
     #[must_use]
-    pub fn into_server(
-        self,
-        control: Option<Arc<AccessControl>>,
-    ) -> Authorized<LedgerServiceServer<Self>> {
+    pub fn into_server(self) -> Authorized<LedgerServiceServer<Self>> {
+        let store = self.group.store.clone();
         let server = LedgerServiceServer::new(self);
-        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), control)
+        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), move || {
+            store.revocations()
+        })
     }
 
     /// Checks that the caller may submit a command. Makes a storage node the actor of its command,

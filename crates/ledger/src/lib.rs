@@ -40,3 +40,4 @@ pub use queries::{
     QueryResponse, ReadAs, ShardPolicy,
 };
 pub use query::query;
+pub use stored::successor::{NotASuccessor, check_successor};

@@ -192,7 +192,7 @@ impl Batcher {
             return Err(unavailable(leader.elsewhere()));
         }
         let stamped = self.time.stamp(&self.raft).await;
-        let batch = EncodedBatch(CommandBatch::encode_of(stamped, envelopes).into());
+        let batch = EncodedBatch::new(CommandBatch::encode_of(stamped, envelopes).into());
         let appended = self.raft.client_write_ff(batch).await;
         appended.map_err(|stopped| unknown(stopped.to_string()))
     }

@@ -74,7 +74,7 @@ fn commands(index: u64, envelopes: Vec<Envelope>) -> Entry {
     let batch = CommandBatch { stamped, envelopes };
     Entry {
         log_id: log_id(1, 1, index),
-        payload: EntryPayload::Normal(EncodedBatch(batch.encode().into())),
+        payload: EntryPayload::Normal(EncodedBatch::new(batch.encode().into())),
     }
 }
 
@@ -209,7 +209,7 @@ async fn a_committed_entry_that_cannot_be_decoded_raises_the_fault() {
     let dir = tempfile::tempdir().expect("temporary directory");
     let (_log, mut machine) = open(&dir);
     let mut entry = commands(1, vec![init()]);
-    entry.payload = EntryPayload::Normal(EncodedBatch(vec![0xff; 9].into()));
+    entry.payload = EntryPayload::Normal(EncodedBatch::new(vec![0xff; 9].into()));
     machine.apply([entry]).await.expect_err("not a batch");
     machine.apply([commands(1, vec![init()])]).await.expect_err("stopped");
 }

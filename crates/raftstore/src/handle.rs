@@ -2,7 +2,7 @@ use std::{sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use custos_core::{LedgerMemberId, LedgerMemberStatus, RaftVote};
+use custos_core::{ClusterMap, LedgerMemberId, LedgerMemberStatus, RaftVote};
 use custos_ledger::{Envelope, Outcome, Query, QueryResponse};
 use custos_ports::{Ledger, LedgerError, PeerFault, PeerInbox, RaftPeer};
 use parking_lot::RwLock;
@@ -87,6 +87,30 @@ impl RaftStoreHandle {
     /// This member has stopped.
     pub fn peers(&self) -> Result<Vec<RaftPeer>, LedgerError> {
         Ok(self.running()?.services.inbox.peers())
+    }
+
+    /// Returns a cluster map with all revocations that this member has applied. Works without a
+    /// leader. The map is empty after a shutdown, when all requests fail.
+    #[must_use]
+    pub fn revocations(&self) -> Arc<ClusterMap> {
+        self.shared.running.read().as_ref().map(|it| it.reader.revocations()).unwrap_or_default()
+    }
+
+    /// Handles a message of a node whose certificate is revoked. The node can only learn that it
+    /// was removed.
+    ///
+    /// # Errors
+    /// A rejection with `reason` for all other messages.
+    pub async fn receive_revoked(
+        &self,
+        message: Bytes,
+        reason: String,
+    ) -> Result<Bytes, PeerFault> {
+        let fault = PeerFault::Rejected { reason };
+        match self.running().map(|running| running.services.inbox.clone()) {
+            Ok(inbox) => inbox.reject(message, fault).await,
+            Err(_) => Err(fault),
+        }
     }
 
     /// Makes a learner a voter.

@@ -1,9 +1,10 @@
-use std::fmt;
+use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 use custos_core::{LedgerMemberId, Rejection};
-use custos_ledger::Outcome;
+use custos_ledger::{CommandBatch, DecodeError, Outcome};
 use custos_ports::RaftPeer;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 #[cfg(test)]
@@ -50,13 +51,40 @@ impl GroupNode {
     }
 }
 
-/// An encoded `CommandBatch`. The leader encodes it once, and each `apply` decodes it.
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) struct EncodedBatch(pub(crate) Bytes);
+/// An encoded `CommandBatch`. The leader encodes it once, and each member decodes it once.
+#[derive(Clone)]
+pub(crate) struct EncodedBatch {
+    pub(crate) bytes: Bytes,
+    /// The commands from [`check`](Self::check), until [`decode`](Self::decode) takes them.
+    checked: Arc<Mutex<Option<CommandBatch>>>,
+}
+
+impl EncodedBatch {
+    pub(crate) fn new(bytes: Bytes) -> Self {
+        Self { bytes, checked: Arc::default() }
+    }
+
+    /// Checks that this member can decode the commands.
+    pub(crate) fn check(&self) -> Result<(), DecodeError> {
+        *self.checked.lock() = Some(CommandBatch::decode(&self.bytes)?);
+        Ok(())
+    }
+
+    pub(crate) fn decode(&self) -> Result<CommandBatch, DecodeError> {
+        let checked = self.checked.lock().take();
+        checked.map_or_else(|| CommandBatch::decode(&self.bytes), Ok)
+    }
+}
+
+impl PartialEq for EncodedBatch {
+    fn eq(&self, other: &Self) -> bool {
+        self.bytes == other.bytes
+    }
+}
 
 impl fmt::Debug for EncodedBatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "EncodedBatch({} bytes)", self.0.len())
+        write!(f, "EncodedBatch({} bytes)", self.bytes.len())
     }
 }
 

@@ -100,7 +100,15 @@ async fn start(options: Options, lock: DirLock, fault: Fault) -> Result<Running,
     let Options { clock, request_timeout: timeout, queue_items_max, .. } = options;
     let limits = Limits { queue_items_max, timeout };
     Ok(Running {
-        services: Services::start(raft, group, clock, limits, member.introduced, fault),
+        services: Services::start(
+            raft,
+            Some(reader.clone()),
+            group,
+            clock,
+            limits,
+            member.introduced,
+            fault,
+        ),
         reader,
     })
 }

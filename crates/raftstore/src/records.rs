@@ -60,7 +60,7 @@ impl ProtoField<proto::RaftEntry> for Entry {
     fn to_proto(&self) -> proto::RaftEntry {
         let payload = match &self.payload {
             EntryPayload::Blank => Payload::Blank(proto::RaftBlank {}),
-            EntryPayload::Normal(batch) => Payload::Commands(batch.0.clone()),
+            EntryPayload::Normal(batch) => Payload::Commands(batch.bytes.clone()),
             EntryPayload::Membership(membership) => Payload::Membership(membership.to_proto()),
         };
         proto::RaftEntry { id: Some(self.log_id.to_proto()), payload: Some(payload) }
@@ -70,7 +70,7 @@ impl ProtoField<proto::RaftEntry> for Entry {
         let id = message.id.ok_or_else(|| FieldError::required().in_field("id"))?;
         let payload = match message.payload {
             Some(Payload::Blank(_)) => EntryPayload::Blank,
-            Some(Payload::Commands(bytes)) => EntryPayload::Normal(EncodedBatch(bytes)),
+            Some(Payload::Commands(bytes)) => EntryPayload::Normal(EncodedBatch::new(bytes)),
             Some(Payload::Membership(membership)) => {
                 EntryPayload::Membership(ProtoField::from_proto(membership)?)
             }
@@ -151,7 +151,7 @@ mod tests {
         let payload = prop_oneof![
             Just(EntryPayload::Blank),
             vec(any::<u8>(), 0..200)
-                .prop_map(|bytes| EntryPayload::Normal(EncodedBatch(Bytes::from(bytes)))),
+                .prop_map(|bytes| EntryPayload::Normal(EncodedBatch::new(Bytes::from(bytes)))),
             memberships().prop_map(EntryPayload::Membership),
         ];
         (log_ids(), payload).prop_map(|(log_id, payload)| Entry { log_id, payload })
@@ -197,7 +197,7 @@ mod tests {
     #[test]
     fn records_have_the_documented_format() {
         let log_id = LogId::new(CommittedLeaderId::new(2, 1), 300);
-        let payload = EntryPayload::Normal(EncodedBatch(Bytes::from_static(b"abc")));
+        let payload = EntryPayload::Normal(EncodedBatch::new(Bytes::from_static(b"abc")));
         let id = [0x08, 2, 0x10, 1, 0x18, 0xac, 0x02];
         assert_eq!(encode(&log_id), id);
         let entry = [&[0x0a, 7][..], &id, &[0x1a, 3], b"abc"].concat();

@@ -11,10 +11,11 @@ use crate::{
     fault::Fault,
     leadership::LeaderWatch,
     members::Members,
-    network::{Group, Inbox, Senders},
+    network::{Follower, Group, Inbox, Senders},
     raft_types::Raft,
     reads::ReadBarrier,
     router::Router,
+    state::StateReader,
 };
 
 /// Everything that a member runs above Raft, on real or simulated stores. The tasks end when it is
@@ -45,6 +46,7 @@ impl Limits {
 impl Services {
     pub(crate) fn start(
         raft: Raft,
+        state: Option<StateReader>,
         group: Group,
         clock: Arc<dyn Clock>,
         limits: Limits,
@@ -61,8 +63,9 @@ impl Services {
         let elections = Elections::start(raft.clone(), group.clone(), fault);
         let timeout = limits.timeout;
         let senders = Senders::new(raft.clone(), group.clone(), introduced);
+        let follower = Follower::new(raft.clone(), state);
         let router = Router { raft, leader, group, commands, barrier, members, timeout };
-        let inbox = Arc::new(Inbox::new(router.clone(), elections, senders, clock));
+        let inbox = Arc::new(Inbox::new(router.clone(), elections, senders, clock, follower));
         Self { router, inbox, _time_keeper: time_keeper }
     }
 }

@@ -10,7 +10,7 @@ use custos_ledger::{Command, Query};
 use custos_wire::WireError;
 use tonic::Extensions;
 
-pub use crate::authorized::{AccessControl, Authorized, record_rejection};
+pub use crate::authorized::{Authorized, RejectionLog, record_rejection};
 use crate::{identity::rejected, node_of};
 
 /// Most disks that a node registers over the network, so that it cannot fill the cluster map.

@@ -9,9 +9,9 @@ use std::{
     time::Duration,
 };
 
-use custos_core::{Actor, EvidenceId};
+use custos_core::{Actor, ClusterMap, EvidenceId};
 use custos_ledger::{Command, Envelope};
-use custos_ports::{Cluster, Entropy, Ledger};
+use custos_ports::{Entropy, Ledger};
 use custos_wire::{
     WireError,
     internal_v1::{self, write_request},
@@ -50,9 +50,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longest name of a call in the custody log.
 const CALL_BYTES_MAX: usize = 64;
 
-/// Knows the revoked nodes, and records rejections.
-pub struct AccessControl {
-    cluster: Arc<dyn Cluster>,
+/// Enters rejected calls in the custody log.
+pub struct RejectionLog {
     ledger: Arc<dyn Ledger>,
     entropy: Arc<dyn Entropy>,
     recorded: Mutex<Recorded>,
@@ -76,14 +75,10 @@ impl Recorded {
     }
 }
 
-impl AccessControl {
+impl RejectionLog {
     #[must_use]
-    pub fn new(
-        cluster: Arc<dyn Cluster>,
-        ledger: Arc<dyn Ledger>,
-        entropy: Arc<dyn Entropy>,
-    ) -> Arc<Self> {
-        Arc::new(Self { cluster, ledger, entropy, recorded: Mutex::default() })
+    pub fn new(ledger: Arc<dyn Ledger>, entropy: Arc<dyn Entropy>) -> Arc<Self> {
+        Arc::new(Self { ledger, entropy, recorded: Mutex::default() })
     }
 }
 
@@ -91,7 +86,7 @@ impl AccessControl {
 #[derive(Clone)]
 struct Call {
     uri: http::Uri,
-    control: Arc<AccessControl>,
+    log: Arc<RejectionLog>,
 }
 
 /// Returns service and method without the package: `ShardService/Remove`.
@@ -103,21 +98,21 @@ fn call_name(uri: &http::Uri) -> &str {
 /// Enters a request of an [`Authorized`] service in the custody log as rejected. This continues if
 /// the caller disconnects.
 pub async fn record_rejection(request: &Extensions, evidence_id: Option<EvidenceId>) {
-    let (Some(Call { uri, control }), Some(caller)) = (request.get(), caller_name(request)) else {
+    let (Some(Call { uri, log }), Some(caller)) = (request.get(), caller_name(request)) else {
         return;
     };
     let call = call_name(uri).to_owned();
-    if !control.recorded.lock().add(Instant::now(), &caller, &call, evidence_id) {
+    if !log.recorded.lock().add(Instant::now(), &caller, &call, evidence_id) {
         return;
     }
     warn!(caller, call, evidence = evidence_id.map(tracing::field::display), "call rejected");
     let envelope = Envelope {
-        request_id: control.entropy.array(),
+        request_id: log.entropy.array(),
         actor: Actor::system(),
-        entry_salt: control.entropy.array(),
+        entry_salt: log.entropy.array(),
         command: Command::RecordRejection { caller, call, evidence_id },
     };
-    let ledger = control.ledger.clone();
+    let ledger = log.ledger.clone();
     if let Ok(Err(error)) = tokio::spawn(async move { ledger.submit(envelope).await }).await {
         warn!(%error, "cannot record a rejected call");
     }
@@ -127,13 +122,20 @@ pub async fn record_rejection(request: &Extensions, evidence_id: Option<Evidence
 #[derive(Clone)]
 pub struct Authorized<S> {
     service: S,
-    /// `None` between the members of the ledger, which check the membership instead.
-    control: Option<Arc<AccessControl>>,
+    map: Arc<dyn Fn() -> Arc<ClusterMap> + Send + Sync>,
+    log: Option<Arc<RejectionLog>>,
 }
 
 impl<S> Authorized<S> {
-    pub fn new(service: S, control: Option<Arc<AccessControl>>) -> Self {
-        Self { service, control }
+    /// Serves the nodes that are not revoked in the current `map`.
+    pub fn new(service: S, map: impl Fn() -> Arc<ClusterMap> + Send + Sync + 'static) -> Self {
+        Self { service, map: Arc::new(map), log: None }
+    }
+
+    /// Also records the rejected calls.
+    #[must_use]
+    pub fn recording(self, log: Arc<RejectionLog>) -> Self {
+        Self { log: Some(log), ..self }
     }
 
     fn check(&self, extensions: &Extensions, path: &str) -> Result<(), WireError> {
@@ -142,7 +144,7 @@ impl<S> Authorized<S> {
             return actor_in(extensions).map(drop);
         }
         node_of(extensions, callers(path))?;
-        self.control.as_ref().map_or(Ok(()), |it| check_not_revoked(extensions, &it.cluster.map()))
+        check_not_revoked(extensions, &(self.map)())
     }
 }
 
@@ -163,9 +165,9 @@ where
     }
 
     fn call(&mut self, mut request: http::Request<Body>) -> Self::Future {
-        if let Some(control) = self.control.clone() {
+        if let Some(log) = self.log.clone() {
             let uri = request.uri().clone();
-            request.extensions_mut().insert(Call { uri, control });
+            request.extensions_mut().insert(Call { uri, log });
         }
         match self.check(request.extensions(), request.uri().path()) {
             Ok(()) => Either::Right(self.service.call(request)),

@@ -108,14 +108,16 @@ pub fn node_of(extensions: &Extensions, roles: &[NodeRole]) -> Result<NodeIdenti
 ///
 /// # Errors
 /// If it is.
-pub(crate) fn check_not_revoked(
-    extensions: &Extensions,
-    map: &ClusterMap,
-) -> Result<(), WireError> {
+pub fn check_not_revoked(extensions: &Extensions, map: &ClusterMap) -> Result<(), WireError> {
     if let Ok(Identity::Node { nodes, issued_at }) = &*caller_of(extensions).0
         && let Some(node) = nodes.iter().find(|node| map.is_revoked(node, *issued_at))
+        && let Some(revoked) = map.revoked_nodes.iter().find(|it| it.identity == *node)
     {
-        let reason = format!("is that of node {node} and was revoked; issue a new one");
+        let reason = format!(
+            "is that of node {node} and was revoked; issue one with a new key, the subject \
+             alternative name URI:{node}, and a validity that starts after {} (found: {issued_at})",
+            revoked.revoked_at
+        );
         return Err(rejected(Rule::I8, reason));
     }
     Ok(())

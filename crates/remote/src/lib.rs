@@ -29,6 +29,6 @@ pub use channels::{Channels, PeerTls};
 pub use cluster::{ClusterOptions, ClusterPeers, NodeClient};
 pub use error::PeerError;
 pub use group::{Joined, RaftTransport};
-pub use identity::{Caller, actor_of, node_of, nodes_in};
+pub use identity::{Caller, actor_of, check_not_revoked, node_of, nodes_in};
 pub use ledger::{BackupParts, RemoteLedger, RemoteLedgerOptions};
 pub use shard_store::{Deadlines, RemoteShardStore};

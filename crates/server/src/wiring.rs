@@ -8,7 +8,7 @@ use custos_gateway::{
 use custos_ledger_node::{Bootstrap, LedgerHandler, RaftAdmin, RaftHandler};
 use custos_ports::{Clock, Cluster, Entropy, Ledger};
 use custos_raftstore::{Beginning, Options, RaftStore};
-use custos_remote::{Channels, ClusterOptions, ClusterPeers, Joined, access::AccessControl};
+use custos_remote::{Channels, ClusterOptions, ClusterPeers, Joined, access::RejectionLog};
 use custos_storage_node::{StorageDeps, StorageNode, StorageNodeHandle};
 use tokio::net::TcpListener;
 
@@ -105,12 +105,8 @@ impl Wiring<'_> {
         );
         if let Some(raft) = access.local.clone() {
             let handler = LedgerHandler::new(ledger.clone(), raft, manifest.origin.clone());
-            let control = AccessControl::new(
-                Arc::new(peers.clone()),
-                ledger.clone(),
-                self.deps.entropy.clone(),
-            );
-            services = services.add_ledger(handler.into_server(Some(control))).await;
+            let log = RejectionLog::new(ledger.clone(), self.deps.entropy.clone());
+            services = services.add_ledger(handler.into_server().recording(log)).await;
         }
         if let Some(config) = &self.config.storage {
             let storage = self.start_storage(config, &ledger, &peers).await?;

@@ -1,6 +1,7 @@
 use std::{
     net::IpAddr,
     path::{Path, PathBuf},
+    time::SystemTime,
 };
 
 use rcgen::{
@@ -48,6 +49,8 @@ impl Authority {
     /// Issues the certificate of a node at `address` with these roles, such as `storage`.
     pub fn issue_node(&self, name: &str, roles: &[&str], address: IpAddr) -> TlsFiles {
         let mut params = params(name);
+        // As OpenSSL does. Revocations depend on it.
+        params.not_before = SystemTime::now().into();
         params.subject_alt_names = vec![
             SanType::DnsName("localhost".try_into().expect("ASCII")),
             SanType::IpAddress(address),

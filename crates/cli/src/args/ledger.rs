@@ -28,9 +28,10 @@ hands over first, which takes a second or two.
 
 The command can be repeated; it completes an interrupted removal. To replace a failed
 node, remove it, then start another with an empty directory and `join`. Stop the
-process of the removed node.
+process of the removed node. Its certificates are revoked, for all of their roles: issue
+a new one after the removal.
 
-JSON, one object: id.";
+JSON, one object: id, unconfirmed_nodes (see `custos node revoke --help`).";
 
 const LEAD_HELP: &str = "\
 Examples:

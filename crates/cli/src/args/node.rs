@@ -14,11 +14,12 @@ const REVOKE_HELP: &str = "\
 Examples:
   custos node revoke gateway/gateway-2 --reason \"stolen\"
 
-NODE is the role (storage or gateway) and the name in the certificate of the node. The
-other nodes reject its certificates that were issued before, within seconds. To let it
-return, issue a new certificate afterwards. For ledger nodes, use `custos ledger remove`.
+NODE is the role and the name in the certificate of the node. When the command returns,
+the other nodes reject its certificates that were issued before, for all of their roles.
+The command lists the nodes that did not confirm this. To let the node return, issue a
+new certificate afterwards. For members of the ledger, use `custos ledger remove`.
 
-JSON, one object: node.";
+JSON, one object: node, unconfirmed_nodes.";
 
 /// The commands of `custos node`.
 #[derive(Debug, Subcommand)]
@@ -26,7 +27,7 @@ pub(crate) enum NodeCommand {
     /// List the storage nodes
     #[command(after_help = LS_HELP)]
     Ls,
-    /// Revoke the certificates of a storage node or gateway
+    /// Revoke the certificates of a node
     #[command(after_help = REVOKE_HELP)]
     Revoke {
         /// Role and name, such as gateway/gateway-2

@@ -3,7 +3,7 @@ use custos_wire::v1::{RemoveLedgerMemberRequest, TransferLeadershipRequest};
 use serde::Serialize;
 use serde_json::json;
 
-use super::Session;
+use super::{Session, unconfirmed_lines};
 use crate::{
     args::LedgerCommand,
     cluster::{entries_behind, find_member, ledger_rows},
@@ -35,12 +35,14 @@ pub(super) async fn run(session: &Session<'_>, command: LedgerCommand) -> Result
         }
         LedgerCommand::Remove { node, reason } => {
             let id = find(&node)?;
-            session.change(RemoveLedgerMemberRequest { member: id.0, reason }).await?;
+            let request = RemoveLedgerMemberRequest { member: id.0, reason };
+            let unconfirmed = session.change(request).await?.unconfirmed_nodes;
             let lines = [
                 format!("ledger node {id} is removed permanently: stop its process"),
-                "to replace it, start another with an empty directory and `join`".to_owned(),
+                "its replacement needs a new certificate, an empty directory and `join`".to_owned(),
             ];
-            session.console.print(&json!({"id": id}), lines)
+            let lines = lines.into_iter().chain(unconfirmed_lines(&unconfirmed));
+            session.console.print(&json!({"id": id, "unconfirmed_nodes": unconfirmed}), lines)
         }
         LedgerCommand::TransferLeadership { node } => {
             let id = find(&node)?;

@@ -59,9 +59,13 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Node(NodeCommand::Revoke { node, reason }) => {
             let node = format!("{}/{}", node.role, node.name);
             let request = RevokeNodeRequest { node: node.clone(), reason };
-            connect()?.change(request).await?;
+            let unconfirmed = connect()?.change(request).await?.unconfirmed_nodes;
+            // The cluster has no list of gateways, so it cannot reject a misspelled name.
             let line = format!("certificates of {node} that were issued until now are revoked");
-            console.print(&json!({ "node": node }), [line])
+            let hint =
+                format!("the name was not checked: the certificate must have custos://{node}");
+            let lines = [line, hint].into_iter().chain(unconfirmed_lines(&unconfirmed));
+            console.print(&json!({ "node": node, "unconfirmed_nodes": unconfirmed }), lines)
         }
         Command::Damage(DamageCommand::Ls { limit }) => list_damage(&connect()?, limit).await,
         Command::Completions { shell } => {
@@ -70,6 +74,13 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
             console.bytes(&script)
         }
     }
+}
+
+/// Describes the nodes that did not confirm a revocation.
+fn unconfirmed_lines(nodes: &[String]) -> impl Iterator<Item = String> {
+    nodes.iter().map(|node| {
+        format!("{node} did not confirm: it accepts the certificates until it reaches the ledger")
+    })
 }
 
 async fn list_damage(session: &Session<'_>, limit: Option<u64>) -> Result<()> {

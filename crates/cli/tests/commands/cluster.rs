@@ -169,7 +169,10 @@ async fn a_disk_is_detached_by_any_unique_name() {
 async fn a_node_is_revoked_by_role_and_name() {
     let fake = unhealthy().await;
     let line = ["node", "revoke", "gateway/gateway-2", "--reason", "stolen"];
-    assert_eq!(fake.json(&line).await, [json!({"node": "gateway/gateway-2"})]);
+    assert_eq!(
+        fake.json(&line).await,
+        [json!({"node": "gateway/gateway-2", "unconfirmed_nodes": []})]
+    );
     let (node, reason) = ("gateway/gateway-2".to_owned(), "stolen".to_owned());
     let request = RevokeNodeRequest { node, reason };
     assert_eq!(fake.state().changes.last(), Some(&change(&request)));
@@ -378,7 +381,7 @@ async fn ledger_nodes_are_named_by_name_or_id() {
     let run = fake.custos(&["ledger", "remove", "ledger-3", "--reason", "it burnt"]).await;
     assert!(run.stdout.starts_with("ledger node 3 is removed permanently"), "{}", run.stderr);
     let removed = fake.json(&["ledger", "remove", "7", "--reason", "again"]).await;
-    assert_eq!(removed, [json!({"id": 7})]);
+    assert_eq!(removed, [json!({"id": 7, "unconfirmed_nodes": []})]);
     let run = fake.custos(&["ledger", "transfer-leadership", "ledger-2"]).await;
     assert_eq!(run.stdout, "ledger node 2 is the leader\n", "{}", run.stderr);
     let remove = |member, reason: &str| {

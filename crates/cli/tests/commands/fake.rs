@@ -354,7 +354,7 @@ fn cluster_methods(routes: &mut Routes) {
     });
     routes.add(|state, request: v1::RevokeNodeRequest| {
         state.change(&request.node, &request)?;
-        Ok(v1::RevokeNodeResponse {})
+        Ok(v1::RevokeNodeResponse::default())
     });
     routes.add(|state, request: v1::UpdateScrubSettingsRequest| {
         state.change(&request.disk, &request)?;
@@ -372,7 +372,7 @@ fn cluster_methods(routes: &mut Routes) {
     });
     routes.add(|state, request: v1::RemoveLedgerMemberRequest| {
         state.change(&request.member.to_string(), &request)?;
-        Ok(v1::RemoveLedgerMemberResponse {})
+        Ok(v1::RemoveLedgerMemberResponse::default())
     });
     routes.add(|state, request: v1::TransferLeadershipRequest| {
         state.change(&request.member.to_string(), &request)?;

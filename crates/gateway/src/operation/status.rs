@@ -49,7 +49,7 @@ impl Gateway {
         })
     }
 
-    async fn members_now(&self) -> Result<Vec<LedgerMemberStatus>, String> {
+    pub(super) async fn members_now(&self) -> Result<Vec<LedgerMemberStatus>, String> {
         match timeout(STATUS_DEADLINE, self.ledger_members()).await {
             Ok(members) => members.map_err(|error| error.to_string()),
             Err(_) => Err(no_response()),

@@ -111,8 +111,9 @@ impl ClusterService for Api {
     async fn revoke_node(&self, request: Request<RevokeNodeRequest>) -> Reply<RevokeNodeResponse> {
         let actor = operator_of(&request)?;
         let RevokeNodeRequest { node, reason } = request.into_inner();
-        self.gateway.revoke_node(&actor, parse("node", node)?, reason).await?;
-        Ok(Response::new(RevokeNodeResponse {}))
+        let unconfirmed_nodes =
+            self.gateway.revoke_node(&actor, parse("node", node)?, reason).await?;
+        Ok(Response::new(RevokeNodeResponse { unconfirmed_nodes }))
     }
 
     async fn update_scrub_settings(
@@ -171,8 +172,9 @@ impl ClusterService for Api {
     ) -> Reply<RemoveLedgerMemberResponse> {
         let actor = operator_of(&request)?;
         let RemoveLedgerMemberRequest { member, reason } = request.into_inner();
-        self.gateway.remove_ledger_member(&actor, LedgerMemberId(member), reason).await?;
-        Ok(Response::new(RemoveLedgerMemberResponse {}))
+        let unconfirmed_nodes =
+            self.gateway.remove_ledger_member(&actor, LedgerMemberId(member), reason).await?;
+        Ok(Response::new(RemoveLedgerMemberResponse { unconfirmed_nodes }))
     }
 
     async fn transfer_leadership(

@@ -20,7 +20,7 @@ use custos_core::{
     records::ListPage,
 };
 use custos_remote::{
-    access::{AccessControl, Authorized},
+    access::{Authorized, RejectionLog},
     actor_of,
     payload::crc32c,
 };
@@ -54,15 +54,16 @@ struct Api {
 #[must_use]
 pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, Vec<&'static str>) {
     let deps = &gateway.inner.deps;
-    let control =
-        AccessControl::new(deps.cluster.clone(), deps.ledger.clone(), deps.entropy.clone());
+    let log = RejectionLog::new(deps.ledger.clone(), deps.entropy.clone());
     let api = Api { gateway };
     let mut names = Vec::new();
     macro_rules! add {
         ($($server:ident),+ $(,)?) => {$(
             let service = $server::new(api.clone());
             let service = service.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX);
-            router = router.add_service(Authorized::new(service, Some(control.clone())));
+            // No node may call these services, so revocations do not matter.
+            let service = Authorized::new(service, Default::default);
+            router = router.add_service(service.recording(log.clone()));
             names.push($server::<Api>::NAME);
         )+};
     }

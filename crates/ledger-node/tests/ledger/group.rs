@@ -104,7 +104,7 @@ impl Group {
         let admin = RaftAdmin::new(store.clone(), crate::world::backup_key());
         let service = LedgerHandler::new(Arc::new(store.clone()), admin, origin());
         let for_cluster = TestServer::start(self.authority.server(), |mut server| {
-            server.add_service(service.into_server(None))
+            server.add_service(service.into_server())
         });
         self.members.insert(id, Member { store, for_members, for_cluster });
     }

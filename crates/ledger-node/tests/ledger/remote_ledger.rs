@@ -96,7 +96,7 @@ async fn the_next_ledger_node_is_tried_if_one_is_unreachable_or_has_no_leader() 
         let mut server = TestServer::start(world.authority.server(), |mut server| {
             server.add_service(
                 LedgerHandler::new(other.ledger.clone(), other.group(), ORIGIN.to_owned())
-                    .into_server(None),
+                    .into_server(),
             )
         });
         server.kill();
@@ -138,7 +138,7 @@ async fn a_client_does_not_follow_its_endpoint_to_another_cluster() {
         LedgerHandler::new(world.ledger.clone(), world.group(), "custos.elsewhere/1".to_owned());
     let tls = world.authority.server();
     world.server = TestServer::start_at(address, tls, |mut server| {
-        server.add_service(elsewhere.into_server(None))
+        server.add_service(elsewhere.into_server())
     });
     let error = loop {
         match remote.submit(revoke(1, 1)).await.expect_err("another cluster") {

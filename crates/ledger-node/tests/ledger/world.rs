@@ -106,8 +106,7 @@ impl World {
         let clock = Arc::new(FixedClock(now()));
         let store = RaftStore::open(Options::new(folder.path(), clock)).await.expect("it opens");
         let group = RaftAdmin::new(store.clone(), backup_key());
-        let service =
-            LedgerHandler::new(ledger.clone(), group, ORIGIN.to_owned()).into_server(None);
+        let service = LedgerHandler::new(ledger.clone(), group, ORIGIN.to_owned()).into_server();
         let server =
             TestServer::start(authority.server(), |mut server| server.add_service(service));
         Self { authority, ledger, server, store, _folder: folder }

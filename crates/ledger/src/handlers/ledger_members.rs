@@ -1,8 +1,8 @@
 //! Members of the ledger.
 
 use custos_core::{
-    Actor, LedgerMember, LedgerMemberId, LedgerMemberState, ParameterKey, Parameters, Rejection,
-    RejectionCode, Rule, Timestamp,
+    Actor, LedgerMember, LedgerMemberId, LedgerMemberState, NodeIdentity, NodeRole, ParameterKey,
+    Parameters, Rejection, RejectionCode, Rule, Timestamp, is_node_name,
 };
 
 use super::{
@@ -10,6 +10,7 @@ use super::{
     context::CommandContext,
     dispositions,
     operation::{check_endpoint, check_name, check_operator, check_reason, enter_change},
+    revoke_node::revoke,
 };
 use crate::{
     Envelope, Kv, LEDGER_MEMBERS_EVER_MAX, LEDGER_MEMBERS_MAX, Outcome,
@@ -103,11 +104,12 @@ fn check_ever(members: &[LedgerMember]) -> Result<(), Rejection> {
     reject(RejectionCode::LimitExceeded, Rule::I10, "members", reason)
 }
 
-/// Removes a ledger node permanently. Repeating the command changes nothing.
+/// Removes a ledger node permanently, and revokes its certificates. Repeating the command changes
+/// nothing.
 pub(super) fn retire(
     kv: &mut impl Kv,
     envelope: &Envelope,
-    now: Timestamp,
+    clock: &Clock,
     id: LedgerMemberId,
     reason: &str,
 ) -> Result<Outcome, Rejection> {
@@ -120,7 +122,11 @@ pub(super) fn retire(
         .with(ParameterKey::Member, id)
         .with(ParameterKey::Name, &member.name)
         .with(ParameterKey::Reason, reason);
-    enter_change(kv, envelope, now, "retire_ledger_member", parameters);
+    enter_change(kv, envelope, clock.time, "retire_ledger_member", parameters);
+    // No certificate can have another name.
+    if is_node_name(&member.name) {
+        revoke(kv, clock, NodeIdentity { role: NodeRole::Ledger, name: member.name.clone() });
+    }
     let retired = LedgerMember { state: LedgerMemberState::Retired, ..member };
     ledger_member::save(kv, &retired);
     Ok(Outcome::LedgerMemberRetired(retired))

@@ -193,7 +193,7 @@ fn execute<K: Kv>(
             disks::release(kv, envelope, now, *disk_id, reason)
         }
         Command::RevokeNode { identity, reason } => {
-            revoke_node::revoke_node(kv, envelope, now, identity, reason)
+            revoke_node::revoke_node(kv, envelope, clock, identity, reason)
         }
         Command::CreatePlacementGroups { placement_groups, planned_at } => {
             placement_groups::create(kv, envelope, now, placement_groups, *planned_at)
@@ -212,7 +212,7 @@ fn execute<K: Kv>(
             ledger_members::admit(kv, envelope, now, *token, name, endpoint)
         }
         Command::RetireLedgerMember { id, reason } => {
-            ledger_members::retire(kv, envelope, now, *id, reason)
+            ledger_members::retire(kv, envelope, clock, *id, reason)
         }
         Command::RecordBackup => cluster::record_backup(kv, envelope, now),
         Command::RestoreLedger { token, source } => {

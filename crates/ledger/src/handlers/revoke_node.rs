@@ -1,26 +1,33 @@
 use custos_core::{
-    NodeIdentity, NodeRole, ParameterKey, Parameters, Rejection, RejectionCode, RevokedNode, Rule,
-    Timestamp,
+    Epoch, LedgerMemberState, NodeIdentity, NodeRole, ParameterKey, Parameters, Rejection,
+    RejectionCode, RevokedNode, Rule,
 };
 
 use super::{
     checks::reject,
     operation::{check_operator, check_reason, enter_change},
 };
-use crate::{Envelope, Kv, Outcome, REVOKED_NODES_MAX, stored::cluster_map};
+use crate::{
+    Envelope, Kv, Outcome, REVOKED_NODES_MAX,
+    stored::{clock::Clock, cluster_map, ledger_member},
+};
 
 /// Revokes the certificates of a node that were issued before, for example because it was stolen. A
 /// later revocation replaces an earlier one.
 pub(super) fn revoke_node(
     kv: &mut impl Kv,
     envelope: &Envelope,
-    now: Timestamp,
+    clock: &Clock,
     identity: &NodeIdentity,
     reason: &str,
 ) -> Result<Outcome, Rejection> {
     check_operator(&envelope.actor)?;
     check_reason(reason)?;
-    if identity.role == NodeRole::Ledger {
+    let members = ledger_member::all(kv);
+    let mut admitted = members.iter().filter(|it| it.state == LedgerMemberState::Admitted);
+    // A single ledger node is never admitted, so its name is unknown.
+    let is_member = members.is_empty() || admitted.any(|it| it.name == identity.name);
+    if identity.role == NodeRole::Ledger && is_member {
         let reason = "is a member of the ledger: use `custos ledger remove`";
         return reject(RejectionCode::InvalidValue, Rule::I8, "node", reason);
     }
@@ -32,8 +39,14 @@ pub(super) fn revoke_node(
     }
     let parameters =
         Parameters::default().with(ParameterKey::Node, identity).with(ParameterKey::Reason, reason);
-    enter_change(kv, envelope, now, "revoke_node", parameters);
-    let revoked = RevokedNode { identity: identity.clone(), revoked_at: now };
+    enter_change(kv, envelope, clock.time, "revoke_node", parameters);
+    Ok(Outcome::MapChanged(revoke(kv, clock, identity.clone())))
+}
+
+/// Adds a revocation to the cluster map.
+pub(super) fn revoke(kv: &mut impl Kv, clock: &Clock, identity: NodeIdentity) -> Epoch {
+    // During an unconfirmed step, cluster time is behind the clock of the certificate authority.
+    let revoked = RevokedNode { identity, revoked_at: clock.latest_time() };
     cluster_map::save_revoked_node(kv, &revoked);
-    Ok(Outcome::MapChanged(cluster_map::advance_epoch(kv)))
+    cluster_map::advance_epoch(kv)
 }

@@ -106,6 +106,20 @@ fn grow_tree(kv: &mut impl Kv, leaf_index: u64, leaf_hash: Hash) {
     }
 }
 
+/// Returns whether the tree has the nodes that [`push`] adds for a leaf.
+pub(super) fn is_in_tree(kv: &impl KvRead, leaf_index: LogIndex, leaf: &[u8]) -> bool {
+    let (mut level, mut index, mut hash) = (0, leaf_index.0, merkle::leaf_hash(leaf));
+    while kv.get(&node_key(level, index)).is_some_and(|node| node == hash) {
+        if index & 1 == 0 {
+            return true;
+        }
+        hash = merkle::node_hash(&Tree(kv).node(level, index - 1), &hash);
+        level += 1;
+        index >>= 1;
+    }
+    false
+}
+
 fn node_key(level: u8, index: u64) -> Vec<u8> {
     numbered(&[prefix::LOG_NODE, level], LogIndex(index))
 }

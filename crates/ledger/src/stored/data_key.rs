@@ -22,6 +22,6 @@ pub(crate) fn delete(kv: &mut impl Kv, id: EvidenceId) {
     kv.delete(&key(id));
 }
 
-fn key(id: EvidenceId) -> Vec<u8> {
+pub(super) fn key(id: EvidenceId) -> Vec<u8> {
     partitioned_key(prefix::DATA_KEY, id.as_bytes())
 }

@@ -21,6 +21,7 @@ pub(crate) mod record_index;
 pub(crate) mod recorder_seen;
 pub(crate) mod request_memory;
 pub(crate) mod revisions;
+pub(crate) mod successor;
 pub(crate) mod uploads;
 
 use std::any::type_name;

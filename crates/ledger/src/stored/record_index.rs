@@ -108,7 +108,7 @@ pub(super) fn replace(kv: &mut impl Kv, before: Option<&Record>, now: Option<&Re
 }
 
 /// Returns the keys of all index entries of a record.
-fn keys(record: &Record) -> Vec<Vec<u8>> {
+pub(super) fn keys(record: &Record) -> Vec<Vec<u8>> {
     let key = |index: SecondaryIndex<'_>| [&index.prefix()[..], &shortlex(record.id())].concat();
     let timed_key = |index: SecondaryIndex<'_>, time: Timestamp| {
         let sortable = time.as_millis().cast_unsigned() ^ (1 << 63);

@@ -181,3 +181,19 @@ fn a_restored_ledger_has_a_single_new_member() {
     assert_eq!(admitted(&mut world, restore(9)).id, LedgerMemberId(2));
     assert_eq!(admitted(&mut world, restore(8)).id, LedgerMemberId(3));
 }
+
+#[test]
+fn i8_a_removal_revokes_the_certificates_of_a_member_and_a_restore_does_not() {
+    let mut world = with_members(3);
+    // Cluster time does not follow this step, but the certificate authority does.
+    world.now = world.now.plus_days(100);
+    let issued_at = world.now;
+    let is_revoked = |world: &World, name| map(&world.kv).is_revoked(&node(name), issued_at);
+    world.execute(&developer(), retire(3)).expect("retired");
+    assert!(is_revoked(&world, "ledger/ledger-3"));
+    world.execute(&developer(), revoke("ledger/ledger-2")).expect_err("it is a member");
+    world.execute(&developer(), restore(9)).expect("restored");
+    assert!(!is_revoked(&world, "ledger/ledger-2"));
+    world.execute(&developer(), revoke("ledger/ledger-2")).expect("it is not a member");
+    assert!(is_revoked(&world, "ledger/ledger-2"));
+}

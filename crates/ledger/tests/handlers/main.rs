@@ -23,5 +23,6 @@ mod repeats;
 mod retention;
 mod sequences;
 mod stored_text;
+mod successor;
 mod uploads;
 mod world;

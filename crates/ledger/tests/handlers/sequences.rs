@@ -248,6 +248,7 @@ fn check_step(
     envelope: &Envelope,
     rejected: Option<RejectionCode>,
 ) {
+    assert_eq!(custos_ledger::check_successor(before, after), Ok(()));
     let (old, new) = (ask(before, GetCheckpoint), ask(after, GetCheckpoint));
     assert!(new.size >= old.size && new.size <= old.size + 1, "at most one entry per command");
     let proof = ask(after, ProveConsistency { old: old.size }).expect("the log only grows");

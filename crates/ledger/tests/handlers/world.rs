@@ -8,7 +8,7 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, Envelope, GetCheckpoint, GetEvidence, GetUpload, LedgerQuery, ListEntries, MemoryKv,
-    Outcome, ViewRequest, apply,
+    Outcome, ViewRequest, apply, check_successor,
 };
 use sha2::{Digest, Sha256};
 
@@ -35,6 +35,9 @@ pub(crate) const WRAPPED_KEY: [u8; 60] = [0x5a; 60];
 pub(crate) fn has_wrapped_key(bytes: &[u8]) -> bool {
     bytes.windows(WRAPPED_KEY.len()).any(|it| it == WRAPPED_KEY)
 }
+
+/// Up to this size, each command is checked to lead to a successor of the state.
+const COMPARED_KEYS_MAX: usize = 500;
 
 pub(crate) struct World {
     pub(crate) kv: MemoryKv,
@@ -85,7 +88,11 @@ impl World {
     }
 
     pub(crate) fn apply(&mut self, envelope: &Envelope) -> Result<Outcome, Rejection> {
+        let before = (self.kv.len() <= COMPARED_KEYS_MAX).then(|| self.kv.clone());
         let done = apply(&mut self.kv, envelope, self.now);
+        if let Some(before) = before {
+            assert_eq!(check_successor(&before, &self.kv), Ok(()), "{envelope:?}");
+        }
         if let Ok(outcome) = &done {
             let may_release =
                 matches!(outcome, Outcome::UploadOpen { .. } | Outcome::ViewRecorded(_));

@@ -9,7 +9,7 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, Envelope, GetEvidence, LedgerQuery, ListEntries, MemoryKv, Outcome, ViewRequest,
-    apply, query,
+    apply, check_successor, query,
 };
 
 use crate::{
@@ -59,6 +59,8 @@ pub(crate) struct World {
     /// Number of requests, and ID of the last one.
     pub(crate) requests: u64,
     log_size: u64,
+    /// Earlier states, which the current one must continue.
+    earlier: Vec<MemoryKv>,
     versions: BTreeMap<(RecordKind, String), u32>,
     pub(crate) tally: Tally,
 }
@@ -102,6 +104,7 @@ impl World {
             kv,
             requests: 0,
             log_size: 1,
+            earlier: Vec::new(),
             versions: BTreeMap::from([((RecordKind::Policy, RecordsPolicy::ID.to_owned()), 1)]),
             tally: Tally::default(),
         };
@@ -162,6 +165,9 @@ impl World {
             Ok(outcome) => self.check_done(step, &reasons, outcome, &entries)?,
             Err(rejection) => self.check_rejected(step, &reasons, rejection, &entries)?,
         }
+        if is_compared {
+            self.check_earlier()?;
+        }
         self.check_sealed()?;
         self.check_kept(step, &kept)?;
         if step.repeated {
@@ -170,6 +176,17 @@ impl World {
             ensure(again == done, "repeat: another result", || format!("{again:?}"))?;
             ensure(before == self.kv, "repeat: the state changed", String::new)?;
         }
+        Ok(())
+    }
+
+    /// A member that is behind must accept a snapshot of the current state.
+    fn check_earlier(&mut self) -> Result<(), Failure> {
+        let middle = self.earlier.get(self.earlier.len() / 2);
+        for earlier in middle.into_iter().chain(self.earlier.last()) {
+            check_successor(earlier, &self.kv)
+                .map_err(|error| Failure::new("snapshot: not accepted", error.to_string()))?;
+        }
+        self.earlier.push(self.kv.clone());
         Ok(())
     }
 

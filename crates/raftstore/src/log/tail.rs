@@ -107,7 +107,7 @@ impl Tail {
 fn weight(entry: &Entry) -> usize {
     ENTRY_BYTES
         + match &entry.payload {
-            EntryPayload::Normal(batch) => batch.0.len(),
+            EntryPayload::Normal(batch) => batch.bytes.len(),
             EntryPayload::Blank | EntryPayload::Membership(_) => 0,
         }
 }
@@ -122,7 +122,7 @@ mod tests {
 
     fn entry(index: u64, bytes: usize) -> Entry {
         let log_id = LogId::new(CommittedLeaderId::new(1, 1), index);
-        let payload = EntryPayload::Normal(EncodedBatch(Bytes::from(vec![0; bytes])));
+        let payload = EntryPayload::Normal(EncodedBatch::new(Bytes::from(vec![0; bytes])));
         Entry { log_id, payload }
     }
 

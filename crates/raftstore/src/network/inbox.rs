@@ -2,14 +2,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use custos_core::LedgerMemberId;
-use custos_ledger::Envelope;
+use custos_core::{LedgerMemberId, Rejection, RejectionCode, Rule};
+use custos_ledger::{Command, Envelope};
 use custos_ports::{Clock, LedgerError, PeerFault, PeerInbox, RaftPeer};
 
-use super::{
-    Request, Response, Senders, continuity::is_continuous, encoding,
-    snapshot_receiver::SnapshotReceiver,
-};
+use super::{Follower, Request, Response, Senders, encoding, snapshot_receiver::SnapshotReceiver};
 use crate::{elections::Elections, error::unavailable, router::Router, status::RaftStoreStatus};
 
 /// Handles requests of the other members.
@@ -18,6 +15,7 @@ pub(crate) struct Inbox {
     elections: Arc<Elections>,
     senders: Senders,
     clock: Arc<dyn Clock>,
+    follower: Follower,
     snapshots: SnapshotReceiver,
 }
 
@@ -27,8 +25,9 @@ impl Inbox {
         elections: Arc<Elections>,
         senders: Senders,
         clock: Arc<dyn Clock>,
+        follower: Follower,
     ) -> Self {
-        Self { router, elections, senders, clock, snapshots: SnapshotReceiver::default() }
+        Self { router, elections, senders, clock, follower, snapshots: SnapshotReceiver::default() }
     }
 
     async fn handle(
@@ -38,31 +37,38 @@ impl Inbox {
     ) -> Result<Response, LedgerError> {
         let Router { raft, commands, barrier, members, .. } = &self.router;
         Ok(match request {
-            Request::Append(append) if !is_continuous(&append) => {
-                return Err(unavailable("the entries have a gap"));
-            }
             Request::Append(append) => {
-                Response::Append(raft.append_entries(append).await.map_err(raft_error)?)
+                Response::Append(self.follower.append(append).await.map_err(unavailable)?)
             }
             Request::Vote(vote) => Response::Vote(raft.vote(vote).await.map_err(raft_error)?),
             Request::SnapshotOffer { vote: _, manifest } => {
-                let have = self.snapshots.offer(raft, &manifest).await;
+                let have = self.snapshots.offer(raft, from, &manifest).await;
                 Response::SnapshotOffer(have.map_err(unavailable)?)
             }
             Request::SnapshotPiece { snapshot_id, file, offset, data } => {
-                let stored = self.snapshots.piece(&snapshot_id, file, offset, data).await;
+                let stored = self.snapshots.piece(from, &snapshot_id, file, offset, data).await;
                 stored.map_err(unavailable)?;
                 Response::Done
             }
             Request::SnapshotInstall { vote, snapshot_id } => {
-                let vote = self.snapshots.install(raft, vote, &snapshot_id).await;
+                let snapshot = self.snapshots.complete(from, &snapshot_id).await;
+                let vote = self.follower.install(vote, snapshot.map_err(unavailable)?).await;
+                match &vote {
+                    Ok(_) => tracing::info!(snapshot = snapshot_id, "snapshot passed to raft"),
+                    Err(reason) => tracing::error!(%from, reason, "snapshot rejected"),
+                }
                 Response::SnapshotInstall(vote.map_err(unavailable)?)
             }
             Request::Submit(envelope) => {
                 Envelope::check_size(&envelope)?;
-                Envelope::decode(&envelope).map_err(|error| LedgerError::Fault {
+                let decoded = Envelope::decode(&envelope).map_err(|error| LedgerError::Fault {
                     reason: format!("cannot decode a forwarded command: {error}"),
                 })?;
+                // It would retire all members.
+                if matches!(decoded.command, Command::RestoreLedger { .. }) {
+                    let (code, reason) = (RejectionCode::PermissionDenied, "cannot be forwarded");
+                    return Err(Rejection::new(code, Rule::I8, "restore_ledger", reason).into());
+                }
                 // Goes to the local queue, because a forwarded command is not forwarded again.
                 Response::Submit(Box::new(commands.submit(envelope).await?))
             }
@@ -83,6 +89,24 @@ impl Inbox {
         })
     }
 
+    /// Responds to a sender that is not accepted as a member with `fault`. The exception is a
+    /// pre-vote, which changes nothing and tells a removed member to stop.
+    pub(crate) async fn reject(
+        &self,
+        message: Bytes,
+        fault: PeerFault,
+    ) -> Result<Bytes, PeerFault> {
+        match self.router.group.open(message) {
+            Ok((from, Request::PreVote)) => Ok(self.respond(from, Request::PreVote).await),
+            _ => Err(fault),
+        }
+    }
+
+    async fn respond(&self, from: LedgerMemberId, request: Request) -> Bytes {
+        let response = self.handle(from, request).await.unwrap_or_else(Response::Failure);
+        encoding::encode_response(&response)
+    }
+
     pub(crate) fn peers(&self) -> Vec<RaftPeer> {
         self.senders.members().peers
     }
@@ -96,9 +120,17 @@ impl Inbox {
 impl PeerInbox for Inbox {
     async fn receive(&self, sender: &str, message: Bytes) -> Result<Bytes, PeerFault> {
         let (from, request) = self.router.group.open(message)?;
-        self.senders.check(from, sender).await?;
-        let response = self.handle(from, request).await.unwrap_or_else(Response::Failure);
-        Ok(encoding::encode_response(&response))
+        // Any ledger node may send a pre-vote: see `reject`.
+        if !matches!(request, Request::PreVote) {
+            self.senders.check(from, sender).await?;
+        }
+        if let Some(vote) = request.vote().filter(|vote| vote.leader_id.node_id != from.0) {
+            let named = vote.leader_id.node_id;
+            let reason =
+                format!("the message is from node {from}, but its vote names node {named}");
+            return Err(PeerFault::Rejected { reason });
+        }
+        Ok(self.respond(from, request).await)
     }
 }
 

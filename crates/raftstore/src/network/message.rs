@@ -44,6 +44,19 @@ pub(crate) enum Request {
     Change(MemberChange),
 }
 
+impl Request {
+    /// Returns the vote with which the sender leads or stands for election.
+    pub(super) fn vote(&self) -> Option<Vote> {
+        match self {
+            Self::Append(AppendEntriesRequest { vote, .. })
+            | Self::Vote(VoteRequest { vote, .. })
+            | Self::SnapshotOffer { vote, .. }
+            | Self::SnapshotInstall { vote, .. } => Some(*vote),
+            _ => None,
+        }
+    }
+}
+
 pub(crate) enum Response {
     Append(AppendEntriesResponse<u64>),
     Vote(VoteResponse<u64>),

@@ -6,13 +6,14 @@ use std::{
 };
 
 use bytes::Bytes;
+use custos_core::LedgerMemberId;
 use openraft::Snapshot as RaftSnapshot;
 use tokio::sync::Mutex;
 
 use crate::{
     durable,
     error::StoreError,
-    raft_types::{Raft, Snapshot, Vote},
+    raft_types::{Raft, Snapshot},
     state::{Manifest, SnapshotDir},
     tasks,
 };
@@ -20,14 +21,15 @@ use crate::{
 /// Size limit of a piece.
 const PIECE_BYTES_MAX: usize = 1 << 20;
 
-/// Receives one snapshot at a time. A transfer can continue after a lost connection or a change of
-/// the leader. A new snapshot replaces an incomplete one.
+/// Receives one snapshot at a time. A transfer can continue after a lost connection. Another
+/// snapshot, or that of another member, replaces an incomplete one.
 #[derive(Default)]
 pub(super) struct SnapshotReceiver {
     incoming: Mutex<Option<Incoming>>,
 }
 
 struct Incoming {
+    from: LedgerMemberId,
     manifest: Manifest,
     dir: SnapshotDir,
     /// Number of bytes received of each file.
@@ -36,10 +38,16 @@ struct Incoming {
 
 impl SnapshotReceiver {
     /// Starts or continues a transfer. Returns the number of bytes received of each file.
-    pub(super) async fn offer(&self, raft: &Raft, manifest: &Bytes) -> Result<Vec<u64>, String> {
+    pub(super) async fn offer(
+        &self,
+        raft: &Raft,
+        from: LedgerMemberId,
+        manifest: &Bytes,
+    ) -> Result<Vec<u64>, String> {
         let manifest = Manifest::decode(manifest).map_err(|error| error.to_string())?;
         let mut incoming = self.incoming.lock().await;
         if let Some(known) = &*incoming
+            && known.from == from
             && known.manifest == manifest
         {
             return Ok(known.have.clone());
@@ -47,27 +55,28 @@ impl SnapshotReceiver {
         let dir = raft.begin_receiving_snapshot().await.map_err(|error| error.to_string())?;
         tracing::info!(snapshot = manifest.meta.snapshot_id, "receiving a snapshot");
         let have = vec![0; manifest.files.len()];
-        *incoming = Some(Incoming { manifest, dir: *dir, have: have.clone() });
+        *incoming = Some(Incoming { from, manifest, dir: *dir, have: have.clone() });
         Ok(have)
     }
 
     /// Stores a piece that follows the bytes received so far. Ignores pieces received before.
     pub(super) async fn piece(
         &self,
+        from: LedgerMemberId,
         snapshot_id: &str,
         file: u32,
         offset: u64,
         data: Bytes,
     ) -> Result<(), String> {
         let mut incoming = self.incoming.lock().await;
-        let incoming = expected(&mut incoming, snapshot_id)?;
+        let incoming = expected(&mut incoming, from, snapshot_id)?;
         let number = usize::try_from(file).map_err(|error| error.to_string())?;
         let (Some((name, bytes)), Some(have)) =
             (incoming.manifest.files.get(number), incoming.have.get(number).copied())
         else {
             return Err(format!("the snapshot has no file {file}"));
         };
-        let end = offset + data.len() as u64;
+        let end = offset.saturating_add(data.len() as u64);
         if data.is_empty() || data.len() > PIECE_BYTES_MAX || end > *bytes {
             return Err(format!(
                 "{offset}..{end} is not a piece of {name}, which has {bytes} bytes"
@@ -86,15 +95,14 @@ impl SnapshotReceiver {
         Ok(())
     }
 
-    /// Installs the snapshot. Returns the member's vote afterwards.
-    pub(super) async fn install(
+    /// Ends the transfer, and returns the snapshot.
+    pub(super) async fn complete(
         &self,
-        raft: &Raft,
-        vote: Vote,
+        from: LedgerMemberId,
         snapshot_id: &str,
-    ) -> Result<Vote, String> {
+    ) -> Result<Snapshot, String> {
         let mut slot = self.incoming.lock().await;
-        let incoming = expected(&mut slot, snapshot_id)?;
+        let incoming = expected(&mut slot, from, snapshot_id)?;
         let mut files = incoming.manifest.files.iter().zip(&incoming.have);
         if let Some(((name, bytes), have)) = files.find(|((_, bytes), have)| bytes != *have) {
             return Err(format!("only {have} of {bytes} bytes of {name} were received"));
@@ -106,19 +114,18 @@ impl SnapshotReceiver {
         let path = dir.path().to_owned();
         let finished = tasks::spawn_blocking(move || finish(&manifest, &path));
         finished.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
-        let snapshot: Snapshot = RaftSnapshot { meta, snapshot: Box::new(dir) };
-        let installed = raft.install_full_snapshot(vote, snapshot).await;
-        tracing::info!(snapshot = snapshot_id, "snapshot passed to raft");
-        Ok(installed.map_err(|error| error.to_string())?.vote)
+        Ok(RaftSnapshot { meta, snapshot: Box::new(dir) })
     }
 }
 
 fn expected<'a>(
     incoming: &'a mut Option<Incoming>,
+    from: LedgerMemberId,
     snapshot_id: &str,
 ) -> Result<&'a mut Incoming, String> {
     let incoming = incoming
         .as_mut()
+        .filter(|incoming| incoming.from == from)
         .ok_or_else(|| format!("snapshot {snapshot_id} is unknown: offer it again"))?;
     match &incoming.manifest.meta.snapshot_id {
         id if id == snapshot_id => Ok(incoming),

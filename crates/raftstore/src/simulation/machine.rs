@@ -60,7 +60,8 @@ impl SimMachine {
                 Vec::new()
             }
             EntryPayload::Normal(encoded) => {
-                let batch = CommandBatch::decode(&encoded.0).expect("only batches are proposed");
+                let batch =
+                    CommandBatch::decode(&encoded.bytes).expect("only batches are proposed");
                 let stamped = if is_injected(InjectedBug::ApplyByOwnClock) {
                     self.clock.read()
                 } else {

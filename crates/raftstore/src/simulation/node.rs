@@ -152,7 +152,7 @@ async fn run(
     let started = Raft::new(id, config, PeerNetwork::new(group.clone(), 0), log, machine).await;
     let raft = started.map_err(|error| error.to_string())?;
     let limits = Limits { queue_items_max: QUEUE_ITEMS_MAX, timeout: REQUEST_TIMEOUT };
-    Ok(Services::start(raft, group, clock, limits, introduced(), Fault::new()))
+    Ok(Services::start(raft, None, group, clock, limits, introduced(), Fault::new()))
 }
 
 impl Process {

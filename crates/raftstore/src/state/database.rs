@@ -3,8 +3,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_core::{LedgerMemberId, Rejection};
-use custos_ledger::{CommandBatch, Query, QueryResponse};
+use custos_core::{ClusterMap, Epoch, LedgerMemberId, Rejection};
+use custos_ledger::{GetClusterMap, LedgerQuery, Query, QueryResponse};
 use custos_rocksdb::{DB, IteratorMode, ReadOptions, WriteBatch, WriteOptions};
 use openraft::EntryPayload;
 
@@ -113,7 +113,8 @@ impl StateDb {
                 Vec::new()
             }
             EntryPayload::Normal(encoded) => {
-                let commands = CommandBatch::decode(&encoded.0)
+                let commands = encoded
+                    .decode()
                     .map_err(|error| StoreError::damaged("command batch", error.to_string()))?;
                 let mut overlay = Overlay::new(&self.db, &self.cache);
                 let replies = commands
@@ -139,6 +140,26 @@ impl StateDb {
         let response = custos_ledger::query(&view, query);
         view.finish()?;
         Ok(response)
+    }
+
+    pub(super) fn cluster_map(&self) -> Result<ClusterMap, StoreError> {
+        let response = self.query(&GetClusterMap { newer_than: Epoch(0) }.into_query())?;
+        Ok(match response {
+            Ok(QueryResponse::ClusterMap(Some(map))) => *map,
+            _ => ClusterMap::default(),
+        })
+    }
+
+    /// Checks that `later` keeps the evidence, the records and the custody log of this state.
+    pub(super) fn check_successor(&self, later: &Self) -> Result<(), StoreError> {
+        let (own, later) = (StateView::new(&self.db), StateView::new(&later.db));
+        let checked = custos_ledger::check_successor(&own, &later);
+        own.finish()?;
+        later.finish()?;
+        checked.map_err(|error| {
+            let reason = format!("it does not continue the state of this member: {error}");
+            StoreError::damaged("snapshot", reason)
+        })
     }
 
     /// Reads all pairs, so that RocksDB verifies the checksum of every block.

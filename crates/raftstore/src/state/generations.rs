@@ -71,7 +71,18 @@ impl Generations {
     /// Creates a generation from the snapshot files in `files`, and verifies it.
     pub(super) fn stage(&self, manifest: &Manifest, files: &Path) -> Result<Staged, StoreError> {
         let number = self.current_number() + 1;
-        let dir = self.dir.join(name(number));
+        let state = self.open_copy(manifest, files, self.dir.join(name(number)))?;
+        state.set_installed(manifest.meta.last_log_id)?;
+        Ok(Staged { number, state })
+    }
+
+    /// Opens a copy of the snapshot files in `dir`, and verifies its checksums and its mark.
+    pub(super) fn open_copy(
+        &self,
+        manifest: &Manifest,
+        files: &Path,
+        dir: PathBuf,
+    ) -> Result<StateDb, StoreError> {
         durable::remove_dir(&dir)?;
         durable::link_or_copy_files(files, manifest.file_names(), &dir)?;
         let state = StateDb::open(dir, &self.setup, self.lock.clone())?;
@@ -83,8 +94,7 @@ impl Generations {
             let reason = format!("the manifest names {meta}, but the state has {mark:?}");
             return Err(StoreError::damaged("snapshot", reason));
         }
-        state.set_installed(meta.last_log_id)?;
-        Ok(Staged { number, state })
+        Ok(state)
     }
 
     /// Makes a staged generation the active one. Readers of the previous one are not affected.

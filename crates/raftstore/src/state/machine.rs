@@ -1,15 +1,17 @@
 use std::{path::Path, sync::Arc};
 
-use custos_ledger::{Query, QueryResponse};
+use custos_core::ClusterMap;
+use custos_ledger::{Outcome, Query, QueryResponse};
 use custos_ports::LedgerError;
 use openraft::{LogState, OptionalSend, RaftSnapshotBuilder, storage::RaftStateMachine};
+use parking_lot::RwLock;
 use tokio::task;
 
 use super::{
     database::StateDb,
     generations::Generations,
     manifest::Manifest,
-    snapshots::{SnapshotDir, Snapshots},
+    snapshots::{self, SnapshotDir, Snapshots},
 };
 use crate::{
     dir_lock::DirLock,
@@ -49,6 +51,15 @@ pub(crate) struct SnapshotBuilder {
 pub(super) struct Stores {
     pub(super) generations: Generations,
     pub(super) snapshots: Snapshots,
+    /// A cluster map with all revocations that were applied. Every call of a node reads it.
+    revocations: RwLock<Arc<ClusterMap>>,
+}
+
+impl Stores {
+    fn read_revocations(&self) -> Result<(), StoreError> {
+        *self.revocations.write() = Arc::new(self.generations.current().cluster_map()?);
+        Ok(())
+    }
 }
 
 impl StateMachine {
@@ -76,7 +87,8 @@ impl StateMachine {
             SnapshotFate::Discard => snapshots.discard(),
         }
         floor.raise(marks.installed);
-        Ok(Self { stores: Arc::new(Stores { generations, snapshots }), floor, fault })
+        let revocations = RwLock::new(Arc::new(state.cluster_map()?));
+        Ok(Self { stores: Arc::new(Stores { generations, snapshots, revocations }), floor, fault })
     }
 
     pub(crate) fn reader(&self) -> StateReader {
@@ -134,7 +146,15 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let entries: Vec<Entry> = entries.into_iter().collect();
         let applied = self.run(StorageIoError::write_state_machine, move |stores| {
             let state = stores.generations.current();
-            entries.into_iter().map(|entry| state.apply(entry)).collect()
+            let replies = entries.into_iter().map(|entry| state.apply(entry));
+            let replies = replies.collect::<Result<Vec<_>, _>>()?;
+            let mut outcomes = replies.iter().flat_map(|replies| &replies.0).flatten();
+            if outcomes
+                .any(|it| matches!(it, Outcome::MapChanged(_) | Outcome::LedgerMemberRetired(_)))
+            {
+                stores.read_revocations()?;
+            }
+            Ok(replies)
         });
         applied.await
     }
@@ -174,6 +194,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 // The state comes first. A crash in between leaves a state without its snapshot,
                 // which is harmless, but never a snapshot that is ahead of the state.
                 stores.generations.activate(staged)?;
+                stores.read_revocations()?;
                 stores.snapshots.adopt(&manifest, &snapshot)
             },
         );
@@ -199,6 +220,34 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
 }
 
 impl StateReader {
+    pub(crate) fn revocations(&self) -> Arc<ClusterMap> {
+        self.stores.revocations.read().clone()
+    }
+
+    /// Checks that a snapshot from another member can be installed, and that it continues the
+    /// current state. Unlike a failed installation, an error does not stop this member.
+    pub(crate) async fn check_snapshot(&self, files: SnapshotDir) -> Result<(), StoreError> {
+        let stores = Arc::clone(&self.stores);
+        let checked = task::spawn_blocking(move || {
+            let manifest = Manifest::read(files.path())?;
+            // The ID becomes the path of a directory.
+            let (id, due) =
+                (&manifest.meta.snapshot_id, snapshots::name(manifest.meta.last_log_id));
+            if *id != due {
+                return Err(StoreError::damaged("snapshot", format!("its ID must be {due}")));
+            }
+            let draft = stores.snapshots.draft()?;
+            let later =
+                stores.generations.open_copy(&manifest, files.path(), draft.path().into())?;
+            later.cluster_map()?;
+            stores.generations.current().check_successor(&later)
+        });
+        // The ledger panics if a value does not decode.
+        checked
+            .await
+            .unwrap_or_else(|error| Err(StoreError::damaged("snapshot", error.to_string())))
+    }
+
     /// Runs a query on the current local state, without a read barrier.
     pub(crate) async fn query(&self, query: Query) -> Result<QueryResponse, LedgerError> {
         let state = self.stores.generations.current();

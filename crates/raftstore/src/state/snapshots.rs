@@ -202,7 +202,7 @@ impl Snapshots {
     }
 
     /// Reserves the path of a directory that is deleted when it is dropped.
-    fn draft(&self) -> Result<SnapshotDir, StoreError> {
+    pub(super) fn draft(&self) -> Result<SnapshotDir, StoreError> {
         let number = self.drafts.fetch_add(1, Ordering::Relaxed);
         let path = self.dir.join(format!("draft-{number}"));
         durable::remove_dir(&path)?;
@@ -212,7 +212,7 @@ impl Snapshots {
     }
 }
 
-fn name(last_applied: Option<LogId>) -> String {
+pub(super) fn name(last_applied: Option<LogId>) -> String {
     match last_applied {
         Some(id) => {
             format!("{PREFIX}{:020}-{}-{}", id.index, id.leader_id.term, id.leader_id.node_id)

@@ -14,7 +14,7 @@ use custos_core::{
     DeletionAuthorization, DiskId, EvidenceId, LogIndex, PlacementGroupId, ShardKey,
 };
 use custos_ports::{ShardError, ShardStore};
-use custos_remote::access::{self, AccessControl, Authorized};
+use custos_remote::access::{self, Authorized, RejectionLog};
 use custos_remote::convert::ShardResponder;
 use custos_remote::failure::shard_error_to_status;
 use custos_remote::limits::SHARD_ITEMS_MAX;
@@ -46,10 +46,13 @@ impl ShardHandler {
 
     pub(crate) fn into_server(self) -> Authorized<ShardServiceServer<Self>> {
         let deps = &self.node.deps;
-        let control =
-            AccessControl::new(self.node.cluster(), deps.ledger.clone(), deps.entropy.clone());
+        let cluster = self.node.cluster();
+        let log = RejectionLog::new(deps.ledger.clone(), deps.entropy.clone());
         let server = ShardServiceServer::new(self);
-        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), Some(control))
+        Authorized::new(server.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX), move || {
+            cluster.map()
+        })
+        .recording(log)
     }
 
     /// Rejects a storage node that has no slot in the placement group.

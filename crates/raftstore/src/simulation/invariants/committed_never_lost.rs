@@ -11,7 +11,7 @@ pub(super) fn check(history: &History) -> Result<(), String> {
     let mut done = BTreeSet::new();
     for committed in history.committed.values() {
         if let EntryPayload::Normal(batch) = &committed.entry.payload {
-            let batch = CommandBatch::decode(&batch.0).map_err(|error| error.to_string())?;
+            let batch = CommandBatch::decode(&batch.bytes).map_err(|error| error.to_string())?;
             done.extend(batch.envelopes.iter().map(|envelope| envelope.entry_salt));
         }
     }

@@ -70,7 +70,7 @@ impl Reference {
             Self { steps: Vec::new(), states: vec![state.clone()], locations: BTreeMap::new() };
         for committed in history.committed.values() {
             let EntryPayload::Normal(batch) = &committed.entry.payload else { continue };
-            let batch = CommandBatch::decode(&batch.0).map_err(|error| error.to_string())?;
+            let batch = CommandBatch::decode(&batch.bytes).map_err(|error| error.to_string())?;
             for envelope in &batch.envelopes {
                 let outcome = custos_ledger::apply(&mut state, envelope, batch.stamped);
                 reference.steps.push(Step { outcome, committed: committed.moment });

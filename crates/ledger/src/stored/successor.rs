@@ -1,0 +1,220 @@
+//! Checks that a state from another member keeps what no command can change (invariants I3, I4,
+//! ADR 17).
+
+use custos_core::{
+    CustodyAction, EvidenceId, EvidenceRecord, LedgerMember, LedgerMemberState, LogIndex,
+    RevokedNode, Timestamp,
+    records::{Record, RecordKind, Revision},
+};
+use data_encoding::HEXLOWER;
+
+use super::{
+    clock, custody_log, data_key, decode_stored,
+    evidence::{self, EvidenceLifecycle},
+    load_number, prefix, record_index, revisions,
+};
+use crate::{CustodyLeaf, KvRead, handlers::context::metadata_of, proto};
+
+/// Pairs of each state that are in memory at a time.
+const PAGE_ITEMS: usize = 256;
+
+/// Why commands cannot have led from one state to another.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum NotASuccessor {
+    /// The value of this key is missing, or has changed in a way that no command permits.
+    #[error("key {} is missing or was changed", HEXLOWER.encode(.0))]
+    Key(Vec<u8>),
+    /// This new entry of the custody log is missing, invalid, or not in the Merkle tree.
+    #[error("entry {0} of the custody log is invalid")]
+    Entry(LogIndex),
+}
+
+/// Checks that `later` continues `own`. It accepts every state that commands can make of `own`.
+/// Memory use does not depend on the size of the states.
+///
+/// # Errors
+/// The first violation.
+///
+/// # Panics
+/// If a stored value does not decode. The caller must treat this as a violation.
+pub fn check_successor<K: KvRead>(own: &K, later: &K) -> Result<(), NotASuccessor> {
+    let states = States { own, later };
+    let mut start = Vec::new();
+    loop {
+        let page = own.scan(&start, &[u8::MAX], PAGE_ITEMS);
+        let Some((last, _)) = page.last() else { break };
+        let end = [last, &[0][..]].concat();
+        // One scan finds most values, and costs much less than a lookup of each.
+        let others = later.scan(&start, &end, PAGE_ITEMS);
+        for (key, value) in page {
+            let other = match others.binary_search_by(|(other, _)| other.cmp(&key)) {
+                Ok(found) => Some(others[found].1.clone()),
+                Err(_) => later.get(&key),
+            };
+            if !states.is_continued(&key, &value, other.as_deref()) {
+                return Err(NotASuccessor::Key(key));
+            }
+        }
+        start = end;
+    }
+    let is_valid = |index: LogIndex| {
+        custody_log::leaf(later, index).is_some_and(|leaf| {
+            CustodyLeaf::decode(&leaf).is_ok_and(|leaf| leaf.index == index)
+                && custody_log::is_in_tree(later, index, &leaf)
+        })
+    };
+    let invalid = states.new_entries().map(LogIndex).find(|index| !is_valid(*index));
+    invalid.map_or(Ok(()), |index| Err(NotASuccessor::Entry(index)))
+}
+
+struct States<'a, K> {
+    own: &'a K,
+    later: &'a K,
+}
+
+impl<K: KvRead> States<'_, K> {
+    /// Returns whether commands can change the `value` of `key` to `other`.
+    fn is_continued(&self, key: &[u8], value: &[u8], other: Option<&[u8]>) -> bool {
+        let Self { own, later } = *self;
+        match key[0] {
+            prefix::EVIDENCE => other.is_some_and(|it| self.is_evidence_continued(value, it)),
+            prefix::REVISION => self.is_record_continued(revisions::decode(value)),
+            _ if other == Some(value) => true,
+            prefix::EARLIER_REVISION => self.is_deleted(&revisions::decode(value).record),
+            prefix::LIST_BY_ID | prefix::LIST_BY_RECORDING => {
+                key.last_chunk().is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
+            }
+            prefix::CLOCK => {
+                clock::load(later).map(|it| it.time) >= clock::load(own).map(|it| it.time)
+            }
+            prefix::LOG_SIZE
+            | prefix::MAP_EPOCH
+            | prefix::LEDGER_MEMBER_LAST_ID
+            | prefix::RECORD_NUMBER => load_number(later, key) >= load_number(own, key),
+            prefix::LEDGER_MEMBER => {
+                let member: LedgerMember = decode_stored::<proto::LedgerMember, _>(value);
+                other.is_some() && member.state == LedgerMemberState::Admitted
+            }
+            prefix::REVOKED_NODE => other.is_some_and(|other| {
+                let again: RevokedNode = decode_stored::<proto::RevokedNode, _>(other);
+                clock::load(own).is_some_and(|clock| again.revoked_at >= clock.time)
+            }),
+            prefix::NODE | prefix::DISK | prefix::RECORDER_SEEN => other.is_some(),
+            // Data keys and index entries are checked with their evidence or record. Commands
+            // delete the other keys.
+            prefix::DATA_KEY
+            | prefix::RECORD_INDEX
+            | prefix::OPEN_UPLOADS
+            | prefix::LIST_BY_CASE
+            | prefix::REQUEST
+            | prefix::REQUEST_ORDER
+            | prefix::DAMAGE_COUNT
+            | prefix::DAMAGE
+            | prefix::DAMAGE_BY_EVIDENCE => true,
+            // All other keys are written once, such as the origin and the custody log.
+            _ => false,
+        }
+    }
+
+    fn is_evidence_continued(&self, value: &[u8], other: &[u8]) -> bool {
+        use CustodyAction::{Destroyed, Sealed, UploadAborted};
+        use EvidenceLifecycle as State;
+        let keeps_key = |id| {
+            let key = data_key::key(id);
+            self.own.get(&key) == self.later.get(&key)
+        };
+        match [value, other].map(decode_stored::<proto::EvidenceLifecycle, State>) {
+            [State::Open(open), State::Open(_)] => value == other && keeps_key(open.evidence_id),
+            [State::Open(open), State::Sealed(sealed)] => {
+                keeps_key(open.evidence_id)
+                    && sealed.descriptor == open.descriptor
+                    && sealed.retain_until >= open.retain_until
+                    && self.entered_at(sealed.seal_index, Sealed, open.evidence_id).is_some()
+            }
+            [State::Open(open), State::Aborted(aborted)] => {
+                self.entered_at(aborted.abort_index, UploadAborted, open.evidence_id).is_some()
+            }
+            [State::Open(open), State::Destroyed(it)] => {
+                let at = self.entered_at(it.destruction_index, Destroyed, open.evidence_id);
+                at >= Some(open.retain_until)
+            }
+            [State::Sealed(sealed), State::Sealed(_)] => {
+                // Storage nodes delete the shards as soon as the destruction is authorized.
+                let authorized_at = metadata_of(self.later, &sealed).authorized_at;
+                value == other
+                    && keeps_key(sealed.evidence_id)
+                    && authorized_at.is_none_or(|index| self.is_authorized(&sealed, index))
+            }
+            [State::Sealed(sealed), State::Destroyed(it)] => {
+                it.blake3 == sealed.parts.blake3
+                    && self.is_authorized(&sealed, it.authorization_index)
+                    && self
+                        .entered_at(it.destruction_index, Destroyed, sealed.evidence_id)
+                        .is_some()
+            }
+            _ => value == other,
+        }
+    }
+
+    /// Returns whether an entry authorizes the destruction of evidence after its retention.
+    fn is_authorized(&self, record: &EvidenceRecord, index: LogIndex) -> bool {
+        let metadata = metadata_of(self.own, record);
+        let at = self.entered_at(index, CustodyAction::DispositionExecuted, record.evidence_id);
+        metadata.authorized_at == Some(index)
+            || at >= Some(record.retain_until.max(metadata.retain_until))
+    }
+
+    /// Returns whether the current revision of a record is still current, or in its history.
+    fn is_record_continued(&self, mut own: Revision) -> bool {
+        let (kind, id) = (own.record.kind(), own.record.id());
+        let Some(current) = revisions::load(self.later, kind, id) else {
+            return self.is_deleted(&own.record);
+        };
+        // A hold without its index entry protects nothing.
+        let is_indexed = |key: &Vec<u8>| self.later.get(key).as_deref() == Some(id.as_bytes());
+        if !record_index::keys(&current.record).iter().all(is_indexed) {
+            return false;
+        }
+        let is_revised =
+            current.version > own.version && self.new_entries().contains(&current.log_index.0);
+        let kept = match is_revised {
+            true => revisions::version(self.later, kind, id, own.version),
+            false => Some(current),
+        };
+        let Some(kept) = kept else { return false };
+        // The uses of a grant are counted without a new revision.
+        if let (Record::Grant(own), Record::Grant(kept)) = (&mut own.record, &kept.record) {
+            own.uses = own.uses.max(kept.uses);
+        }
+        own == kept
+    }
+
+    /// Returns whether a record was deleted with its evidence.
+    fn is_deleted(&self, record: &Record) -> bool {
+        let evidence = record.id().split('/').next().and_then(|id| id.parse().ok());
+        matches!(record.kind(), RecordKind::Evidence | RecordKind::Note | RecordKind::Relation)
+            && evidence.is_some_and(|id| self.is_destroyed(id))
+    }
+
+    fn is_destroyed(&self, id: EvidenceId) -> bool {
+        matches!(evidence::load(self.later, id), Some(EvidenceLifecycle::Destroyed(_)))
+    }
+
+    /// Returns the time of a new custody log entry, if it records this action on this evidence.
+    fn entered_at(
+        &self,
+        index: LogIndex,
+        action: CustodyAction,
+        id: EvidenceId,
+    ) -> Option<Timestamp> {
+        let leaf = CustodyLeaf::decode(&custody_log::leaf(self.later, index)?).ok()?;
+        let is_valid = self.new_entries().contains(&index.0)
+            && (leaf.action, leaf.evidence_id) == (action, Some(id))
+            && leaf.time <= clock::load(self.later)?.time;
+        is_valid.then_some(leaf.time)
+    }
+
+    fn new_entries(&self) -> std::ops::Range<u64> {
+        custody_log::size(self.own)..custody_log::size(self.later)
+    }
+}
