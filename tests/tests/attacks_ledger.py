@@ -137,7 +137,8 @@ def forged_snapshots():
     for to in VICTIMS:
         # Everything, the evidence, the data keys, the custody log, the records.
         for first, last in ((0x01, 0xFE), (0x10, 0x10), (0x13, 0x13), (0x30, 0x34), (0x70, 0x71)):
-            rejected(f"does not continue the state of this member: key {first:02x}", install(to, [delete(first, last)]))
+            key = 0x10 if first == 0x13 else first  # a data key is checked with its evidence
+            rejected(f"does not continue the state of this member: key {key:02x}", install(to, [delete(first, last)]))
     rejected("does not decode", install(1, [put(b"\x01\x02", b"\xff")]))
     rejected("open database", install(1, replaced={"CURRENT": b"garbage"}))
     rejected("its ID must be", install(1, name="../state"))

@@ -59,8 +59,8 @@ pub(crate) struct World {
     /// Number of requests, and ID of the last one.
     pub(crate) requests: u64,
     log_size: u64,
-    /// Earlier states, which the current one must continue.
-    earlier: Vec<MemoryKv>,
+    /// Earlier states, which the current one must continue. Empty if this is not checked.
+    pub(crate) earlier: Vec<MemoryKv>,
     versions: BTreeMap<(RecordKind, String), u32>,
     pub(crate) tally: Tally,
 }
@@ -165,7 +165,7 @@ impl World {
             Ok(outcome) => self.check_done(step, &reasons, outcome, &entries)?,
             Err(rejection) => self.check_rejected(step, &reasons, rejection, &entries)?,
         }
-        if is_compared {
+        if is_compared && !self.earlier.is_empty() {
             self.check_earlier()?;
         }
         self.check_sealed()?;

@@ -19,6 +19,10 @@ pub(crate) struct Failed {
 
 pub(crate) fn run(base: &World, seed: u64) -> Result<Tally, Box<Failed>> {
     let mut world = base.clone();
+    // Comparing whole states is too slow for every sequence.
+    if seed.is_multiple_of(15) {
+        world.earlier.push(base.kv.clone());
+    }
     let mut generator = Generator::new(seed);
     let mut steps = Vec::new();
     let mut result = Ok(());

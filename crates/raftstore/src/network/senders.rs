@@ -77,14 +77,7 @@ impl Senders {
     }
 
     fn name_of(&self, id: LedgerMemberId) -> Option<String> {
-        let (members, introduced) = (self.members(), self.introduced.read());
-        let is_newer = introduced.index > members.index || members.peers.is_empty();
-        let newest = if is_newer { &introduced } else { &members };
-        // A restored member has no name in its first snapshot. A later entry names it.
-        match newest.name_of(id)? {
-            "" => introduced.name_of(id).map(str::to_owned),
-            name => Some(name.to_owned()),
-        }
+        name_of(&self.members(), &self.introduced.read(), id).map(str::to_owned)
     }
 
     /// Asks all known members, and keeps the newest list.
@@ -101,5 +94,43 @@ impl Senders {
                 }
             }
         }
+    }
+}
+
+/// Returns the name of a member. One member alone can have sent the `introduced` list, so it can add
+/// members, but neither rename nor remove those in the `own` log.
+fn name_of<'a>(
+    own: &'a MemberList,
+    introduced: &'a MemberList,
+    id: LedgerMemberId,
+) -> Option<&'a str> {
+    match own.name_of(id) {
+        // A restored member has no name in its first snapshot. A later entry names it.
+        Some("") => introduced.name_of(id),
+        None if introduced.index > own.index || own.peers.is_empty() => introduced.name_of(id),
+        known => known,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn list(index: u64, members: &[(u64, &str)]) -> MemberList {
+        let peer = |&(id, name): &(u64, &str)| RaftPeer {
+            id: LedgerMemberId(id),
+            name: name.to_owned(),
+            endpoint: String::new(),
+        };
+        MemberList { index, peers: members.iter().map(peer).collect() }
+    }
+
+    #[test]
+    fn i8_the_list_of_another_member_neither_renames_nor_removes_known_members() {
+        let own = list(5, &[(1, "a"), (2, "b"), (3, "c")]);
+        let forged = list(u64::MAX, &[(2, "c"), (3, "c"), (4, "d")]);
+        let names = [1, 2, 4].map(|id| name_of(&own, &forged, LedgerMemberId(id)));
+        assert_eq!(names, [Some("a"), Some("b"), Some("d")]);
+        assert_eq!(name_of(&own, &list(4, &[(4, "removed")]), LedgerMemberId(4)), None);
     }
 }
