@@ -178,6 +178,10 @@ def revoked_on_storage_nodes():
     for it in calls:
         rejected("was revoked", code(*it)[1])
     assert response.unconfirmed_nodes == ["storage/s0"], response
+    # The gateway no longer calls a revoked storage node.
+    assert "endpoint" not in "".join(node.unreachable for node in administer("GetClusterStatus").nodes)
+    administer("RevokeNode", node="storage/s1", reason="stolen")
+    assert "endpoint" in next(node for node in administer("GetClusterStatus").nodes if node.name == "s1").unreachable
 
 
 def removed_member():

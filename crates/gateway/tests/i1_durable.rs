@@ -143,3 +143,11 @@ async fn a_profile_without_a_placement_group_is_rejected_with_the_command_to_run
     let command = "custos cluster placement-groups create --profile 8+3";
     assert!(rejection.message.contains(command), "{rejection}");
 }
+
+#[tokio::test]
+async fn i8_a_store_with_an_endless_listing_does_not_block_a_resume() {
+    let rig = Rig::new(ErasureProfile::P4_2);
+    drop(rig.start_put(1, &footage(2 * CHUNK)).await.expect("uploaded"));
+    rig.fail(&[2], Fault::ListsForever);
+    assert_eq!(rig.open_new(1).await.durable_offset(), 2 * CHUNK as u64);
+}

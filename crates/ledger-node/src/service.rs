@@ -4,10 +4,11 @@ use custos_core::{
     Actor, Epoch, LedgerMemberId, NodeRole, Rejection, RejectionCode, Rule,
     limits::GRPC_MESSAGE_BYTES_MAX,
 };
-use custos_ledger::{Envelope, GetClusterMap, Query};
+use custos_ledger::{Command, Envelope, GetClusterMap, Query};
 use custos_ports::{Ledger, LedgerError, LedgerExt};
 use custos_remote::{
-    access::{self, Authorized, DISKS_PER_NODE_MAX},
+    access::{self, Authorized},
+    check_not_revoked,
     failure::ledger_error_to_status,
     node_of,
 };
@@ -52,26 +53,32 @@ impl LedgerHandler {
         })
     }
 
-    /// Checks that the caller may submit a command. Makes a storage node the actor of its command,
-    /// which must be about the node itself.
+    /// Checks that the caller may submit a command. A node is the actor of what it reports itself.
+    /// The commands of a storage node must be about that node.
     async fn check_submitter(
         &self,
         caller: &Extensions,
         envelope: &mut Envelope,
     ) -> Result<(), Status> {
         let node = node_of(caller, access::submitters(&envelope.command))?;
+        // The caller can have started the request before its revocation.
+        check_not_revoked(caller, &self.group.store.revocations())?;
+        let is_report =
+            matches!(envelope.command, Command::AdoptKey { .. } | Command::RecordRejection { .. });
+        if is_report || node.role == NodeRole::Storage {
+            envelope.actor = Actor { name: node.name.clone(), ..Actor::system() };
+        }
         if node.role != NodeRole::Storage {
             return Ok(());
         }
-        envelope.actor = Actor { name: node.name.clone(), ..Actor::system() };
         let map = self.ledger.read(GetClusterMap { newer_than: Epoch(0) }).await;
         let map = map.map_err(|error| ledger_error_to_status(&error))?;
         if access::is_about_own_node(&map.unwrap_or_default(), &node.name, &envelope.command) {
             return Ok(());
         }
         let reason = format!(
-            "is that of node {node}, but the command is about another node or more than \
-             {DISKS_PER_NODE_MAX} disks; issue a certificate with the name of the node"
+            "is that of node {node}, but the command is about another node; issue a certificate \
+             with the name of the node"
         );
         let code = RejectionCode::PermissionDenied;
         Err(rejected(Rejection::new(code, Rule::I8, "client_certificate", reason)))

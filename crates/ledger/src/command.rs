@@ -24,10 +24,12 @@ pub const PLACEMENT_GROUPS_PER_COMMAND_MAX: usize = 128;
 pub const PLACEMENT_GROUPS_MAX: usize = 4096;
 /// Most nodes of a cluster.
 pub const NODES_MAX: usize = 1024;
-/// Most revoked nodes.
+/// With this many revoked nodes, only those that the cluster knows can still be revoked.
 pub const REVOKED_NODES_MAX: usize = 1024;
 /// Most disks of a cluster.
 pub const DISKS_MAX: usize = 16_384;
+/// Most disks that a node registers itself, so that it cannot fill the cluster map.
+pub const DISKS_PER_NODE_MAX: usize = 256;
 /// Most ledger members at the same time.
 pub const LEDGER_MEMBERS_MAX: usize = 9;
 /// Most current and former ledger members.

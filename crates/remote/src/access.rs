@@ -2,7 +2,7 @@
 //! (invariant I8).
 
 use custos_core::{
-    ClusterMap, DiskId, DiskState, NodeId,
+    ClusterMap, DiskId, NodeId,
     NodeRole::{self, Gateway, Ledger, Storage},
     PlacementGroupId, Rule,
 };
@@ -12,9 +12,6 @@ use tonic::Extensions;
 
 pub use crate::authorized::{Authorized, RejectionLog, record_rejection};
 use crate::{identity::rejected, node_of};
-
-/// Most disks that a node registers over the network, so that it cannot fill the cluster map.
-pub const DISKS_PER_NODE_MAX: usize = 256;
 
 /// The internal calls, and the roles that may make them.
 pub const CALLS: [(&str, &[NodeRole]); 20] = [
@@ -55,6 +52,8 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
     match command {
         // Only a member of the ledger itself submits these, at its start.
         Command::InitCluster { .. } | Command::RestoreLedger { .. } => &[],
+        // Only `RemoveMember` submits it, after the member has left the Raft group.
+        Command::RetireLedgerMember { .. } => &[],
         Command::AdmitLedgerMember { .. } => &[Ledger],
         Command::RegisterNode { .. } | Command::RegisterDisks { .. } => &[Storage],
         Command::ReportDamage { .. }
@@ -69,7 +68,6 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         | Command::RevokeNode { .. }
         | Command::CreatePlacementGroups { .. }
         | Command::AdoptKey { .. }
-        | Command::RetireLedgerMember { .. }
         | Command::Records { .. }
         | Command::AdvanceClock
         | Command::RecordBackup => &[Gateway],
@@ -84,14 +82,7 @@ pub fn is_about_own_node(map: &ClusterMap, name: &str, command: &Command) -> boo
         Command::RegisterNode { node_id, name: given, .. } => {
             given == name && (map.node(*node_id).is_none() || is_own(*node_id))
         }
-        Command::RegisterDisks { node_id, disks } => {
-            let known = map
-                .disks
-                .iter()
-                .filter(|it| it.node_id == *node_id && it.state != DiskState::Removed);
-            let new = disks.iter().filter(|claim| map.disk(claim.disk_id).is_none());
-            is_own(*node_id) && known.count() + new.count() <= DISKS_PER_NODE_MAX
-        }
+        Command::RegisterDisks { node_id, .. } => is_own(*node_id),
         Command::RecordRejection { .. } => true,
         Command::ReportDamage { disk_id, .. } | Command::ReportRepair { disk_id, .. } => {
             map.disk(*disk_id).is_some_and(|disk| is_own(disk.node_id))

@@ -6,7 +6,7 @@ use custos_wire::WireError;
 pub enum PeerError {
     #[error("node {node_id} is not in the cluster map")]
     NoSuchNode { node_id: NodeId },
-    #[error("node {name} has no endpoint and is reachable only within its process")]
+    #[error("node {name} has no endpoint: it is revoked, or reachable only within its process")]
     NoEndpoint { name: String },
     /// The endpoint or the certificate of this process is invalid.
     #[error("invalid endpoint {endpoint:?}: {reason}")]

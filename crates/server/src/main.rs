@@ -114,7 +114,12 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
             print(&runtime(None)?.block_on(restore::restore(args))?)
         }
         Command::Config(ConfigCommand::Check { file }) => {
-            print(&config::effective(&config::load(&file)?))
+            let process = config::load(&file)?;
+            // A configuration can be checked on a machine that does not have its certificate.
+            if process.server.tls.certificate.exists() {
+                tls::check_identity(&process.server)?;
+            }
+            print(&config::effective(&process))
         }
         Command::Completions { shell } => {
             let mut script = Vec::new();

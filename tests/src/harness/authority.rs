@@ -47,6 +47,7 @@ impl Authority {
     }
 
     /// Issues the certificate of a node at `address` with these roles, such as `storage`.
+    #[allow(clippy::disallowed_methods, reason = "an authority dates its certificates")]
     pub fn issue_node(&self, name: &str, roles: &[&str], address: IpAddr) -> TlsFiles {
         let mut params = params(name);
         // As OpenSSL does. Revocations depend on it.

@@ -60,7 +60,7 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
             let node = format!("{}/{}", node.role, node.name);
             let request = RevokeNodeRequest { node: node.clone(), reason };
             let unconfirmed = connect()?.change(request).await?.unconfirmed_nodes;
-            // The cluster has no list of gateways, so it cannot reject a misspelled name.
+            // A certificate can be revoked before its first use, so any name is accepted.
             let line = format!("certificates of {node} that were issued until now are revoked");
             let hint =
                 format!("the name was not checked: the certificate must have custos://{node}");

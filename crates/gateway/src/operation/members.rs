@@ -50,8 +50,17 @@ impl Gateway {
         reason: String,
     ) -> Result<Vec<String>, GatewayError> {
         info!(actor = %actor.name, %identity, "revoking a node");
-        self.submit(actor, Command::RevokeNode { identity: identity.clone(), reason }).await?;
-        Ok(self.wait_for_revocation(Some(&identity)).await)
+        let command = Command::RevokeNode { identity: identity.clone(), reason };
+        self.submit(actor, command.clone()).await?;
+        let unconfirmed = self.wait_for_revocation(Some(&identity)).await;
+        // A registration that was in progress can have restored the endpoint.
+        if identity.role == NodeRole::Storage
+            && let Ok(map) = self.inner.deps.cluster.refresh().await
+            && map.nodes.iter().any(|it| it.name == identity.name && !it.endpoint.is_empty())
+        {
+            self.submit(actor, command).await?;
+        }
+        Ok(unconfirmed)
     }
 
     /// Waits until the nodes that respond know all committed revocations. Returns the others,

@@ -185,7 +185,7 @@ impl StoreAccess {
         result
     }
 
-    fn io_error(&self, operation: &'static str, reason: &str) -> ShardError {
+    pub(crate) fn io_error(&self, operation: &'static str, reason: &str) -> ShardError {
         ShardError::Io { store: self.name().to_owned(), operation, reason: reason.to_owned() }
     }
 

@@ -1,14 +1,17 @@
-use std::collections::HashSet;
+use std::{collections::HashSet, time::Duration};
 
 use custos_core::{EvidenceId, EvidenceRecord, LogIndex, PlacementGroupId, Salt};
 use custos_ports::{DeletionAuthorization, RemovalReason, ShardError, ShardKey};
 use futures::{StreamExt, stream};
+use tokio::time::Instant;
 use tracing::{debug, warn};
 
 use crate::{Gateway, misplaced_shards::CONCURRENT_DISKS_MAX, stores::StoreAccess};
 
 /// Shards that one call deletes.
 const BATCH_ITEMS: usize = 256;
+/// Longest cleanup of one store, which could list shards forever.
+const CLEANUP_TIME_MAX: Duration = Duration::from_secs(600);
 
 /// Deletes, in the background, shards of sealed evidence that belong to repeated chunk writes.
 /// `kept` has the salts of the chunks in the manifest.
@@ -59,7 +62,8 @@ pub(crate) async fn remove_from(
     kept: &HashSet<Salt>,
 ) -> Result<(), ShardError> {
     let mut after: Option<ShardKey> = None;
-    loop {
+    let started = Instant::now();
+    while started.elapsed() < CLEANUP_TIME_MAX {
         let page = store.list(placement_group, evidence_id, after, BATCH_ITEMS).await?;
         after = page.items.last().map(|entry| entry.key);
         let keys = page.items.into_iter().map(|entry| entry.key);
@@ -72,4 +76,5 @@ pub(crate) async fn remove_from(
             return Ok(());
         }
     }
+    Err(store.io_error("remove", "it takes too long"))
 }

@@ -7,6 +7,10 @@ use tracing::warn;
 use crate::{misplaced_shards::ListedShard, stores::StoreAccess};
 
 const PAGE_ITEMS: usize = 256;
+/// A store may return this many pages, and one more for each [`CHUNKS_PER_PAGE_MIN`] chunks. Without
+/// a limit, one storage node could keep a listing going forever.
+const FIRST_PAGES_MAX: u32 = 2;
+const CHUNKS_PER_PAGE_MIN: u32 = 64;
 
 /// Lists the shards of an upload on one store, page by page in the order of chunks.
 pub(super) struct Listing {
@@ -15,12 +19,13 @@ pub(super) struct Listing {
     after: Option<ShardKey>,
     page: Peekable<IntoIter<ShardEntry>>,
     has_more: bool,
+    pages: u32,
 }
 
 impl Listing {
     pub(super) fn new(store: StoreAccess, upload: (PlacementGroupId, EvidenceId)) -> Self {
         let page = Vec::new().into_iter().peekable();
-        Self { store, upload, after: None, page, has_more: true }
+        Self { store, upload, after: None, page, has_more: true, pages: 0 }
     }
 
     /// Returns the shards of a chunk. Chunks must be requested in ascending order. After an error,
@@ -37,7 +42,11 @@ impl Listing {
             if self.page.peek().is_some() || !self.has_more {
                 return found;
             }
-            if let Err(error) = self.next_page().await {
+            self.pages += 1;
+            if self.pages > FIRST_PAGES_MAX + chunk.0 / CHUNKS_PER_PAGE_MIN {
+                warn!(store = self.store.name(), "too many shards listed for a resumed upload");
+                self.has_more = false;
+            } else if let Err(error) = self.next_page().await {
                 warn!(%error, "cannot list the shards of a resumed upload");
                 self.has_more = false;
             }

@@ -1,7 +1,7 @@
 //! Commands on the cluster as a whole.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
+    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{Record, RecordKind, RecordName, RecordsPolicy},
 };
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
@@ -14,7 +14,7 @@ use super::{
 use crate::{
     Envelope, Kv, ORIGIN_BYTES_MAX, Outcome, RETENTION_DAYS_MIN,
     custody::{self, NewEntry, Subject},
-    stored::{cluster, revisions},
+    stored::{cluster, cluster_map, revisions},
 };
 
 /// Initializes the cluster with its custody log and its policy. Repeating the command changes
@@ -71,6 +71,10 @@ pub(super) fn adopt_key(
     key_id: [u8; 8],
 ) -> Result<Outcome, Rejection> {
     check_operator(&envelope.actor)?;
+    if envelope.actor.role == Role::System {
+        // Each gateway sends this command at its start.
+        cluster_map::save_gateway(kv, &envelope.actor.name);
+    }
     if let Some(adopted) = cluster::key_id(kv) {
         return Ok(Outcome::KeyAdopted(adopted));
     }

@@ -12,7 +12,8 @@ use super::{
     operation::{check_count, check_name, check_operator, check_reason, enter_change, node_name},
 };
 use crate::{
-    DISKS_MAX, DISKS_PER_COMMAND_MAX, DiskClaim, Envelope, Kv, KvRead, Outcome, stored::cluster_map,
+    DISKS_MAX, DISKS_PER_COMMAND_MAX, DISKS_PER_NODE_MAX, DiskClaim, Envelope, Kv, KvRead, Outcome,
+    stored::cluster_map,
 };
 
 /// Puts disks into service. Repeating the command changes nothing.
@@ -64,6 +65,14 @@ pub(super) fn register(
     if new > 0 && cluster_map::disks(kv).len() + new > DISKS_MAX {
         let reason = format!("{new} more disks would exceed the maximum of {DISKS_MAX}");
         return reject(RejectionCode::LimitExceeded, Rule::I10, "disks", reason);
+    }
+    if new > 0 && envelope.actor.name == node.name {
+        let mut own = cluster_map::disks(kv);
+        own.retain(|disk| disk.node_id == node_id && disk.state != DiskState::Removed);
+        if own.len() + new > DISKS_PER_NODE_MAX {
+            let reason = format!("{new} more would exceed the {DISKS_PER_NODE_MAX} of a node");
+            return reject(RejectionCode::LimitExceeded, Rule::I10, "disks", reason);
+        }
     }
     if changes.is_empty() {
         return Ok(Outcome::MapChanged(cluster_map::epoch(kv)));

@@ -1,6 +1,6 @@
 use custos_core::{
-    Epoch, LedgerMemberState, NodeIdentity, NodeRole, ParameterKey, Parameters, Rejection,
-    RejectionCode, RevokedNode, Rule,
+    Epoch, LedgerMemberState, NodeIdentity, NodeRecord, NodeRole, ParameterKey, Parameters,
+    Rejection, RejectionCode, RevokedNode, Rule,
 };
 
 use super::{
@@ -33,13 +33,22 @@ pub(super) fn revoke_node(
     }
     let revoked = cluster_map::revoked_nodes(kv);
     let is_new = revoked.iter().all(|revoked| revoked.identity != *identity);
-    if is_new && revoked.len() >= REVOKED_NODES_MAX {
+    let is_storage = identity.role == NodeRole::Storage;
+    let node = cluster_map::nodes(kv).into_iter().find(|it| is_storage && it.name == identity.name);
+    // A gateway that fills the list with invented names must not prevent real revocations.
+    let is_known = node.is_some()
+        || (identity.role == NodeRole::Gateway && cluster_map::has_gateway(kv, &identity.name));
+    if is_new && !is_known && revoked.len() >= REVOKED_NODES_MAX {
         let reason = format!("{REVOKED_NODES_MAX} nodes are revoked, which is the maximum");
         return reject(RejectionCode::LimitExceeded, Rule::I10, "node", reason);
     }
     let parameters =
         Parameters::default().with(ParameterKey::Node, identity).with(ParameterKey::Reason, reason);
     enter_change(kv, envelope, clock.time, "revoke_node", parameters);
+    if let Some(node) = node {
+        // Nobody calls the node until it registers with a new certificate.
+        cluster_map::save_node(kv, &NodeRecord { endpoint: String::new(), ..node });
+    }
     Ok(Outcome::MapChanged(revoke(kv, clock, identity.clone())))
 }
 

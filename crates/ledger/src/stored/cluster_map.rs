@@ -5,6 +5,7 @@
 //! - `0x51 ‖ disk ID` → `DiskRecord`, also of released and removed disks.
 //! - `0x52 ‖ placement group ID (u32)` → `PlacementGroupRecord`. The IDs have no gaps.
 //! - `0x54 ‖ role and name` → `RevokedNode`.
+//! - `0x55 ‖ name` → nothing: a gateway that has started.
 
 use custos_core::{
     ClusterMap, DiskId, DiskRecord, Epoch, NodeId, NodeRecord, PlacementGroupId,
@@ -85,6 +86,14 @@ pub(crate) fn save_revoked_node(kv: &mut impl Kv, node: &RevokedNode) {
 
 pub(crate) fn revoked_nodes(kv: &impl KvRead) -> Vec<RevokedNode> {
     load_all::<proto::RevokedNode, _>(kv, prefix::REVOKED_NODE)
+}
+
+pub(crate) fn save_gateway(kv: &mut impl Kv, name: &str) {
+    kv.put(&key(prefix::GATEWAY, name.as_bytes()), Vec::new());
+}
+
+pub(crate) fn has_gateway(kv: &impl KvRead, name: &str) -> bool {
+    kv.get(&key(prefix::GATEWAY, name.as_bytes())).is_some()
 }
 
 fn key(prefix: u8, id: &[u8]) -> Vec<u8> {

@@ -60,6 +60,7 @@ mod prefix {
     pub(super) const PLACEMENT_GROUP: u8 = 0x52;
     pub(super) const LEDGER_MEMBER: u8 = 0x53;
     pub(super) const REVOKED_NODE: u8 = 0x54;
+    pub(super) const GATEWAY: u8 = 0x55;
     pub(super) const DAMAGE: u8 = 0x60;
     pub(super) const DAMAGE_BY_EVIDENCE: u8 = 0x61;
     pub(super) const REVISION: u8 = 0x70;

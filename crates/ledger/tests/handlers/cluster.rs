@@ -1,10 +1,10 @@
 //! Accepted commands on nodes, disks, placement groups and ledger members.
 
 use custos_core::{
-    DiskState, Epoch, FailureDomain, LedgerMember, LedgerMemberId, LedgerMemberState,
-    PlacementGroupId, RunId, Timestamp,
+    Actor, DiskId, DiskState, Epoch, FailureDomain, LedgerMember, LedgerMemberId,
+    LedgerMemberState, PlacementGroupId, RunId, Timestamp,
 };
-use custos_ledger::{Command, DiskClaim, GetClusterMap, Outcome};
+use custos_ledger::{Command, DiskClaim, GetClusterMap, Outcome, REVOKED_NODES_MAX};
 
 use crate::{
     cluster_world::{
@@ -196,4 +196,31 @@ fn i8_a_removal_revokes_the_certificates_of_a_member_and_a_restore_does_not() {
     assert!(!is_revoked(&world, "ledger/ledger-2"));
     world.execute(&developer(), revoke("ledger/ledger-2")).expect("it is not a member");
     assert!(is_revoked(&world, "ledger/ledger-2"));
+}
+
+#[test]
+fn i8_invented_revocations_do_not_prevent_those_of_real_nodes() {
+    let mut world = with_nodes(1);
+    let gateway = Actor { name: "g1".to_owned(), ..Actor::system() };
+    world.execute(&gateway, Command::AdoptKey { key_id: [1; 8] }).expect("started");
+    for number in 0..=REVOKED_NODES_MAX {
+        let done = world.execute(&gateway, revoke(&format!("gateway/x{number}")));
+        assert_eq!(done.is_ok(), number < REVOKED_NODES_MAX);
+    }
+    let storage = format!("storage/{}", map(&world.kv).nodes[0].name);
+    for name in ["gateway/g1", &storage] {
+        world.execute(&developer(), revoke(name)).expect("revoked");
+    }
+    assert_eq!(map(&world.kv).nodes[0].endpoint, "", "nobody calls a revoked node");
+}
+
+#[test]
+fn i10_one_node_cannot_fill_the_map_with_disks() {
+    let mut world = with_nodes(1);
+    let node = Actor { name: map(&world.kv).nodes[0].name.clone(), ..Actor::system() };
+    let disk = |number: u128| DiskClaim { disk_id: DiskId(number.to_be_bytes()), ..claim(1, 1) };
+    let mut register = |first| {
+        world.execute(&node, register_disks(1, (first..first + 100).map(disk).collect())).is_ok()
+    };
+    assert_eq!([0, 100, 200].map(&mut register), [true, true, false]);
 }

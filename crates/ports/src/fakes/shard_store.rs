@@ -31,6 +31,8 @@ pub enum Fault {
     Misdirects,
     /// Reads return a part of the requested bytes.
     CutsShort,
+    /// The listing of an evidence item repeats its first shard forever.
+    ListsForever,
 }
 
 /// A shard store in memory that fails on demand.
@@ -182,7 +184,7 @@ impl ShardStore for MemoryShardStore {
                 let other = self.shards.lock().values().find(|other| other.key != *key).cloned();
                 header = other.map_or_else(Bytes::new, |other| other.header);
             }
-            Fault::None | Fault::Offline | Fault::Full | Fault::Stuck => {}
+            Fault::None | Fault::ListsForever | Fault::Offline | Fault::Full | Fault::Stuck => {}
         }
         Ok(ShardRead { header, payload })
     }
@@ -198,6 +200,9 @@ impl ShardStore for MemoryShardStore {
         let is_wanted = |key: &ShardKey| {
             key.placement_group == placement_group && key.evidence_id == evidence_id
         };
+        if *self.fault.lock() == Fault::ListsForever {
+            return Ok(ShardPage { more: true, ..self.page(is_wanted, None, 1) });
+        }
         Ok(self.page(is_wanted, after, limit))
     }
 

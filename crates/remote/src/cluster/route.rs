@@ -36,7 +36,7 @@ impl Route {
         }
         if node.endpoint.is_empty() {
             let reason = format!(
-                "node {} has no endpoint and is reachable only within its process",
+                "node {} has no endpoint: it is revoked, or reachable only within its process",
                 node.name
             );
             return Err(NoRoute { name, reason });

@@ -1,4 +1,4 @@
-use std::path::Path;
+use std::path::{Component, Path};
 use std::sync::Arc;
 
 use custos_core::{DiskId, NodeId, NodeReport, ScrubChange};
@@ -58,6 +58,7 @@ impl LocalNode {
             let reason = format_args!("must be an absolute path of at most {PATH_BYTES_MAX} bytes");
             return Err(WireError::invalid("path", reason));
         }
+        check_location(Path::new(path))?;
         let absent = if create { WhenAbsent::Create } else { WhenAbsent::Reject };
         self.node.add_disk(path, absent).await.map_err(failed)
     }
@@ -68,6 +69,29 @@ impl LocalNode {
     /// `NotFound` if the disk is not in service.
     pub async fn detach_disk(&self, disk: DiskId) -> Result<(), WireError> {
         self.node.detach_disk(disk).await.map_err(failed)
+    }
+}
+
+/// Rejects a path within a disk or the state of a process. A directory there could take the name of
+/// a file that the next start must write.
+fn check_location(path: &Path) -> Result<(), WireError> {
+    if path.components().any(|part| part == Component::ParentDir) {
+        return Err(WireError::invalid("path", "must not contain `..`"));
+    }
+    let is_in_use = |dir: &&Path| {
+        let has = |file: &str| dir.join(file).exists();
+        has("disk.json")
+            || has("node.json")
+            || (has("custosd.json") && !path.starts_with(dir.join("disks")))
+    };
+    // The path itself can lead through symbolic links.
+    let real = path.ancestors().skip(1).find_map(|dir| dir.canonicalize().ok()).unwrap_or_default();
+    match real.ancestors().find(is_in_use) {
+        Some(dir) => Err(WireError::invalid(
+            "path",
+            format!("is within {}, which Custos uses", dir.display()),
+        )),
+        None => Ok(()),
     }
 }
 

@@ -245,6 +245,14 @@ async fn invalid_requests_are_rejected() {
     );
     let relative = AddDiskRequest { path: "disks/1".to_owned(), create: true };
     assert_status(caller.client.add_disk(relative).await, invalid, "an absolute path");
+    for (dir, name, message) in [
+        (rig.disk_dir("a", 0), "disk.json.new", "is within"),
+        (rig.node_dir("a"), "new/disk", "is within"),
+        (rig.disk_dir("a", 7), "../disk0/new", "`..`"),
+    ] {
+        let inside = AddDiskRequest { path: dir.join(name).display().to_string(), create: true };
+        assert_status(caller.client.add_disk(inside).await, invalid, message);
+    }
     let unknown = DetachDiskRequest { disk_id: vec![9; 16] };
     assert_status(caller.client.detach_disk(unknown).await, Code::NotFound, "is not in service");
     caller.remote.node.shutdown().await;
