@@ -1,19 +1,13 @@
-use serde_json::Value;
+use crate::{NodeCluster, SourceFile};
 
-use crate::{NodeCluster, SourceFile, text};
-
-/// Data shards of profile 4+2. Higher slots contain parity.
-const DATA_SLOTS: u64 = 4;
-
-/// Scrubs a disk with damaged shards, downloads `sealed` evidence until all data shards are
-/// repaired, and scrubs again. Returns the number of damaged shards that the first scrub found.
+/// Scrubs a disk with damaged shards, waits until they are repaired although nobody reads them, and
+/// scrubs again. Returns the number of damaged shards that the first scrub found.
 pub fn expect_damage_found_and_repaired(
     cluster: &NodeCluster,
     disk_id: &str,
     sealed: &[(SourceFile, String)],
 ) -> u64 {
-    let (cli, reader) = (cluster.cli(0), cluster.cli(1));
-    let damage = || cli.run_json_lines(&["damage", "ls"]);
+    let cli = cluster.cli(0);
     let scrub = |what| {
         let before = cluster.status(1).expect("a status");
         let ended = before.disk(disk_id).scrub_ended();
@@ -25,28 +19,18 @@ pub fn expect_damage_found_and_repaired(
         })
     };
 
-    let damaged_shards = scrub("a scrub pass that reports the damage").damaged_shards;
-    let found = damage();
-    assert_eq!(found.len() as u64, damaged_shards, "the status counts the listed shards");
-    assert!(found.iter().all(|item| item["disk"] == disk_id), "{found:?}");
-    assert!(found.iter().any(is_data_shard), "no data shard is damaged: {found:?}");
+    cli.run_json(&["repair", "pause"]);
+    let damaged = scrub("a scrub pass that reports the damage");
+    let found = cli.run_json_lines(&["damage", "ls"]);
+    assert_eq!(found.len() as u64, damaged.damaged_shards, "the status counts the listed shards");
+    assert!(!found.is_empty() && found.iter().all(|item| item["disk"] == disk_id), "{found:?}");
+    assert!(!damaged.fully_redundant);
 
+    cli.run_json(&["repair", "resume"]);
+    cluster.wait_for_status(1, "the repair of all shards", |status| status.fully_redundant);
+    assert_eq!(scrub("a scrub pass that finds no damage").damaged_shards, 0);
     for (file, id) in sealed {
-        reader.expect_same(&file.path, id);
+        cluster.cli(1).expect_same(&file.path, id);
     }
-    cluster.wait_for_status(1, "the repair of all data shards", |_| {
-        let left = damage();
-        for item in left.iter().filter(|item| is_data_shard(item)) {
-            reader.run(["get", text(item, "evidence")]).expect_exit(0);
-        }
-        !left.iter().any(is_data_shard)
-    });
-    scrub("a scrub pass that finds no new damage");
-    assert!(!damage().iter().any(is_data_shard), "the second pass found repaired shards");
-    damaged_shards
-}
-
-/// Downloads read data shards. They read parity only if a data shard is missing.
-fn is_data_shard(item: &Value) -> bool {
-    item["slot"].as_u64().is_some_and(|slot| slot < DATA_SLOTS)
+    damaged.damaged_shards
 }

@@ -22,7 +22,8 @@ read = lambda path: open(path, "rb").read()
 # What docs/security.md says that the roles may do.
 ALLOWED = {
     # An empty request is about placement group 0, in which every node has a slot. For ListAll, it is about all groups.
-    "storage": {"LedgerService/Submit", "LedgerService/Query", "ShardService/GetStatus", "ShardService/Read", "ShardService/List"},
+    "storage": {"LedgerService/Submit", "LedgerService/Query", "ShardService/GetStatus", "ShardService/Read", "ShardService/List",
+                "ShardService/Prove"},
     "gateway": {f"{service}/*" for service in ("LedgerService", "ShardService")},
     "ledger": {"RaftService/*"},
 }
@@ -107,6 +108,8 @@ def every_ledger_command():
         sample(getattr(envelope, field.name)).SetInParent()
         if field.name == "records":
             sample(envelope.records.create_case)
+        if field.name == "repair":
+            sample(envelope.repair.begin_moves)
         request = ledger_service.SubmitRequest(envelope=envelope.SerializeToString())
         for who in cluster["certificates"]:
             connection = channel(cluster["addresses"]["ledger"], who)

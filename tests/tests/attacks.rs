@@ -90,6 +90,36 @@ fn i8_nobody_with_the_keys_of_one_node_can_destroy_forge_or_secretly_read_eviden
 }
 
 #[test]
+fn i8_a_storage_node_can_neither_pretend_a_copy_nor_have_the_old_one_deleted() {
+    let Some(python) = python() else { return };
+    let scratch = Scratch::new("move-attacks");
+    let cluster = NodeCluster::start_nodes(&scratch, 7, None);
+    let cli = cluster.cli(0);
+    cli.run_json(&["repair", "status", "--wait"]);
+    cli.run_json(&["repair", "pause"]);
+    let file = scratch.source_file("sealed.bin", Content { seed: 1, size: 9_000_000 });
+    let id = cli.put(&file).evidence_id;
+    let mut description = json!({ "evidence": [{ "id": id }] });
+    for member in cluster.members() {
+        description["addresses"][member.to_string()] = json!(cluster.config(member).listen);
+        description["certificates"][member.to_string()] = json!(cluster.config(member).tls);
+    }
+    description["certificates"]["gateway"] = description["certificates"]["g1"].clone();
+    description["certificates"]["developer"] = json!(cluster.issue("somebody", "developer"));
+    run(&python, &scratch, "attacks_moves:false_copy,early_deletion", &description);
+    let log = cli.run_json_lines(&["log", "show"]);
+    assert!(
+        log.iter().any(|it| it["detail"].to_string().contains("lacks shards that it reported"))
+    );
+
+    cli.run_json(&["repair", "resume"]);
+    cluster.wait_for_status(0, "the real copy, and the deletion of the old one", |status| {
+        status.repaired_bytes() > 0 && status.fully_redundant && status.shards() == 18
+    });
+    cli.expect_same(&file.path, &id);
+}
+
+#[test]
 fn i8_a_minority_of_the_ledger_cannot_authorize_a_deletion() {
     let Some(python) = python() else { return };
     let scratch = Scratch::new("lying-members");

@@ -25,6 +25,8 @@ fn i2_disks_are_added_and_removed_and_their_damage_is_found_and_repaired() {
         .collect();
     let (file, id) = &sealed[0];
 
+    // Otherwise slots would move to the new disk.
+    cli.run_json(&["repair", "pause"]);
     let dir = scratch.path().join("new-disk");
     let dir = dir.to_str().expect("UTF-8");
     let add = ["disk", "add", "--node", name, dir];

@@ -53,3 +53,22 @@ fn rules_of(name: &str) -> impl Iterator<Item = &str> {
         number.is_some_and(|number| number.parse::<u8>().is_ok())
     })
 }
+
+#[test]
+fn the_tables_in_the_operations_guide_are_the_output_of_the_durability_model() {
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let page = std::fs::read_to_string(root.join("docs/operations.md")).expect("the page");
+    let examples: Vec<_> =
+        page.split("`python3 ").skip(1).filter_map(|it| it.split_once("`\n\n")).collect();
+    assert_eq!(examples.len(), 3);
+    for (arguments, rest) in examples {
+        let mut python = std::process::Command::new("python3");
+        let Ok(output) = python.current_dir(&root).args(arguments.split(' ')).output() else {
+            return println!("skipped: python3 is not installed");
+        };
+        assert!(
+            output.status.success() && rest.as_bytes().starts_with(&output.stdout),
+            "{arguments}"
+        );
+    }
+}

@@ -108,7 +108,7 @@ impl Commands {
             manifest_root: Blake3Hash(self.random.array()),
             missing_shards: 0,
         };
-        self.envelope(Command::Seal { evidence_id, parts })
+        self.envelope(Command::Seal { evidence_id, parts, written: Default::default() })
     }
 
     fn envelope(&mut self, command: Command) -> Envelope {

@@ -2,6 +2,7 @@ use custos_core::{
     ClusterStatus, DamagedShard, EvidenceId, EvidenceSummary, LedgerMemberStatus, Quarantined,
     continuity::Report,
     records::{CaseReport, ClockState, DestructionRecord, RetentionStatus},
+    repair::RepairStatus,
 };
 use custos_wire::{ProtoField, v1};
 use serde::Serialize;
@@ -91,6 +92,15 @@ impl Client {
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
         let response = self.call(v1::GetClusterStatusRequest {}).await?;
         Ok(ProtoField::from_proto(response)?)
+    }
+
+    /// Returns the redundancy of the stored evidence and the progress of repair.
+    ///
+    /// # Errors
+    /// The ledger does not respond.
+    pub async fn repair_status(&self) -> Result<RepairStatus, ClientError> {
+        let response = self.call(v1::GetRepairStatusRequest {}).await?;
+        Ok(ProtoField::from_proto(response.status.unwrap_or_default())?)
     }
 
     /// Lists the members of the ledger's Raft group. Works without a leader.

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use crate::{
     DiskGeneration, DiskId, Epoch, ErasureProfile, LedgerMemberId, NodeId, NodeIdentity,
-    PlacementGroupId, RunId, ShardSlot, Timestamp, named::named_enum,
+    PlacementGroupId, RunId, ShardSlot, Timestamp,
+    named::named_enum,
+    repair::{MoveId, RepairState, SlotMove, SlotSet},
 };
 
 named_enum!(
@@ -83,14 +85,43 @@ pub struct PlacementGroupRecord {
     pub level: FailureDomain,
     /// The disk of each slot.
     pub slots: Vec<DiskId>,
-    /// Epoch of the last change. Requests with an older epoch are rejected.
+    /// Epoch of the last change of `slots`. Requests with an older epoch are rejected.
     pub epoch: Epoch,
+    /// At most one for each slot.
+    pub moves: Vec<SlotMove>,
 }
 
 impl PlacementGroupRecord {
     #[must_use]
     pub fn disk(&self, slot: ShardSlot) -> Option<DiskId> {
         self.slots.get(usize::from(slot.0)).copied()
+    }
+
+    /// Returns each slot with its assigned disk.
+    pub fn assignments(&self) -> impl Iterator<Item = (ShardSlot, DiskId)> + '_ {
+        (0..).map(ShardSlot).zip(self.slots.iter().copied())
+    }
+
+    /// Returns each slot with its assigned disk, and each moving slot with its receiving disk.
+    pub fn holders(&self) -> impl Iterator<Item = (ShardSlot, DiskId)> + '_ {
+        self.assignments().chain(self.moves.iter().map(|it| (it.slot, it.to)))
+    }
+
+    /// Returns the slot that a disk has or receives.
+    #[must_use]
+    pub fn slot_on(&self, disk: DiskId) -> Option<ShardSlot> {
+        self.holders().find(|(_, holder)| *holder == disk).map(|(slot, _)| slot)
+    }
+
+    #[must_use]
+    pub fn move_of(&self, slot: ShardSlot) -> Option<&SlotMove> {
+        self.moves.iter().find(|it| it.slot == slot)
+    }
+
+    /// Returns the move if it is in progress.
+    #[must_use]
+    pub fn find_move(&self, id: MoveId) -> Option<&SlotMove> {
+        self.moves.iter().find(|it| it.id(self.placement_group_id) == id)
     }
 }
 
@@ -111,6 +142,7 @@ pub struct ClusterMap {
     pub disks: Vec<DiskRecord>,
     pub placement_groups: Vec<PlacementGroupRecord>,
     pub revoked_nodes: Vec<RevokedNode>,
+    pub repair: RepairState,
 }
 
 /// Identifies a failure domain. Disks in the same domain fail together.
@@ -149,6 +181,25 @@ impl ClusterMap {
 
     pub fn disks_in_service(&self) -> impl Iterator<Item = &DiskRecord> {
         self.disks.iter().filter(|disk| disk.state == DiskState::InService)
+    }
+
+    /// Returns all moves in progress.
+    pub fn moves(&self) -> impl Iterator<Item = (&PlacementGroupRecord, &SlotMove)> {
+        self.placement_groups.iter().flat_map(|group| group.moves.iter().map(move |it| (group, it)))
+    }
+
+    /// Returns the slots of a placement group whose disks are absent.
+    #[must_use]
+    pub fn absent_slots(&self, group: &PlacementGroupRecord) -> SlotSet {
+        let absent = group.assignments().filter(|(_, disk)| self.repair.is_absent(*disk));
+        absent.map(|(slot, _)| slot).collect()
+    }
+
+    /// Returns the name of a disk with that of its node: `store-1/disk 2`.
+    #[must_use]
+    pub fn disk_name(&self, id: DiskId) -> String {
+        let named = self.disk(id).and_then(|disk| Some((self.node(disk.node_id)?, disk)));
+        named.map_or_else(|| id.to_string(), |(node, disk)| format!("{}/{}", node.name, disk.name))
     }
 
     /// Returns the failure domain of a disk. An unknown disk is a failure domain by itself.

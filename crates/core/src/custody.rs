@@ -128,6 +128,9 @@ named_enum!(
         ComplianceTime = "compliance-time",
         Approvals = "approvals",
         Caller = "caller",
+        PreviousDisk = "previous-disk",
+        BytesPerSecond = "bytes-per-second",
+        DelaySeconds = "delay-seconds",
     }
 );
 

@@ -19,9 +19,11 @@ mod ids;
 pub mod limits;
 mod named;
 mod node_identity;
+mod pace;
 pub mod placement;
 mod profile;
 pub mod records;
+pub mod repair;
 mod shard;
 mod status;
 mod time;
@@ -46,6 +48,7 @@ pub use ids::{
 };
 pub use named::{ParseError, UnknownName};
 pub use node_identity::{NodeIdentity, NodeRole, is_node_name};
+pub use pace::Pace;
 pub use profile::ErasureProfile;
 pub use shard::{
     DeletionAuthorization, Fullness, Quarantined, RemovalReason, ShardDamage, ShardEntry, ShardKey,

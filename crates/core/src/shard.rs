@@ -21,6 +21,32 @@ pub struct ShardKey {
     pub salt: Salt,
 }
 
+impl ShardKey {
+    /// Returns the largest key of a placement group.
+    #[must_use]
+    pub fn last_of(placement_group: PlacementGroupId) -> Self {
+        Self {
+            placement_group,
+            evidence_id: EvidenceId::from_bytes([u8::MAX; 16]),
+            chunk: ChunkIndex(u32::MAX),
+            slot: ShardSlot(u8::MAX),
+            salt: Salt([u8::MAX; 16]),
+        }
+    }
+
+    /// Returns the smallest key.
+    #[must_use]
+    pub fn first() -> Self {
+        Self {
+            placement_group: PlacementGroupId(0),
+            evidence_id: EvidenceId::from_bytes([0; 16]),
+            chunk: ChunkIndex(0),
+            slot: ShardSlot(0),
+            salt: Salt([0; 16]),
+        }
+    }
+}
+
 impl fmt::Display for ShardKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { placement_group, evidence_id, chunk, slot, salt } = self;

@@ -5,8 +5,10 @@ use serde::Serialize;
 
 use crate::{
     DiskGeneration, DiskId, DiskState, Epoch, ErasureProfile, EvidenceId, FailureDomain, Fullness,
-    LedgerMemberId, LedgerMemberState, LogIndex, NodeId, RunId, Timestamp, named::named_enum,
+    LedgerMemberId, LedgerMemberState, LogIndex, NodeId, RunId, Timestamp,
+    named::named_enum,
     records::ClockState,
+    repair::{DiskRepairReport, RepairStatus},
 };
 
 /// The cluster at one moment.
@@ -26,6 +28,7 @@ pub struct ClusterStatus {
     pub ledger_members: Vec<LedgerMemberStatus>,
     /// Error of the last attempt to query the members.
     pub ledger_unreachable: Option<String>,
+    pub repair: RepairStatus,
 }
 
 impl ClusterStatus {
@@ -155,6 +158,7 @@ pub struct DiskReport {
     pub quarantined: u64,
     /// Progress of the scrub; `None` if it has none.
     pub scrub: Option<ScrubStatus>,
+    pub repair: Option<DiskRepairReport>,
 }
 
 /// Progress and settings of a disk's scrub.

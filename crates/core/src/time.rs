@@ -17,6 +17,11 @@ impl Timestamp {
         self.0
     }
 
+    #[must_use]
+    pub fn plus_seconds(self, seconds: u64) -> Self {
+        Self(self.0.saturating_add_unsigned(seconds.saturating_mul(1000)))
+    }
+
     /// Adds days of 86,400 s each.
     #[must_use]
     pub fn plus_days(self, days: u32) -> Self {

@@ -1,8 +1,11 @@
-use std::sync::Arc;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use custos_core::{
     ClusterMap, DiskId, ErasureProfile, ErrorKind, FailureDomainId, PlacementGroupId,
-    PlacementGroupRecord, ShardSlot,
+    PlacementGroupRecord, ShardSlot, repair::WrittenSlots,
 };
 
 use crate::{Gateway, GatewayError};
@@ -35,7 +38,7 @@ impl AssignedDisks {
     }
 
     pub(crate) fn slots(&self) -> impl Iterator<Item = (ShardSlot, DiskId)> + '_ {
-        (0..).map(ShardSlot).zip(self.placement_group.slots.iter().copied())
+        self.placement_group.assignments()
     }
 
     /// Returns the failure domain of a disk at the level of the placement group.
@@ -43,13 +46,12 @@ impl AssignedDisks {
         self.map.domain_of(disk, self.placement_group.level)
     }
 
-    /// Returns all other disks in service. They can have misplaced shards.
-    pub(crate) fn others(&self) -> Vec<DiskId> {
-        self.map
-            .disks_in_service()
-            .map(|disk| disk.disk_id)
-            .filter(|disk| !self.placement_group.slots.contains(disk))
-            .collect()
+    /// Describes the durable shards of a chunk for the seal.
+    pub(crate) fn written(&self, durable: &BTreeMap<ShardSlot, DiskId>) -> WrittenSlots {
+        let disk = |(slot, _)| durable.get(&slot).copied().unwrap_or(WrittenSlots::NO_DISK);
+        let domains: BTreeSet<_> = durable.values().map(|disk| self.domain(*disk)).collect();
+        let missing = self.placement_group.slots.len().saturating_sub(domains.len());
+        WrittenSlots { disks: self.slots().map(disk).collect(), missing }
     }
 }
 

@@ -12,7 +12,7 @@ use tracing::{Instrument, info_span};
 use crate::{
     CertificateAuthority, GatewayError, GatewayMetrics, KeyRing, LedgerAdmin, NodeAdmin,
     buffers::BufferPool,
-    playback::{Hedging, Repairs},
+    playback::{DamageReports, Hedging},
     stores::{HealthLimits, StoreAccess, StoreDeadlines, Stores},
     upload::ActiveUploads,
 };
@@ -86,7 +86,7 @@ fn ingest_bytes_min() -> usize {
     largest_chunk_needs(|chunk| BufferPool::limit_for(INGEST_CHUNKS_MIN, chunk.total_len()))
 }
 
-/// A degraded read or repair needs k shards, the chunk that is rebuilt from them, and up to n
+/// A degraded read or a resumed upload needs k shards, the chunk that is rebuilt from them, and up to n
 /// shards that are encoded again.
 fn playback_bytes_min() -> usize {
     largest_chunk_needs(|chunk| {
@@ -132,7 +132,7 @@ pub(crate) struct Inner {
     /// Number of new uploads, for the round robin over placement groups.
     pub(crate) placement_group_turn: AtomicU64,
     pub(crate) hedging: Hedging,
-    pub(crate) repairs: Repairs,
+    pub(crate) damage_reports: DamageReports,
     pub(crate) active_uploads: ActiveUploads,
 }
 
@@ -156,7 +156,7 @@ impl Gateway {
             stores: Stores::new(deadlines, limits, deps.metrics.suspect_stores.clone()),
             placement_group_turn: AtomicU64::new(0),
             hedging: Hedging::new(options.hedge_after_min),
-            repairs: Repairs::default(),
+            damage_reports: DamageReports::default(),
             active_uploads: ActiveUploads::default(),
             options,
             deps,

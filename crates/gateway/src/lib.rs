@@ -23,6 +23,7 @@ mod placement_group_choice;
 pub mod playback;
 mod recent_durations;
 mod records;
+mod repair_metrics;
 pub mod services;
 mod stores;
 pub mod upload;

@@ -3,6 +3,8 @@ use prometheus_client::{
     registry::Registry,
 };
 
+use crate::repair_metrics::RepairMetrics;
+
 /// Metrics of a gateway.
 #[derive(Debug, Clone, Default)]
 pub struct GatewayMetrics {
@@ -30,17 +32,13 @@ pub struct GatewayMetrics {
     pub suspect_stores: Gauge,
     /// Reads of parity shards because a data shard was slow.
     pub hedged_reads: Counter,
-    /// Shards that were repaired after a read found them missing or corrupt.
-    pub repaired_shards: Counter,
-    /// Failed repairs.
-    pub repairs_failed: Counter,
-    /// Repairs that did not start because the queue was full.
-    pub repairs_dropped: Counter,
+    pub(crate) repair: RepairMetrics,
 }
 
 impl GatewayMetrics {
     /// Adds all metrics to `registry`.
     pub fn register(&self, registry: &mut Registry) {
+        self.repair.register(registry);
         let registry = registry.sub_registry_with_prefix("custos_gateway");
         for (name, help, gauge) in [
             ("uploads_running", "Uploads in progress", &self.uploads_running),
@@ -59,9 +57,6 @@ impl GatewayMetrics {
             ("corrupt_shards", "Corrupt shards that reads found", &self.corrupt_shards),
             ("fallback_shards", "Shards written to a fallback disk", &self.fallback_shards),
             ("hedged_reads", "Extra reads because a shard was slow", &self.hedged_reads),
-            ("repaired_shards", "Shards repaired after a read", &self.repaired_shards),
-            ("repairs_failed", "Failed repairs after a read", &self.repairs_failed),
-            ("repairs_dropped", "Repairs dropped from a full queue", &self.repairs_dropped),
         ] {
             registry.register(name, help, counter.clone());
         }

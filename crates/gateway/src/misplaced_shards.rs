@@ -16,16 +16,18 @@ pub(crate) struct ListedShard {
 }
 
 impl Gateway {
-    /// Searches the disks that are not assigned for shards of a chunk, until `is_enough` returns
-    /// true. Ignores disks that do not respond.
+    /// Searches for shards of a chunk that are not on their assigned disks, until `is_enough`
+    /// returns true. Ignores disks that do not respond. An assigned disk can have such a shard from
+    /// the time before it got its slot.
     pub(crate) async fn find_misplaced_shards(
         &self,
         assigned: &AssignedDisks,
         (placement_group, evidence_id, chunk): (PlacementGroupId, EvidenceId, ChunkIndex),
         mut is_enough: impl FnMut(&[ListedShard]) -> bool,
     ) -> Vec<ListedShard> {
-        let mut stores: Vec<_> =
-            assigned.others().into_iter().map(|disk| self.store(disk)).collect();
+        // Slots can have moved to disks that are not in the map of `assigned`.
+        let map = self.inner.deps.cluster.map();
+        let mut stores: Vec<_> = map.disks_in_service().map(|it| self.store(it.disk_id)).collect();
         // Suspect stores are slow, and may not be needed.
         stores.sort_by_key(|store| store.suspicion().is_some());
         let listings = stores.into_iter().map(|store| async move {
@@ -37,7 +39,10 @@ impl Gateway {
             match listing {
                 Ok(entries) if entries.is_empty() => {}
                 Ok(entries) => {
-                    found.extend(entries.into_iter().map(|entry| ListedShard { disk, entry }));
+                    let group = assigned.placement_group();
+                    let misplaced =
+                        entries.into_iter().filter(|it| group.disk(it.key.slot) != Some(disk));
+                    found.extend(misplaced.map(|entry| ListedShard { disk, entry }));
                     if is_enough(&found) {
                         break;
                     }

@@ -8,7 +8,7 @@ use crate::{Gateway, GatewayError};
 
 impl Gateway {
     /// Selects the placement group of a new upload: round robin over the groups of the profile that
-    /// have the fewest suspect disks.
+    /// have the fewest suspect or absent disks.
     pub(crate) async fn choose_placement_group(
         &self,
         profile: ErasureProfile,
@@ -35,7 +35,7 @@ impl Gateway {
     ) -> Option<PlacementGroupId> {
         let turn = self.inner.placement_group_turn.fetch_add(1, Ordering::Relaxed);
         let suspects = self.inner.stores.suspects();
-        let is_healthy = |disk| !suspects.contains(&disk);
+        let is_healthy = |disk| !suspects.contains(&disk) && !map.repair.is_absent(disk);
         placement::rank_placement_groups(map, profile, turn, is_healthy).first().copied()
     }
 }

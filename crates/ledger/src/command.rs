@@ -4,7 +4,10 @@ use custos_core::{
     NodeIdentity, PlacementGroupId, RunId, SealedParts, ShardDamage, ShardKey, UploadKey,
     UploadSession, ViewSession,
     records::{GrantScope, RecordsCommand, RecordsPolicy, Revision},
+    repair::WrittenSlots,
 };
+
+use crate::repair::RepairCommand;
 
 /// Longest wrapped data key: 256 bytes.
 pub const WRAPPED_KEY_BYTES_MAX: usize = 256;
@@ -97,6 +100,8 @@ pub enum Command {
         evidence_id: EvidenceId,
         /// Size, hashes and first write attempt.
         parts: SealedParts,
+        /// Where the shards are. Repair completes the slots that are assigned to other disks.
+        written: WrittenSlots,
     },
     /// Aborts an open upload.
     AbortUpload {
@@ -214,6 +219,8 @@ pub enum Command {
         /// The revision that the changed record must have.
         expected_revision: Option<u32>,
     },
+    /// A command on slot moves, or on the state from which they are planned.
+    Repair(RepairCommand),
     /// Only advances cluster time. It is sent regularly, so that the steps are small enough to
     /// count for retention.
     AdvanceClock,

@@ -17,6 +17,7 @@ mod proto;
 mod queries;
 mod query;
 mod records_query;
+pub mod repair;
 mod stored;
 
 pub use command::{
@@ -35,9 +36,9 @@ pub use kv::{Kv, KvRead, MemoryKv};
 pub use queries::{
     ClusterInfo, ConsistencyProof, DamagePage, DamageRecord, EntryPage, EvidencePage,
     GetCheckpoint, GetCluster, GetClusterMap, GetDestructionRecord, GetEvidence,
-    GetEvidenceSummary, GetRetentionStatus, GetShardPolicy, GetUpload, LedgerQuery, ListDamage,
-    ListEntries, ListEvidence, ListLedgerMembers, ProveConsistency, ProveInclusion, Query,
-    QueryResponse, ReadAs, ShardPolicy,
+    GetEvidenceSummary, GetRepairCounts, GetRetentionStatus, GetShardPolicy, GetUpload, GroupItem,
+    GroupPage, LedgerQuery, ListDamage, ListEntries, ListEvidence, ListGroupItems,
+    ListLedgerMembers, ProveConsistency, ProveInclusion, Query, QueryResponse, ReadAs, ShardPolicy,
 };
 pub use query::query;
 pub use stored::successor::{NotASuccessor, check_successor};

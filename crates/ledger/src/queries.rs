@@ -3,11 +3,12 @@
 use custos_core::{
     Actor, Checkpoint, ClusterMap, CustodyEntry, DeletionAuthorization, DiskId, Epoch, EvidenceId,
     EvidenceRecord, EvidenceSummary, InclusionProof, LedgerMember, LogIndex, ManifestRoot,
-    PlacementGroupId, ShardDamage, ShardKey, Timestamp, UploadSession,
+    PlacementGroupId, PlacementGroupRecord, ShardDamage, ShardKey, Timestamp, UploadSession,
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         ListPage, RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, Revision,
     },
+    repair::{RepairCounts, SlotSet},
 };
 
 /// A query with the type of its response.
@@ -49,6 +50,9 @@ ledger_queries! {
         |it| Query::EvidenceSummary(it.0);
     GetUpload => Upload(Option<Box<UploadSession>>) = |it| Query::Upload(it.0);
     GetShardPolicy => ShardPolicy(ShardPolicy) = |it| Query::ShardPolicy(it.0);
+    ListGroupItems => GroupItems(GroupPage) = Query::GroupItems;
+    GetRepairCounts => RepairCounts(RepairCounts) =
+        |it| Query::RepairCounts { with_usage: it.with_usage };
     ListEvidence => List(EvidencePage) = Query::ListEvidence;
     GetCheckpoint => Checkpoint(Checkpoint) = |GetCheckpoint| Query::Checkpoint;
     ListEntries => Entries(EntryPage) = Query::Entries;
@@ -157,6 +161,48 @@ pub struct ShardPolicy {
     pub deletion: Option<DeletionAuthorization>,
     /// The ledger was restored from a backup and can be out of date.
     pub is_restore_unconfirmed: bool,
+    /// Plaintext bytes of a full chunk.
+    pub chunk_bytes: usize,
+    /// Slots of sealed evidence that their disks have yet to complete.
+    pub incomplete: SlotSet,
+}
+
+/// Requests the open uploads and the sealed evidence of a placement group, in order of ID.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ListGroupItems {
+    /// ID of the placement group.
+    pub placement_group: PlacementGroupId,
+    /// The page starts after this ID.
+    pub after: Option<EvidenceId>,
+    /// Items of a page that is not the last, limited to [`PAGE_ITEMS_MAX`](custos_core::limits).
+    pub limit: usize,
+    /// Only open uploads, and evidence with incomplete slots.
+    pub incomplete_only: bool,
+}
+
+/// A page of the items of a placement group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GroupPage {
+    /// The placement group at the time of the listing.
+    pub group: PlacementGroupRecord,
+    /// The items.
+    pub items: Vec<GroupItem>,
+}
+
+/// An open upload or sealed evidence as storage nodes see it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GroupItem {
+    /// Evidence ID.
+    pub evidence_id: EvidenceId,
+    /// What storage nodes may do with its shards.
+    pub policy: ShardPolicy,
+}
+
+/// Requests what the ledger counts for repair.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetRepairCounts {
+    /// Include the usage, which needs a read for each placement group.
+    pub with_usage: bool,
 }
 
 /// Requests size and root of the custody log.
@@ -243,8 +289,6 @@ pub struct ListDamage {
     pub after: Option<(DiskId, ShardKey)>,
     /// As in [`ListEvidence`].
     pub limit: usize,
-    /// Only shards of this evidence item.
-    pub evidence_id: Option<EvidenceId>,
 }
 
 /// A page of damaged shards.
@@ -284,6 +328,13 @@ pub enum Query {
     Upload(EvidenceId),
     /// See [`GetShardPolicy`].
     ShardPolicy(EvidenceId),
+    /// See [`ListGroupItems`].
+    GroupItems(ListGroupItems),
+    /// See [`GetRepairCounts`].
+    RepairCounts {
+        /// Include the usage.
+        with_usage: bool,
+    },
     /// See [`ListEvidence`].
     ListEvidence(ListEvidence),
     /// See [`GetCheckpoint`].
@@ -331,6 +382,10 @@ pub enum QueryResponse {
     Upload(Option<Box<UploadSession>>),
     /// For [`Query::ShardPolicy`].
     ShardPolicy(ShardPolicy),
+    /// For [`Query::GroupItems`].
+    GroupItems(GroupPage),
+    /// For [`Query::RepairCounts`].
+    RepairCounts(RepairCounts),
     /// For [`Query::ListEvidence`].
     List(EvidencePage),
     /// For [`Query::Checkpoint`].

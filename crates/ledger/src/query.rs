@@ -3,17 +3,18 @@ use custos_core::{
     Rejection, RejectionCode, RemovalReason, Rule, Timestamp,
     limits::{PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
     records::Record,
+    repair::{RepairCounts, SlotSet},
 };
 
 use crate::{
-    ClusterInfo, DamagePage, EntryPage, EvidencePage, KvRead, ListDamage, ListEntries,
-    ListEvidence, Query, QueryResponse, ShardPolicy, custody,
-    handlers::{context::metadata_of, reading::Reader, reject},
+    ClusterInfo, DamagePage, EntryPage, EvidencePage, GroupItem, GroupPage, KvRead, ListDamage,
+    ListEntries, ListEvidence, Query, QueryResponse, ShardPolicy, custody,
+    handlers::{context::metadata_of, moves::known_group, reading::Reader, reject},
     records_query::{self, READ_MAX},
     stored::{
         clock, cluster, cluster_map, custody_log, damage,
         evidence::{self, EvidenceLifecycle},
-        ledger_member,
+        group_items, ledger_member,
         listing::{self, Listing},
     },
 };
@@ -65,7 +66,25 @@ fn respond(
         Query::ShardPolicy(id) if reader.is_none() => {
             QueryResponse::ShardPolicy(shard_policy(kv, *id))
         }
-        Query::Evidence(_) | Query::Upload(_) | Query::ShardPolicy(_) | Query::By { .. } => {
+        Query::GroupItems(page) if reader.is_none() => {
+            let item =
+                |evidence_id| GroupItem { evidence_id, policy: shard_policy(kv, evidence_id) };
+            let items = group_items::page(kv, page).into_iter().map(item).collect();
+            QueryResponse::GroupItems(GroupPage {
+                group: known_group(kv, page.placement_group)?,
+                items,
+            })
+        }
+        Query::RepairCounts { with_usage } => QueryResponse::RepairCounts(RepairCounts {
+            usage: if *with_usage { group_items::usage(kv) } else { Vec::new() },
+            incomplete: group_items::incomplete_totals(kv),
+            damaged_shards: damage::count(kv),
+        }),
+        Query::GroupItems(_)
+        | Query::Evidence(_)
+        | Query::Upload(_)
+        | Query::ShardPolicy(_)
+        | Query::By { .. } => {
             let reason = "is only available to the store itself";
             return reject(RejectionCode::PermissionDenied, Rule::R23, "query", reason);
         }
@@ -100,12 +119,9 @@ fn respond(
             let is_newer = cluster_map::epoch(kv) > *newer_than;
             QueryResponse::ClusterMap(is_newer.then(|| Box::new(cluster_map::load(kv))))
         }
-        Query::ListDamage(ListDamage { after, limit, evidence_id }) => {
+        Query::ListDamage(ListDamage { after, limit }) => {
             let limit = page_items(*limit);
-            let mut items = match evidence_id {
-                Some(id) => damage::page_of(kv, *id, after.as_ref(), limit + 1),
-                None => damage::page(kv, after.as_ref(), limit + 1),
-            };
+            let mut items = damage::page(kv, after.as_ref(), limit + 1);
             let more = items.len() > limit;
             items.truncate(limit);
             QueryResponse::Damage(DamagePage { items, total: damage::count(kv), more })
@@ -135,6 +151,8 @@ fn shard_policy(kv: &impl KvRead, id: EvidenceId) -> ShardPolicy {
         retain_until: Timestamp::from_millis(0),
         manifest: None,
         deletion: None,
+        chunk_bytes: 0,
+        incomplete: SlotSet::default(),
         is_restore_unconfirmed: clock::load(kv).is_some_and(|clock| clock.restored.is_some()),
     };
     let deleting = |reason, ledger_index| ShardPolicy {
@@ -146,6 +164,7 @@ fn shard_policy(kv: &impl KvRead, id: EvidenceId) -> ShardPolicy {
         Some(EvidenceLifecycle::Open(upload)) => ShardPolicy {
             placement_group: Some(upload.placement_group),
             retain_until: upload.retain_until,
+            chunk_bytes: upload.chunk_size.bytes(),
             ..nothing
         },
         Some(EvidenceLifecycle::Sealed(record)) => match metadata_of(kv, &record).authorized_at {
@@ -154,6 +173,8 @@ fn shard_policy(kv: &impl KvRead, id: EvidenceId) -> ShardPolicy {
                 placement_group: Some(record.placement_group),
                 retain_until: record.retain_until,
                 manifest: Some(record.manifest_root()),
+                chunk_bytes: record.chunk_size.bytes(),
+                incomplete: group_items::incomplete(kv, &record).slots,
                 ..deleting(RemovalReason::SupersededAttempt, record.seal_index)
             },
         },

@@ -304,6 +304,7 @@ impl ShardStore for S3Store {
             io_errors: health.failures,
             quarantined: shard_count.unknown_count,
             scrub: None,
+            repair: None,
         }
     }
 }

@@ -73,6 +73,14 @@ pub trait ShardStore: Send + Sync {
     /// Those of [`read`](Self::read).
     async fn verify(&self, key: &ShardKey) -> Result<(), ShardError>;
 
+    /// Returns the [`possession_proof`] of a shard.
+    ///
+    /// # Errors
+    /// Those of [`read`](Self::read).
+    async fn prove(&self, key: &ShardKey, challenge: [u8; 32]) -> Result<[u8; 32], ShardError> {
+        Ok(possession_proof(&self.read(key, None).await?, challenge))
+    }
+
     /// Lists data that the store does not recognize and therefore keeps.
     ///
     /// # Errors
@@ -92,14 +100,22 @@ pub trait ShardStore: Send + Sync {
     async fn status(&self) -> DiskReport;
 }
 
+/// Returns a hash that cannot be computed without the whole shard and the random challenge.
+#[must_use]
+pub fn possession_proof(shard: &ShardRead, challenge: [u8; 32]) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new_keyed(&challenge);
+    hasher.update(&(shard.header.len() as u64).to_be_bytes()).update(&shard.header);
+    hasher.update(&shard.payload).finalize().into()
+}
+
 /// Error of the shard store with the name `store`.
 #[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize)]
 pub enum ShardError {
-    #[error("{store}: no such shard ({key:?})")]
+    #[error("{store}: no such shard ({key})")]
     NotFound { store: String, key: Box<ShardKey> },
-    #[error("{store}: shard is corrupt: {what} ({key:?})")]
+    #[error("{store}: shard is corrupt: {what} ({key})")]
     Corrupt { store: String, key: Box<ShardKey>, what: String },
-    #[error("{store}: another shard is already stored under this key ({key:?})")]
+    #[error("{store}: another shard is already stored under this key ({key})")]
     Conflict { store: String, key: Box<ShardKey> },
     #[error("{store}: range {start}..{end} is not within a shard of {len} bytes")]
     Range { store: String, start: u64, end: u64, len: u64 },

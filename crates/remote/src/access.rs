@@ -14,7 +14,7 @@ pub use crate::authorized::{Authorized, RejectionLog, record_rejection};
 use crate::{identity::rejected, node_of};
 
 /// The internal calls, and the roles that may make them.
-pub const CALLS: [(&str, &[NodeRole]); 20] = [
+pub const CALLS: [(&str, &[NodeRole]); 21] = [
     ("/custos.internal.v1.LedgerService/Submit", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/Query", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/ListMembers", &[Gateway]),
@@ -30,6 +30,7 @@ pub const CALLS: [(&str, &[NodeRole]); 20] = [
     ("/custos.internal.v1.ShardService/List", &[Gateway, Storage]),
     ("/custos.internal.v1.ShardService/ListAll", &[Gateway, Storage]),
     ("/custos.internal.v1.ShardService/Verify", &[Gateway]),
+    ("/custos.internal.v1.ShardService/Prove", &[Gateway, Storage]),
     ("/custos.internal.v1.ShardService/Remove", &[Gateway]),
     ("/custos.internal.v1.ShardService/ListQuarantinedItems", &[Gateway]),
     // Storage nodes look for another process with their own identity.
@@ -59,7 +60,9 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         Command::ReportDamage { .. }
         | Command::ReportRepair { .. }
         | Command::RecordRejection { .. } => &[Gateway, Storage],
-        Command::OpenUpload { .. }
+        Command::Repair(command) if command.reporting_disk().is_some() => &[Storage],
+        Command::Repair(_)
+        | Command::OpenUpload { .. }
         | Command::Seal { .. }
         | Command::AbortUpload { .. }
         | Command::RecordView { .. }
@@ -87,12 +90,16 @@ pub fn is_about_own_node(map: &ClusterMap, name: &str, command: &Command) -> boo
         Command::ReportDamage { disk_id, .. } | Command::ReportRepair { disk_id, .. } => {
             map.disk(*disk_id).is_some_and(|disk| is_own(disk.node_id))
         }
+        Command::Repair(command) => {
+            let disk = command.reporting_disk().and_then(|disk| map.disk(disk));
+            disk.is_some_and(|disk| is_own(disk.node_id))
+        }
         _ => false,
     }
 }
 
 /// Returns the roles that may send a query. Storage nodes read the cluster map, and what they need
-/// to check writes and deletions, but no records.
+/// to check writes and deletions and to repair, but no records.
 #[must_use]
 pub fn readers(query: &Query) -> &'static [NodeRole] {
     match query {
@@ -100,6 +107,8 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::ClusterMap { .. }
         | Query::ListDamage(_)
         | Query::Checkpoint
+        | Query::GroupItems(_)
+        | Query::RepairCounts { .. }
         | Query::ShardPolicy(_) => &[Storage, Gateway],
         Query::Entries(_)
         | Query::Evidence(_)
@@ -115,7 +124,7 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
 }
 
 /// Checks that the caller may list and read the shards of a placement group, or of all if `None`. A
-/// storage node needs a slot in the group.
+/// storage node must have or receive a slot of the group.
 ///
 /// # Errors
 /// If it may not.
@@ -130,11 +139,19 @@ pub fn check_shard_reader(
         owner.is_some_and(|owner| owner.name == node.name)
     };
     let group = placement_group.and_then(|id| map.placement_group(id));
-    if node.role == Gateway || group.is_some_and(|group| group.slots.iter().any(is_own)) {
+    if node.role == Gateway || group.is_some_and(|group| group.holders().any(|(_, it)| is_own(&it)))
+    {
         return Ok(());
     }
     Err(rejected(
         Rule::I8,
         format!("is that of node {node}, which has no slot in the placement group"),
     ))
+}
+
+/// Returns whether the caller is a storage node of the cluster. Each can have shards of any evidence
+/// from fallback writes, and needs the manifest to decide which of them count.
+#[must_use]
+pub fn is_manifest_reader(caller: &Extensions, map: &ClusterMap) -> bool {
+    node_of(caller, &[Storage]).is_ok_and(|node| map.nodes.iter().any(|it| it.name == node.name))
 }

@@ -114,6 +114,7 @@ impl Wiring<'_> {
             let changes = storage.store_changes();
             let mut disks = LocalDisks::new(peers.clone());
             disks.set(storage.stores());
+            roles.tasks.spawn(storage.repair());
             roles.storage = Some(storage);
             roles.tasks.spawn(disks.follow(changes));
         }
@@ -128,6 +129,7 @@ impl Wiring<'_> {
             }
             let gateway = self.gateway(config, kek, access, peers, metrics, roles).await;
             roles.tasks.spawn(gateway.clone().run_disposition_controller());
+            roles.tasks.spawn(gateway.clone().run_repair_controller());
             services = services.add_gateway(gateway).await;
         }
         let page = MetricsPage::new(

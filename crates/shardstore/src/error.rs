@@ -26,7 +26,7 @@ pub enum OpenError {
     Orphaned { dir: PathBuf },
     #[error(
         "{} holds disk {found}, expected disk {expected}: the disks may be swapped; mount the \
-         right one there",
+         right one there, or accept this one with `custos disk add`",
         dir.display()
     )]
     WrongIdentity { dir: PathBuf, expected: DiskId, found: DiskId },

@@ -121,6 +121,11 @@ impl StorageNodeHandle {
         LocalNode::new(self.node.clone())
     }
 
+    /// Returns the task that repairs the disks of the node. It never ends, and can be aborted.
+    pub fn repair(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.node.clone().run_repair()
+    }
+
     /// The scrub progress of a disk, or `None` if it is not in service.
     #[must_use]
     pub fn scrub_progress(&self, disk_id: DiskId) -> Option<watch::Receiver<ScrubProgress>> {

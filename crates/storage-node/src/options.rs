@@ -125,8 +125,8 @@ impl DiskLocation {
     }
 }
 
-/// What to do if a location contains no disk. At the start, no disk is created where one was
-/// before, because that disk is probably not mounted.
+/// What to do if a location contains no disk. Where a disk was before, a new one is created only
+/// in an empty directory with the same mount point, because the disk may not be mounted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WhenAbsent {
     /// Create one, if the directory is missing or empty.

@@ -9,6 +9,7 @@ use custos_core::{
     RejectionCode, RemovalReason, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp,
     UploadKey,
     records::{Classification, RecordKind, RecordList},
+    repair::SlotSet,
 };
 use prost::bytes::Bytes;
 use prost_types::Timestamp as ProtoTimestamp;
@@ -176,6 +177,7 @@ number_in_proto!(
     LedgerMemberId: u64,
     PlacementGroupId: u32,
     ChunkIndex: u32,
+    SlotSet: u32,
 );
 
 impl ProtoField<u32> for ShardSlot {

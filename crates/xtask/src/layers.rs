@@ -13,7 +13,13 @@ const LAYERS: &[&[&str]] = &[
     &["custos-codec", "custos-wire"],
     &["custos-ledger"],
     &["custos-ports"],
-    &["custos-raftstore", "custos-shardstore", "custos-objectstore", "custos-remote"],
+    &[
+        "custos-raftstore",
+        "custos-shardstore",
+        "custos-objectstore",
+        "custos-remote",
+        "custos-repair",
+    ],
     &[
         "custos-ledger-node",
         "custos-storage-node",

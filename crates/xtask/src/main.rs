@@ -36,13 +36,15 @@ cargo xtask COMMAND
   demo [FILE…]      Build Custos and demonstrate it with real camera footage, or with FILE…
   test [FILTER…]    Run setup and verify, as CI does; with FILTER, only the tests whose names
                     contain it
+  test --long [FILTER…]
+                    Run the repair and chaos tests in full size with release binaries (90 minutes)
   verify            Run all checks and tests
   fix               Format the code and apply the automatic fixes of clippy
   setup             Install the system packages that the build needs
   sim [--long] [--seed N]
                     Simulate 10,000 crashes of the shard store, 1,000 faulty runs of the ledger,
                     and 10,000 command sequences against its model, starting with seed N; --long
-                    runs 10 to 100 times as many, which takes hours
+                    runs 10 to 100 times as many, which takes hours. Also fails repair at each step
   footage           Fetch the test footage and print its path
 
 The first build takes about 12 minutes on two cores, mostly for RocksDB; later ones take seconds.
@@ -74,6 +76,8 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
             setup::run()?;
             if arguments.is_empty() {
                 verify::run(&workspace)
+            } else if arguments[0] == "--long" {
+                verify::run_long_tests(&workspace, &arguments[1..])
             } else {
                 verify::run_matching_tests(&workspace, &arguments)
             }

@@ -1,5 +1,5 @@
-//! Runs the simulations of the shard store and the ledger, and the model test of the ledger, longer
-//! or with another seed than `cargo xtask test`.
+//! Runs the simulations of the shard store, the ledger and repair, and the model test of the ledger,
+//! longer or with another seed than `cargo xtask test`.
 
 use std::ffi::OsString;
 
@@ -33,6 +33,7 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
     let plan = Plan::parse(arguments)?;
     plan.run(workspace, &["--package", "custos-shardstore", "--lib", "crash_tests"])?;
     plan.run(workspace, &["--package", "custos-raftstore", "--lib", "seed_tests"])?;
+    plan.run(workspace, &["--package", "custos-gateway", "--test", "repairs", "every_step"])?;
     plan.run(workspace, &["--package", "custos-ledger", "--test", "model"])
 }
 

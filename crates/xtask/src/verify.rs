@@ -84,6 +84,19 @@ pub(crate) fn run_matching_tests(workspace: &Workspace, filters: &[OsString]) ->
     show_and_run(with_environment(&mut tests, workspace, &footage)?)
 }
 
+/// Runs the tests that have a long form, one at a time and with release binaries.
+///
+/// # Errors
+/// The build or a test fails.
+pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Result<()> {
+    show_and_run(cargo(workspace).args(["build", "--release", "--workspace", "--bins"]))?;
+    let mut tests = cargo(workspace);
+    tests.args(["test", "--workspace", "--test", "cluster_repair", "--test", "cluster_chaos"]);
+    tests.args(["--", "--nocapture", "--test-threads=1"]).args(filters);
+    tests.env(BINARIES_VARIABLE, workspace.binaries.with_file_name("release"));
+    show_and_run(tests.env("CUSTOS_TEST_LONG", "1"))
+}
+
 /// Formats the code and applies the automatic fixes of clippy.
 ///
 /// # Errors

@@ -5,6 +5,7 @@ use serde::Deserialize;
 pub struct ClusterStatus {
     pub epoch: u64,
     pub healthy: bool,
+    pub fully_redundant: bool,
     pub health_issues: Vec<HealthIssue>,
     pub nodes: Vec<NodeStatus>,
     pub placement_groups: Vec<PlacementGroupSummary>,
@@ -57,6 +58,8 @@ pub struct DiskReport {
     /// Why the disk gets no new shards.
     pub suspect: Option<String>,
     pub shards: u64,
+    pub payload_bytes: u64,
+    pub repair: Option<RepairReport>,
     pub scrub: Option<ScrubReport>,
 }
 
@@ -67,6 +70,12 @@ pub struct ScrubReport {
     /// Damaged shards that this pass has found.
     pub damaged: u64,
     pub bytes_per_second: u64,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct RepairReport {
+    pub read_bytes: u64,
+    pub written_bytes: u64,
 }
 
 impl ClusterStatus {
@@ -98,6 +107,12 @@ impl ClusterStatus {
     /// Returns the number of shards on all reachable disks.
     pub fn shards(&self) -> u64 {
         self.disks().map(DiskStatus::shards).sum()
+    }
+
+    /// Returns the bytes that repair has read and written on all reachable disks.
+    pub fn repaired_bytes(&self) -> u64 {
+        let reports = self.disks().filter_map(|disk| disk.report.as_ref()?.repair.as_ref());
+        reports.map(|it| it.read_bytes + it.written_bytes).sum()
     }
 
     /// Returns whether there are placement groups, all nodes are reachable and all disks work,

@@ -20,6 +20,14 @@ pub fn remove_disk(dir: &Path) {
     unwrap_io(&removed, fs::remove_dir_all(&removed));
 }
 
+/// Deletes everything in a directory, as if a new volume was mounted there.
+pub fn wipe(dir: &Path) {
+    // A running server can create and delete files meanwhile.
+    while let Some(Ok(entry)) = unwrap_io(dir, fs::read_dir(dir)).next() {
+        let _ = fs::remove_dir_all(entry.path()).or_else(|_| fs::remove_file(entry.path()));
+    }
+}
+
 /// Flips one random bit in each block of all extents of a disk, which damages the header of every
 /// record.
 pub fn flip_bits(dir: &Path, random: &mut SeededRandom) {

@@ -1,4 +1,9 @@
-use std::{collections::BTreeMap, fmt, fs, path::PathBuf, time::Duration};
+use std::{
+    collections::BTreeMap, fmt, fs, net::SocketAddr, ops::Range, path::PathBuf, sync::Arc, thread,
+    time::Duration,
+};
+
+use serde_json::Value;
 
 use super::{
     authority::{Authority, TlsFiles},
@@ -12,6 +17,7 @@ use super::{
     node_bucket::{BucketUsage, NodeBucket},
     port,
     scratch::{Scratch, create_dir, unwrap_io},
+    test_network::TestNetwork,
 };
 
 /// Storage nodes. Erasure profile 4+2 needs this number of hosts.
@@ -21,6 +27,8 @@ const GATEWAYS: usize = 2;
 
 /// For the cluster status to show a change.
 const STATUS_LIMIT: Duration = Duration::from_secs(60);
+
+const REPAIR_POLL_INTERVAL: Duration = Duration::from_millis(400);
 
 /// A process of a [`NodeCluster`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,7 +48,18 @@ impl fmt::Display for Member {
     }
 }
 
-/// A cluster with one ledger process, six storage nodes and two gateways. Each is a `custosd run`
+impl Member {
+    /// Returns the host of the process in a [`TestNetwork`].
+    pub fn host(self) -> usize {
+        match self {
+            Self::Ledger => 0,
+            Self::Gateway(number) => 1 + number,
+            Self::Storage(number) => 1 + GATEWAYS + number,
+        }
+    }
+}
+
+/// A cluster with one ledger process, storage nodes and two gateways. Each is a `custosd run`
 /// that regards itself as a separate host.
 #[derive(Debug)]
 pub struct NodeCluster {
@@ -48,36 +67,57 @@ pub struct NodeCluster {
     pub authority: Authority,
     disks_per_node: usize,
     members: BTreeMap<Member, Running>,
+    network: Option<Arc<TestNetwork>>,
 }
 
 impl NodeCluster {
-    /// Starts a cluster with two disks for each storage node, and waits until all disks work.
+    /// Starts a cluster of six storage nodes with two disks each, and waits until all disks work.
     pub fn start(scratch: &Scratch) -> Self {
-        Self::start_with(scratch, DIRS_PER_NODE, None)
+        Self::start_with(scratch, NODES, DIRS_PER_NODE, None, None)
     }
 
     /// Starts a cluster with one directory and the bucket for each storage node.
     pub fn start_with_bucket(scratch: &Scratch, bucket: NodeBucket) -> Self {
-        Self::start_with(scratch, 1, Some(bucket))
+        Self::start_with(scratch, NODES, 1, Some(bucket), None)
     }
 
-    fn start_with(scratch: &Scratch, dirs: usize, bucket: Option<NodeBucket>) -> Self {
+    /// Starts a cluster with one disk for each storage node, in `cluster/NODE/d0`.
+    pub fn start_nodes(scratch: &Scratch, nodes: usize, network: Option<Arc<TestNetwork>>) -> Self {
+        Self::start_with(scratch, nodes, 1, None, network)
+    }
+
+    /// Starts further storage nodes with one disk each.
+    pub fn add_nodes(&mut self, numbers: Range<usize>) {
+        self.start_storage(numbers, 1, None);
+    }
+
+    fn start_storage(&mut self, numbers: Range<usize>, dirs: usize, bucket: Option<&NodeBucket>) {
+        let (ledger, root) = (self.config(Member::Ledger).listen, self.dir.clone());
+        self.start_members(numbers.map(Member::Storage).map(|member| {
+            let disks = (0..dirs).map(|disk| root.join(format!("{member}/d{disk}"))).collect();
+            (member, Role::Storage { ledger, disks, bucket: bucket.cloned() })
+        }));
+    }
+
+    fn start_with(
+        scratch: &Scratch,
+        nodes: usize,
+        dirs: usize,
+        bucket: Option<NodeBucket>,
+        network: Option<Arc<TestNetwork>>,
+    ) -> Self {
         let is_disk = matches!(&bucket, Some(NodeBucket { usage: BucketUsage::Disk { .. }, .. }));
         let mut cluster = Self {
             dir: scratch.folder("cluster"),
             authority: Authority::new(&scratch.folder("cluster/tls")),
             disks_per_node: dirs + usize::from(is_disk),
             members: BTreeMap::new(),
+            network,
         };
-        let role = Role::Ledger { expect_nodes: NODES, raft: None };
+        let role = Role::Ledger { expect_nodes: nodes, raft: None };
         cluster.start_members([(Member::Ledger, role)]);
         let ledger = cluster.config(Member::Ledger).listen;
-        let storage = cluster.storage_nodes().map(|member| {
-            let dir = cluster.dir.join(member.to_string());
-            let disks = (0..dirs).map(|disk| dir.join(format!("d{disk}"))).collect();
-            (member, Role::Storage { ledger, disks, bucket: bucket.clone() })
-        });
-        cluster.start_members(storage);
+        cluster.start_storage(0..nodes, dirs, bucket.as_ref());
         let developer = cluster.authority.issue("developer", "developer");
         for number in 0..GATEWAYS {
             let member = Member::Gateway(number);
@@ -99,7 +139,11 @@ impl NodeCluster {
 
     /// Returns a client with the role `developer` that uses this gateway.
     pub fn cli(&self, gateway: usize) -> Cli {
-        Cli::new(self.client_toml(gateway), &self.dir)
+        let cli = Cli::new(self.client_toml(gateway), &self.dir);
+        match &self.config(Member::Gateway(gateway)).namespace {
+            Some(namespace) => cli.in_namespace(namespace.clone()),
+            None => cli,
+        }
     }
 
     /// Returns the configuration of a client of this process, with a new certificate.
@@ -122,6 +166,7 @@ impl NodeCluster {
         self.members.keys().copied().collect()
     }
 
+    /// Returns the first six storage nodes.
     pub fn storage_nodes(&self) -> [Member; NODES] {
         std::array::from_fn(Member::Storage)
     }
@@ -190,23 +235,52 @@ impl NodeCluster {
     /// Waits until both gateways reach every node and every disk works.
     #[track_caller]
     pub fn wait_until_whole(&self) -> ClusterStatus {
+        let nodes = self.members.len() - 1 - GATEWAYS;
         let is_whole = |status: &ClusterStatus| {
-            status.nodes.len() == NODES
-                && status.disks().count() >= NODES * self.disks_per_node
+            status.nodes.len() == nodes
+                && status.disks().count() >= nodes * self.disks_per_node
                 && status.is_whole()
         };
         self.wait_for_status(0, "all nodes and disks", is_whole);
         self.wait_for_status(1, "all nodes and disks", is_whole)
     }
 
+    /// Waits for a repair status that fulfils `condition`; `what` describes it.
+    #[track_caller]
+    pub fn wait_for_repair(
+        &self,
+        what: &str,
+        limit: Duration,
+        mut condition: impl FnMut(&Value) -> bool,
+    ) -> Value {
+        let cli = self.cli(0);
+        let found = wait_for(limit, || {
+            // A status calls all nodes, which must not slow down their repair.
+            thread::sleep(REPAIR_POLL_INTERVAL);
+            let run = cli.run(["repair", "status", "--json"]);
+            (run.exit_code == Some(0)).then(|| run.json()).filter(&mut condition)
+        });
+        found.unwrap_or_else(|| {
+            let show =
+                |topic| String::from_utf8_lossy(&cli.run([topic, "status"]).stdout).into_owned();
+            panic!("waited {limit:?} for {what}:\n{}\n{}", show("repair"), show("cluster"))
+        })
+    }
+
     /// Starts several processes at the same time.
     fn start_members(&mut self, members: impl IntoIterator<Item = (Member, Role)>) {
         let configs = members.into_iter().map(|(member, role)| {
             let name = member.to_string();
-            let [listen, metrics] = [port::free_address(), port::free_address()];
+            let namespace = self.network.as_ref().map(|it| it.namespace(member.host()));
+            let [listen, metrics] = match &self.network {
+                Some(it) => {
+                    [7400, 7490].map(|port| SocketAddr::new(it.address(member.host()), port))
+                }
+                None => [port::free_address(), port::free_address()],
+            };
             let dir = self.dir.join(&name);
             let tls = self.authority.issue_node(&name, role.names(), listen.ip());
-            (member, DaemonConfig { name, dir, listen, metrics, namespace: None, tls, role })
+            (member, DaemonConfig { name, dir, listen, metrics, namespace, tls, role })
         });
         let starting: Vec<_> =
             configs.map(|(member, config)| (member, config.prepare().spawn(), config)).collect();

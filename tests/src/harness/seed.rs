@@ -33,6 +33,10 @@ impl SeededRandom {
         self.next_u64() % end
     }
 
+    pub fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+        &items[usize::try_from(self.below(items.len() as u64)).expect("below the length")]
+    }
+
     /// Returns a number in `0.0..=1.0`.
     pub fn fraction(&mut self) -> f64 {
         self.next_u64() as f64 / u64::MAX as f64

@@ -1,9 +1,12 @@
 use std::{
+    fs::File,
     path::{Path, PathBuf},
     process::Command,
 };
 
-/// A small tmpfs that is unmounted on drop.
+use rustix::fs::{FallocateFlags, fallocate};
+
+/// A small file system that is unmounted on drop.
 #[derive(Debug)]
 pub struct SmallDisk(PathBuf);
 
@@ -22,9 +25,42 @@ impl SmallDisk {
         }
     }
 
+    /// Like [`mount`](Self::mount), for ext4 in a sparse file beside `dir`.
+    pub fn mount_ext4(dir: &Path, size_mib: u64) -> Option<Self> {
+        let image = dir.with_extension("img");
+        File::create(&image).and_then(|file| file.set_len(size_mib << 20)).expect("an image");
+        let is_mounted = succeeds(Command::new("mkfs.ext4").args(["-q", "-m0"]).arg(&image))
+            && succeeds(Command::new("mount").args(["-o", "loop,discard"]).arg(&image).arg(dir));
+        if !is_mounted {
+            println!("skipped: cannot mount ext4 in a file");
+        }
+        is_mounted.then(|| Self(dir.to_path_buf()))
+    }
+
+    /// Blocks all writes to ext4 while `wait` runs.
+    pub fn stall(&self, wait: impl FnOnce()) {
+        assert!(succeeds(Command::new("fsfreeze").arg("--freeze").arg(&self.0)));
+        wait();
+        assert!(succeeds(Command::new("fsfreeze").arg("--unfreeze").arg(&self.0)));
+    }
+
+    /// Takes all free space until the returned file is dropped.
+    pub fn fill(&self) -> File {
+        let file = tempfile::tempfile_in(&self.0).expect("a file");
+        let mut len = 0;
+        while fallocate(&file, FallocateFlags::empty(), len, 1 << 20).is_ok() {
+            len += 1 << 20;
+        }
+        file
+    }
+
     pub fn path(&self) -> &Path {
         &self.0
     }
+}
+
+fn succeeds(command: &mut Command) -> bool {
+    command.status().is_ok_and(|status| status.success())
 }
 
 impl Drop for SmallDisk {

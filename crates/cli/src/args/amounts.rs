@@ -20,6 +20,11 @@ pub(super) fn size(text: &str) -> Result<u64, &'static str> {
     number.checked_mul(unit).filter(|bytes| *bytes > 0).ok_or(SIZE_ERROR)
 }
 
+/// Parses a size for each second, with or without `/s`.
+pub(super) fn rate(text: &str) -> Result<u64, &'static str> {
+    size(text.strip_suffix("/s").unwrap_or(text))
+}
+
 /// Parses the sum of whole numbers with the units `s`, `m`, `h` and `d`.
 pub(super) fn time_span(text: &str) -> Result<Duration, &'static str> {
     let (mut seconds, mut rest) = (0, text);
@@ -40,6 +45,12 @@ pub(super) fn time_span(text: &str) -> Result<Duration, &'static str> {
             return Ok(Duration::from_secs(seconds));
         }
     }
+}
+
+/// Parses a time span of at most 7 days. Returns seconds.
+pub(super) fn seconds_within_a_week(text: &str) -> Result<u32, &'static str> {
+    let seconds = u32::try_from(time_span(text)?.as_secs()).ok();
+    seconds.filter(|seconds| *seconds <= 7 * 86_400).ok_or("must be at most 7d")
 }
 
 fn leading_number(text: &str) -> Option<(u64, &str)> {

@@ -1,6 +1,6 @@
 use clap::Subcommand;
 
-use super::DiskName;
+use super::{DiskName, DrainArgs};
 
 /// Explains DISK in the help of several commands.
 pub(super) const DISK_HELP: &str = "\
@@ -16,7 +16,7 @@ Examples:
 JSON, one line per disk: node, node_id, id, name, state (in-service, released or
 removed), weight, generation, slots, report. The report is null if the node is
 unreachable: kind, offline, suspect, shards, payload_bytes, stored_bytes,
-total_bytes, free_bytes, fullness, io_errors, quarantined, scrub (see `custos scrub
+total_bytes, free_bytes, fullness, io_errors, quarantined, repair, scrub (see `custos scrub
 status --help`).";
 
 const ADD_HELP: &str = "\
@@ -29,8 +29,7 @@ contain a disk of this cluster, so that a missing mount is not taken for an empt
 disk. Copies of a disk that is in service elsewhere are rejected.
 
 Add the directory to the configuration of the node too; otherwise the disk is out of
-service after a restart. New placement groups use the disk: `custos cluster
-placement-groups create`.
+service after a restart. Slots move to the disk until it has its share.
 
 JSON, one object: node, path, id.";
 
@@ -39,14 +38,25 @@ Examples:
   custos disk detach \"store-1/disk 2\"
 
 The disk is out of service until its node restarts, for example to replace a
-cable. Its data stays; evidence is read from the other disks of its placement groups.";
+cable. Its data stays; evidence is read from the other disks of its placement groups.
+Its slots move after the delay of repair, unless its node is in maintenance.";
+
+const DRAIN_HELP: &str = "\
+Examples:
+  custos disk drain \"store-1/disk 2\" --wait
+  custos disk drain 0a1b2c3d --cancel
+
+Each old copy stays until the new one is verified. If the disk is absent, its shards are
+rebuilt at once. Rejected if too few failure domains would remain.
+
+JSON, one object: disks, state (draining, drained or in-service).";
 
 const DECOMMISSION_HELP: &str = "\
 Examples:
   custos disk decommission 0a1b2c3d --reason \"reads fail, replaced\"
 
-The disk leaves the cluster and never returns under its ID. Rejected while it
-has a slot of a placement group.";
+The disk leaves the cluster and returns only if evidence is unreadable. Rejected while it
+has slots or shards: run `custos disk drain` first.";
 
 const RELEASE_HELP: &str = "\
 Examples:
@@ -97,6 +107,14 @@ pub(crate) enum DiskCommand {
     Detach {
         /// Disk to detach
         disk: DiskName,
+    },
+    /// Move all slots off a disk
+    #[command(after_help = format!("{DRAIN_HELP}\n\n{DISK_HELP}"))]
+    Drain {
+        /// Disk to drain
+        disk: DiskName,
+        #[command(flatten)]
+        options: DrainArgs,
     },
     /// Remove a disk from the cluster permanently
     #[command(after_help = format!("{DECOMMISSION_HELP}\n\n{DISK_HELP}\n\nJSON, one object: id."))]

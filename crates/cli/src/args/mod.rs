@@ -15,6 +15,7 @@ mod ls;
 mod node;
 mod put;
 mod records;
+mod repair;
 mod scrub;
 
 use std::path::PathBuf;
@@ -39,6 +40,7 @@ pub(crate) use put::PutArgs;
 #[cfg(test)]
 pub(crate) use put::{CorrectionArgs, DescriptorArgs};
 pub(crate) use records::*;
+pub(crate) use repair::{DrainArgs, RepairCommand};
 pub(crate) use scrub::{ScrubCommand, ScrubPace, ScrubTarget};
 
 /// Heading of the options that every command has.
@@ -132,12 +134,15 @@ pub(crate) enum Command {
     /// Show and manage the ledger nodes
     #[command(subcommand)]
     Ledger(LedgerCommand),
-    /// Show the storage nodes
+    /// Show, drain and remove storage nodes
     #[command(subcommand)]
     Node(NodeCommand),
     /// Show disks, take them into and out of service
     #[command(subcommand)]
     Disk(DiskCommand),
+    /// Show and configure repair, which restores redundancy
+    #[command(subcommand)]
+    Repair(RepairCommand),
     /// Show and configure the scrub, which verifies every shard
     #[command(subcommand)]
     Scrub(ScrubCommand),

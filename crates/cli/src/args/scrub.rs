@@ -79,7 +79,7 @@ pub(crate) struct ScrubTarget {
 #[group(required = true, multiple = true)]
 pub(crate) struct ScrubPace {
     /// Maximum rate on each disk per second, such as 50MiB
-    #[arg(long, value_name = "SIZE", value_parser = amounts::size)]
+    #[arg(long, value_name = "SIZE", value_parser = amounts::rate)]
     pub(crate) rate: Option<u64>,
     /// Verify every shard within this number of days
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=3650))]

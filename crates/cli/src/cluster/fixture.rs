@@ -3,7 +3,7 @@
 use custos_core::{
     ClusterStatus, DiskGeneration, DiskId, DiskKind, DiskReport, DiskState, DiskStatus, Epoch,
     ErasureProfile, FailureDomain, NodeId, NodeStatus, PlacementGroupSummary, ScrubStatus,
-    Timestamp, records::ClockState,
+    Timestamp, records::ClockState, repair::RepairStatus,
 };
 
 /// A cluster of these nodes with some placement groups.
@@ -28,6 +28,7 @@ pub(super) fn cluster(nodes: Vec<NodeStatus>) -> ClusterStatus {
         damaged_shards: 0,
         ledger_members: Vec::new(),
         ledger_unreachable: None,
+        repair: RepairStatus { fully_redundant: true, ..RepairStatus::default() },
     }
 }
 

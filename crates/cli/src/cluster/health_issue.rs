@@ -93,6 +93,16 @@ fn of_clock(clock: &ClockState) -> Vec<HealthIssue> {
 
 fn of_cluster(status: &ClusterStatus) -> Vec<HealthIssue> {
     let mut issues = Vec::new();
+    for alarm in &status.repair.alarms {
+        issues.push(HealthIssue::new(Error, alarm.kind.name(), &alarm.message));
+    }
+    if status.repair.settings.paused {
+        issues.push(HealthIssue::new(
+            Notice,
+            "repair-paused",
+            "repair is paused: `custos repair resume`",
+        ));
+    }
     if status.damaged_shards > 0 {
         let count = units::count(status.damaged_shards, "damaged shard", "damaged shards");
         issues.push(HealthIssue::new(Error, "damage", format!("{count}: `custos damage ls`")));
@@ -110,8 +120,11 @@ fn of_cluster(status: &ClusterStatus) -> Vec<HealthIssue> {
 fn of_node(node: &NodeStatus) -> impl Iterator<Item = HealthIssue> {
     let unreachable = node.unreachable.as_ref().map(|why| {
         let is_used = node.disks.iter().any(|disk| disk.state == DiskState::InService);
-        let (severity, rest) =
-            if is_used { (Error, "") } else { (Notice, "; none of its disks is in service") };
+        let (severity, rest) = match (is_used, node.disks.iter().any(|disk| disk.slots > 0)) {
+            (true, true) => (Error, ""),
+            (true, false) => (Error, "; it has no slots: if it is lost, run `custos node remove`"),
+            (false, _) => (Notice, "; none of its disks is in service"),
+        };
         let at = Some(&node.endpoint).filter(|endpoint| !endpoint.is_empty());
         let at = at.map(|endpoint| format!(" at {endpoint}")).unwrap_or_default();
         let message = format!("node {}{at} is unreachable: {why}{rest}", node.name);

@@ -13,10 +13,17 @@ pub(crate) fn node_rows(status: &ClusterStatus) -> Vec<Row> {
     let directory = Directory::new(status);
     let row = |node: &NodeStatus| {
         let disks = node.disks.iter().filter(|disk| disk.state == DiskState::InService).count();
-        let state = match &node.unreachable {
+        let mut state = match &node.unreachable {
             None => "online".to_owned(),
             Some(why) => format!("unreachable: {why}"),
         };
+        let draining = node.disks.iter().filter(|it| status.repair.draining_disks.contains(&it.id));
+        if draining.count() >= disks.max(1) {
+            state = format!("draining, {state}");
+        }
+        if let Some(it) = status.repair.maintenance.iter().find(|it| it.node == node.id) {
+            state = format!("maintenance until {}, {state}", it.until);
+        }
         vec![
             left("NODE", &node.name),
             left("ID", directory.short(node.id)),
@@ -41,6 +48,8 @@ pub(crate) fn disk_rows<'a>(
     let row = |(node, disk): (&NodeStatus, &DiskStatus)| {
         let report = disk.report.as_ref();
         let shown = |show: &dyn Fn(&DiskReport) -> String| report.map(show).or_dash();
+        let draining =
+            if status.repair.draining_disks.contains(&disk.id) { "draining, " } else { "" };
         // A bucket has no capacity.
         let capacity = |report: &DiskReport, bytes: u64| {
             (report.total_bytes > 0).then(|| units::size(bytes)).or_dash()
@@ -55,7 +64,7 @@ pub(crate) fn disk_rows<'a>(
             right("FREE", shown(&|report| capacity(report, report.free_bytes))),
             right("TOTAL", shown(&|report| capacity(report, report.total_bytes))),
             right("ERRORS", shown(&|report| units::grouped(report.io_errors))),
-            left("STATE", state_of(node, disk)),
+            left("STATE", format!("{draining}{}", state_of(node, disk))),
         ]
     };
     disks.map(row).collect()

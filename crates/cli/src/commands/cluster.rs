@@ -8,7 +8,7 @@ use custos_core::{
 use custos_wire::{ProtoField, v1::CreatePlacementGroupsRequest};
 use serde_json::json;
 
-use super::{Session, ledger};
+use super::{Session, ledger, repair};
 use crate::{
     args::{ClockCommand, ClusterCommand, PlacementGroupsCommand},
     cluster::{HealthIssue, Severity, disk_rows, ledger_rows, node_rows},
@@ -44,6 +44,8 @@ async fn status(session: &Session<'_>) -> Result<()> {
         "clock": status.clock,
         "healthy": health_issues.iter().all(|issue| issue.severity != Severity::Error),
         "health_issues": health_issues,
+        "fully_redundant": status.repair.fully_redundant,
+        "repair": status.repair,
         "placement_groups": status.placement_groups,
         "damaged_shards": status.damaged_shards,
         "ledger_members": ledger::objects(&status.ledger_members),
@@ -157,6 +159,7 @@ fn summary(status: &ClusterStatus) -> Fields {
         ("cluster", format!("{}, epoch {}, {}", status.origin, status.epoch, status.clock.time)),
         ("placement groups", groups.unwrap_or_else(|| "none".to_owned())),
         ("shards", format!("{} with {}", units::grouped(shards), units::size(bytes))),
-        ("damaged", units::grouped(status.damaged_shards)),
+        ("redundancy", repair::redundancy(&status.repair).join("\n")),
+        ("moves", repair::moves_text(&status.repair)),
     ]
 }

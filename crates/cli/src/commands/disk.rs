@@ -1,11 +1,12 @@
 use custos_core::{DiskId, DiskStatus, NodeStatus};
 use custos_wire::v1::{
-    AddDiskRequest, DecommissionDiskRequest, DetachDiskRequest, ReleaseDiskRequest,
+    AddDiskRequest, DecommissionDiskRequest, DetachDiskRequest, DrainDiskRequest,
+    ReleaseDiskRequest,
 };
 use serde::Serialize;
 use serde_json::json;
 
-use super::Session;
+use super::{Session, repair};
 use crate::{
     args::{DiskCommand, DiskName},
     cluster::{Directory, disk_rows},
@@ -33,8 +34,7 @@ pub(super) async fn run(session: &Session<'_>, command: DiskCommand) -> Result<(
             let id = session.change(request).await?.disk;
             let lines = [
                 format!("disk {id} is in service on node {}", node.name),
-                "to use it, create placement groups: `custos cluster placement-groups create`"
-                    .to_owned(),
+                "slots move to it until it has its share: `custos repair status`".to_owned(),
             ];
             session.console.print(&json!({"node": node.name, "path": path, "id": id}), lines)
         }
@@ -43,6 +43,12 @@ pub(super) async fn run(session: &Session<'_>, command: DiskCommand) -> Result<(
             session.change(DetachDiskRequest { disk: id.to_string() }).await?;
             let line = format!("disk {id} is out of service until its node restarts");
             session.console.print(&json!({"id": id}), [line])
+        }
+        DiskCommand::Drain { disk, options } => {
+            let id = find(session, "DISK", &disk).await?.to_string();
+            session.change(DrainDiskRequest { disk: id.clone(), cancel: options.cancel }).await?;
+            let next = format!("custos disk decommission {id}");
+            repair::follow_drain(session, &format!("disk {id}"), &[id], options, &next).await
         }
         DiskCommand::Decommission { disk, reason } => {
             let id = find(session, "DISK", &disk).await?;

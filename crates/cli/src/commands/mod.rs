@@ -8,23 +8,20 @@ mod import;
 mod ledger;
 mod log;
 mod ls;
+mod node;
 mod proof;
 mod put;
 mod records;
+mod repair;
 mod scrub;
 mod session;
 mod show;
 
 use clap::CommandFactory;
-use custos_wire::v1::RevokeNodeRequest;
-use serde_json::json;
 
 use self::session::Session;
 use crate::{
-    args::{
-        Cli, ClusterCommand, Command, DamageCommand, NodeCommand, PolicyCommand, RecordsCommands,
-    },
-    cluster::node_rows,
+    args::{Cli, ClusterCommand, Command, DamageCommand, PolicyCommand, RecordsCommands},
     error::Result,
     output::{Console, OutputFormat},
     table::{left, right},
@@ -52,21 +49,9 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Ledger(command) => ledger::run(&connect()?, command).await,
         Command::Disk(command) => disk::run(&connect()?, command).await,
         Command::Scrub(command) => scrub::run(&connect()?, command).await,
-        Command::Node(NodeCommand::Ls) => {
-            let status = connect()?.client.cluster_status().await?;
-            console.list(&status.nodes, node_rows(&status), "no storage node has registered yet")
-        }
-        Command::Node(NodeCommand::Revoke { node, reason }) => {
-            let node = format!("{}/{}", node.role, node.name);
-            let request = RevokeNodeRequest { node: node.clone(), reason };
-            let unconfirmed = connect()?.change(request).await?.unconfirmed_nodes;
-            // A certificate can be revoked before its first use, so any name is accepted.
-            let line = format!("certificates of {node} that were issued until now are revoked");
-            let hint =
-                format!("the name was not checked: the certificate must have custos://{node}");
-            let lines = [line, hint].into_iter().chain(unconfirmed_lines(&unconfirmed));
-            console.print(&json!({ "node": node, "unconfirmed_nodes": unconfirmed }), lines)
-        }
+        Command::Repair(command) => repair::run(&connect()?, command).await,
+        Command::Node(command) => node::run(&connect()?, command).await,
+
         Command::Damage(DamageCommand::Ls { limit }) => list_damage(&connect()?, limit).await,
         Command::Completions { shell } => {
             let mut script = Vec::new();

@@ -38,6 +38,7 @@ async fn unhealthy() -> Fake {
     let mut status =
         fixture::cluster(vec![fixture::node("store-1", vec![nearly_full, copy]), away]);
     status.damaged_shards = 2;
+    status.repair.damaged_shards = 2;
     let fake = Fake::start().await;
     let mut state = fake.state();
     state.status = status;
@@ -83,7 +84,8 @@ Notices:
 cluster           custos.test/1, epoch 7, 1970-01-01T00:00:01.000Z
 placement groups  3 of 4+2, one slot per host
 shards            2,400 with 6.0 GiB
-damaged           2
+redundancy        2 damaged shards
+moves             none
 
 NODE ";
     assert!(run.stdout.starts_with(expected), "{}", run.stdout);

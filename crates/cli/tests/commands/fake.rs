@@ -110,6 +110,7 @@ impl Fake {
     /// Starts the fake of an empty cluster.
     pub(crate) async fn start() -> Self {
         let status = ClusterStatus {
+            repair: Default::default(),
             origin: "custos.test/1".to_owned(),
             epoch: Epoch(7),
             clock: confirmed_clock(),

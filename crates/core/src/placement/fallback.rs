@@ -26,7 +26,7 @@ pub fn choose_fallback(
         |id: DiskId| !used.contains(&id) && !placement_group.slots.contains(&id) && is_usable(id);
     let free: Vec<(usize, &DiskRecord)> = map
         .disks_in_service()
-        .filter(|disk| is_free(disk.disk_id))
+        .filter(|disk| is_free(disk.disk_id) && !map.repair.is_draining(disk.disk_id))
         .map(|disk| (shards_near(disk), disk))
         .collect();
     let fewest = free.iter().map(|(shards, _)| *shards).min()?;

@@ -9,6 +9,7 @@
 
 mod acknowledge;
 mod apportion;
+mod destination;
 mod fallback;
 mod mix;
 mod plan;
@@ -17,6 +18,7 @@ mod reachability;
 mod rejection;
 
 pub use acknowledge::may_acknowledge;
+pub use destination::check_destination;
 pub use fallback::choose_fallback;
 pub use plan::{
     PLACEMENT_GROUPS_BY_DEFAULT_MAX, PLACEMENT_GROUPS_PER_PLAN_MAX, PlacementGroupPlan,

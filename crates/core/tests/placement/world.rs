@@ -94,6 +94,7 @@ pub(crate) fn create(map: &mut ClusterMap, profile: ErasureProfile, plan: Placem
             level,
             slots,
             epoch,
+            moves: Vec::new(),
         });
     }
 }

@@ -49,6 +49,7 @@ impl Gateway {
         disk_id: DiskId,
         reason: String,
     ) -> Result<(), GatewayError> {
+        self.check_empty("disk", &[disk_id]).await?;
         self.withdraw_disk(actor, disk_id, Command::RemoveDisk { disk_id, reason }).await
     }
 

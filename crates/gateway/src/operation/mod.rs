@@ -1,10 +1,11 @@
-//! Cluster administration: status, placement groups, disks, scrub, ledger members and backups.
+//! Cluster administration: status, placement groups, disks, repair, scrub, ledger members and backups.
 
 mod backup;
 mod disks;
 mod members;
 mod placement_groups;
 mod plannable;
+mod repair;
 mod scrub;
 mod status;
 

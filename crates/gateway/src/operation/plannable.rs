@@ -35,7 +35,11 @@ fn leave_out(map: &ClusterMap, reports: &NodeReports) -> Plannable {
     for disk in plannable.disks.iter_mut().filter(|disk| disk.state == DiskState::InService) {
         if let Some(Ok(node)) = reports.get(&disk.node_id) {
             let found = node.disks.iter().find(|found| found.id == Some(disk.disk_id));
-            let Some(reason) = unusable(found.map(|found| &found.report)) else { continue };
+            let draining = map.repair.is_draining(disk.disk_id).then(|| "is draining".to_owned());
+            let Some(reason) = draining.or_else(|| unusable(found.map(|found| &found.report)))
+            else {
+                continue;
+            };
             let node = map.node(disk.node_id).map_or("?", |node| node.name.as_str());
             left_out.push(format!("disk {node}/{} ({}) {reason}", disk.name, disk.disk_id));
         }

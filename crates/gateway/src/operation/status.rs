@@ -7,7 +7,8 @@ use custos_core::{
     ClusterMap, ClusterStatus, DiskId, DiskStatus, LedgerMemberStatus, NodeId, NodeRecord,
     NodeReport, NodeStatus, PlacementGroupSummary, UnregisteredDisk,
 };
-use custos_ledger::{GetCluster, ListDamage};
+use custos_ledger::{GetCluster, GetRepairCounts};
+use custos_repair::Observations;
 use futures::{StreamExt, stream};
 use tokio::time::timeout;
 
@@ -29,21 +30,23 @@ impl Gateway {
         let Some(info) = self.read(GetCluster).await? else {
             return Err(GatewayError::internal("the cluster is not initialized"));
         };
-        let damage = self.read(ListDamage { after: None, limit: 1, evidence_id: None }).await?;
         let map = self.inner.deps.cluster.refresh().await?;
+        let counts = self.read(GetRepairCounts { with_usage: true }).await?;
         let ids = map.nodes.iter().map(|node| node.node_id).collect();
         let (reports, members) = tokio::join!(self.node_reports(ids), self.members_now());
         let (ledger_members, ledger_unreachable) = match members {
             Ok(members) => (members, None),
             Err(reason) => (Vec::new(), Some(reason)),
         };
+        let seen = Observations::new(&map, reports.values().flatten());
         Ok(ClusterStatus {
+            repair: seen.status(&map, &counts, self.inner.deps.clock.now()),
             origin: info.origin,
             epoch: map.epoch,
             clock: info.clock,
             nodes: node_statuses(&map, reports),
             placement_groups: summaries(&map),
-            damaged_shards: damage.total,
+            damaged_shards: counts.damaged_shards,
             ledger_members,
             ledger_unreachable,
         })

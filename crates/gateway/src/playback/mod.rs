@@ -1,18 +1,18 @@
 //! The read path: streams a byte range of evidence with proofs of its content.
 
+mod damage_reports;
 mod fetch;
 mod grant_watch;
 mod hedging;
 mod rebuild;
-mod recorded_damage;
-mod repair;
+
 mod shard_reads;
 mod source;
 mod view;
 
+pub(crate) use damage_reports::DamageReports;
 pub use grant_watch::GrantWatch;
 pub(crate) use hedging::Hedging;
 pub(crate) use rebuild::EncodedShard;
-pub(crate) use repair::Repairs;
 pub(crate) use source::ChunkSource;
 pub use view::{StreamRequest, View};

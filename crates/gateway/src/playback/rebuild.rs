@@ -34,7 +34,7 @@ pub(crate) struct EncodedShard {
 }
 
 impl Gateway {
-    /// Rebuilds a chunk from any k verified shards. Repairs missing and corrupt shards
+    /// Rebuilds a chunk from any k verified shards. Reports missing and corrupt shards
     /// on assigned disks in the background.
     pub(super) async fn fetch_rebuilt(
         &self,
@@ -51,7 +51,7 @@ impl Gateway {
         let (header, mut sealed) = rebuild(source, shards)?;
         let outboard = open_frames(&ChunkDecoder::new(key, &header), &layout, &frames, &mut sealed);
         let outboard = outboard.map_err(|error| source.damaged(error))?;
-        self.repair(source, findings);
+        self.report_damage(source, findings);
         // Releases the memory of the shards, which the read of the next chunk may need.
         reservation.shrink(data_bytes);
         let bytes = with_guard(sealed, reservation);
@@ -70,7 +70,7 @@ impl Gateway {
         let _reservation = self.playback_buffers.reserve(source.shard_len()).await?;
         self.inner.hedging.earn();
         let (copies, findings) = ShardReads::gather(self, &assigned, source).await?;
-        self.repair(source, findings);
+        self.report_damage(source, findings);
         EvidenceManifest::decode(&copies[0].payload, sealed.root())
             .map_err(|error| source.damaged(error))
     }

@@ -1,6 +1,6 @@
 use custos_codec::{ChunkLayout, EvidenceManifest, ManifestEntry};
 use custos_core::{
-    ChunkIndex, ErasureProfile, EvidenceId, EvidenceRecord, PlacementGroupId, ShardSlot, Timestamp,
+    ChunkIndex, ErasureProfile, EvidenceId, EvidenceRecord, PlacementGroupId, ShardSlot,
     UploadSession,
 };
 use custos_ports::ShardKey;
@@ -16,15 +16,6 @@ pub(crate) struct ChunkSource {
     pub(crate) chunk: ChunkIndex,
     pub(crate) entry: ManifestEntry,
     pub(crate) plain_len: usize,
-    /// `None` while the upload is open, because the upload writes missing shards itself.
-    pub(crate) repair_context: Option<RepairContext>,
-}
-
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct RepairContext {
-    pub(crate) retain_until: Timestamp,
-    /// Shards of the evidence that were missing on their assigned disks when it was sealed.
-    pub(crate) missing_at_seal: u32,
 }
 
 impl ChunkSource {
@@ -41,7 +32,6 @@ impl ChunkSource {
             chunk,
             entry,
             plain_len: upload.chunk_size.bytes(),
-            repair_context: None,
         }
     }
 
@@ -62,10 +52,6 @@ impl ChunkSource {
                 ChunkIndex::MANIFEST => EvidenceManifest::encoded_len(chunk_size.chunk_count(size)),
                 ChunkIndex(index) => chunk_size.chunk_len(index, size),
             },
-            repair_context: Some(RepairContext {
-                retain_until: record.retain_until,
-                missing_at_seal: record.parts.missing_shards,
-            }),
         }
     }
 

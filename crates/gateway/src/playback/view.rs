@@ -103,7 +103,7 @@ impl Gateway {
         let key = self.inner.deps.key_ring.unwrap(&wrapped_key, evidence_id)?;
         let manifest = Arc::new(self.fetch_manifest(&record).await?);
         let chunk_cvs = chunk_cvs(&key, &record, &manifest)?;
-        self.repair_recorded(record.clone(), manifest.clone());
+
         let frame_bytes = FRAME_BYTES as u64;
         let frames = match range.is_empty() {
             true => 0..0,

@@ -2,7 +2,10 @@ use custos_core::{
     Actor, ChunkIndex, DamagedShard, DiskId, FailureDomain, LedgerMemberId, PlacementGroupId,
     Rejection, RejectionCode, Role, Rule, ShardKey, ShardSlot, records::ClockQuery,
 };
-use custos_ledger::{DamagePage, DamageRecord, ListDamage};
+use custos_ledger::{
+    DamagePage, DamageRecord, ListDamage,
+    repair::{DrainDisks, RepairCommand},
+};
 use custos_remote::actor_of;
 use custos_wire::{
     ProtoField, WireError,
@@ -10,14 +13,17 @@ use custos_wire::{
         AddDiskRequest, AddDiskResponse, BackupLedgerRequest, BackupLedgerResponse,
         ConfirmClockRequest, ConfirmClockResponse, CreatePlacementGroupsRequest,
         CreatePlacementGroupsResponse, DecommissionDiskRequest, DecommissionDiskResponse,
-        DetachDiskRequest, DetachDiskResponse, GetClockRequest, GetClockResponse,
-        GetClusterStatusRequest, GetClusterStatusResponse, ListDamagedShardsRequest,
-        ListDamagedShardsResponse, ListLedgerMembersRequest, ListLedgerMembersResponse,
-        ListQuarantinedItemsRequest, ListQuarantinedItemsResponse, ReleaseDiskRequest,
-        ReleaseDiskResponse, RemoveLedgerMemberRequest, RemoveLedgerMemberResponse,
-        RevokeNodeRequest, RevokeNodeResponse, TransferLeadershipRequest,
-        TransferLeadershipResponse, UpdateScrubSettingsRequest, UpdateScrubSettingsResponse,
-        cluster_service_server::ClusterService,
+        DetachDiskRequest, DetachDiskResponse, DrainDiskRequest, DrainDiskResponse,
+        DrainNodeRequest, DrainNodeResponse, GetClockRequest, GetClockResponse,
+        GetClusterStatusRequest, GetClusterStatusResponse, GetRepairStatusRequest,
+        GetRepairStatusResponse, ListDamagedShardsRequest, ListDamagedShardsResponse,
+        ListLedgerMembersRequest, ListLedgerMembersResponse, ListQuarantinedItemsRequest,
+        ListQuarantinedItemsResponse, ReleaseDiskRequest, ReleaseDiskResponse,
+        RemoveLedgerMemberRequest, RemoveLedgerMemberResponse, RemoveNodeRequest,
+        RemoveNodeResponse, RevokeNodeRequest, RevokeNodeResponse, SetNodeMaintenanceRequest,
+        SetNodeMaintenanceResponse, TransferLeadershipRequest, TransferLeadershipResponse,
+        UpdateRepairSettingsRequest, UpdateRepairSettingsResponse, UpdateScrubSettingsRequest,
+        UpdateScrubSettingsResponse, cluster_service_server::ClusterService,
     },
 };
 use futures::{StreamExt, TryStreamExt, stream::BoxStream};
@@ -116,6 +122,58 @@ impl ClusterService for Api {
         Ok(Response::new(RevokeNodeResponse { unconfirmed_nodes }))
     }
 
+    async fn drain_node(&self, request: Request<DrainNodeRequest>) -> Reply<DrainNodeResponse> {
+        let actor = operator_of(&request)?;
+        let DrainNodeRequest { node, cancel } = request.into_inner();
+        let disks = self.gateway.drain_node(&actor, &node, cancel).await?;
+        Ok(Response::new(DrainNodeResponse { disks: disks.to_proto() }))
+    }
+
+    async fn drain_disk(&self, request: Request<DrainDiskRequest>) -> Reply<DrainDiskResponse> {
+        let actor = operator_of(&request)?;
+        let DrainDiskRequest { disk, cancel } = request.into_inner();
+        let drain = DrainDisks { disks: vec![parse("disk", disk)?], cancel };
+        self.gateway.change_repair(&actor, RepairCommand::DrainDisks(drain)).await?;
+        Ok(Response::new(DrainDiskResponse {}))
+    }
+
+    async fn remove_node(&self, request: Request<RemoveNodeRequest>) -> Reply<RemoveNodeResponse> {
+        let actor = operator_of(&request)?;
+        let RemoveNodeRequest { node, reason } = request.into_inner();
+        self.gateway.remove_node(&actor, &node, reason).await?;
+        Ok(Response::new(RemoveNodeResponse {}))
+    }
+
+    async fn set_node_maintenance(
+        &self,
+        request: Request<SetNodeMaintenanceRequest>,
+    ) -> Reply<SetNodeMaintenanceResponse> {
+        let actor = operator_of(&request)?;
+        let SetNodeMaintenanceRequest { node, duration_seconds } = request.into_inner();
+        let until = self.gateway.set_maintenance(&actor, &node, duration_seconds).await?;
+        Ok(Response::new(SetNodeMaintenanceResponse { until: until.to_proto() }))
+    }
+
+    async fn get_repair_status(
+        &self,
+        request: Request<GetRepairStatusRequest>,
+    ) -> Reply<GetRepairStatusResponse> {
+        actor_of(&request)?;
+        let status = self.gateway.repair_status().await?;
+        Ok(Response::new(GetRepairStatusResponse { status: Some(status.to_proto()) }))
+    }
+
+    async fn update_repair_settings(
+        &self,
+        request: Request<UpdateRepairSettingsRequest>,
+    ) -> Reply<UpdateRepairSettingsResponse> {
+        let actor = operator_of(&request)?;
+        let change = ProtoField::from_proto(request.into_inner()).map_err(WireError::from)?;
+        let map = self.gateway.change_repair(&actor, RepairCommand::UpdateSettings(change)).await?;
+        let settings = Some(map.repair.settings.to_proto());
+        Ok(Response::new(UpdateRepairSettingsResponse { settings }))
+    }
+
     async fn update_scrub_settings(
         &self,
         request: Request<UpdateScrubSettingsRequest>,
@@ -137,7 +195,7 @@ impl ClusterService for Api {
         let ListDamagedShardsRequest { page_size, page_token: token } = request.into_inner();
         let position = page_position::<String>(&"damaged shards", &token)?;
         let after = parse_damage_token(&position.unwrap_or_default())?;
-        let query = ListDamage { after, limit: page_items(page_size), evidence_id: None };
+        let query = ListDamage { after, limit: page_items(page_size) };
         let page = self.gateway.read(query).await?;
         let DamagePage { items, total, more } = page;
         let next = items.last().filter(|_| more).map(damage_token);

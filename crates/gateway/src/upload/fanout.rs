@@ -7,6 +7,7 @@ use custos_core::{
     ChunkIndex, DiskId, ErasureProfile, ErrorKind, EvidenceId, FailureDomainId, PlacementGroupId,
     Salt, ShardSlot, Timestamp,
     placement::{self, PlacementGroupUnavailable},
+    repair::WrittenSlots,
 };
 use custos_ports::{ShardError, ShardKey, ShardWrite, WritePurpose};
 use tokio::{
@@ -45,6 +46,7 @@ pub(super) struct ChunkTarget {
 pub(super) struct WrittenChunk {
     /// Shards that are not durable on their assigned disks.
     pub(super) missing: u32,
+    pub(super) slots: WrittenSlots,
     /// Disk of each durable shard.
     pub(super) durable: BTreeMap<ShardSlot, DiskId>,
 }
@@ -174,7 +176,11 @@ impl FanOut<'_> {
         self.gateway.metrics().fallback_shards.inc_by(misplaced as u64);
         let missing = self.target.profile.total() - self.durable.len() + misplaced;
         let missing = u32::try_from(missing).expect("at most 14 shards");
-        Ok(WrittenChunk { missing, durable: self.durable.clone() })
+        Ok(WrittenChunk {
+            missing,
+            slots: self.assigned.written(&self.durable),
+            durable: self.durable.clone(),
+        })
     }
 
     fn finish_attempt(&mut self, done: Result<Attempt, JoinError>) -> Result<(), GatewayError> {

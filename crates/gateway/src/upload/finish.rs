@@ -80,13 +80,14 @@ impl Upload {
         let task = self.spawn_write(ChunkIndex::MANIFEST, salt, copies);
         let written = task.await.map_err(GatewayError::internal)??;
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
+        self.written.add(&written.slots);
         Ok(entry)
     }
 
     async fn seal(self, parts: SealedParts) -> Result<Receipt, GatewayError> {
         let evidence_id = self.session.evidence_id;
         let (size, blake3) = (parts.size, parts.blake3);
-        let command = Command::Seal { evidence_id, parts };
+        let command = Command::Seal { evidence_id, parts, written: self.written.clone() };
         let done = self.gateway.submit(&self.session.actor, command).await;
         match done.and_then(|outcome| Ok(Box::<EvidenceRecord>::try_from(outcome)?)) {
             Ok(record) => {

@@ -18,7 +18,7 @@ use custos_codec::{
 };
 use custos_core::{
     Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, ErasureProfile, EvidenceId, Receipt,
-    Salt, ShardSlot, UploadKey, UploadSession, limits,
+    Salt, ShardSlot, UploadKey, UploadSession, limits, repair::WrittenSlots,
 };
 use custos_ledger::{Command, Outcome};
 use custos_wire::WireError;
@@ -66,6 +66,7 @@ pub struct Upload {
     /// BLAKE3 hash of the evidence if the first chunk is the only one.
     root_if_only: Option<Blake3Hash>,
     missing_shards: u32,
+    written: WrittenSlots,
     /// The stores can have shards of repeated chunk writes.
     is_resumed: bool,
     fenced: Fenced,
@@ -125,6 +126,7 @@ impl Gateway {
             in_flight: VecDeque::new(),
             root_if_only: None,
             missing_shards: 0,
+            written: WrittenSlots::default(),
             is_resumed,
             fenced,
         };
@@ -277,6 +279,7 @@ impl Upload {
         let done = self.in_flight.pop_front().expect("was just awaited");
         let written = written??;
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
+        self.written.add(&written.slots);
         self.durable += done.plain_len as u64;
         let metrics = self.gateway.metrics();
         metrics.upload_bytes.inc_by(done.plain_len as u64);

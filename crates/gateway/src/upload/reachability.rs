@@ -99,7 +99,7 @@ mod tests {
         let cluster = MemoryCluster::new(ErasureProfile::P2_1, &["a", "b", "c", "a", "b", "c"]);
         let assigned = AssignedDisks::of(cluster.map(), PlacementGroupId(0)).expect("exists");
         let disks = assigned.slots().map(|(_, disk)| disk).collect();
-        let others = assigned.others();
+        let others = cluster.map().disks[3..].iter().map(|disk| disk.disk_id).collect();
         (Reachability::new(assigned), disks, others)
     }
 

@@ -33,6 +33,7 @@ impl Upload {
             };
             self.manifest.push((attempt.entry, attempt.progress.cv));
             self.missing_shards = self.missing_shards.saturating_add(attempt.missing(&assigned));
+            self.written.add(&assigned.written(&attempt.shards));
             sha256_after = Some(attempt.progress.sha256_after);
         }
         self.durable = self.manifest.len() as u64 * self.session.chunk_size.bytes() as u64;

@@ -5,6 +5,7 @@
 mod following;
 mod nodes;
 mod raft_group;
+pub(crate) mod simulation;
 
 use std::{sync::Arc, time::Duration};
 

@@ -25,7 +25,7 @@ proto_message!(RevokedNode => proto::RevokedNode { identity }
     renamed { revoked_at as revoked_at_ms });
 proto_message!(ClusterMap => internal::ClusterMap {
     epoch, nodes, disks, placement_groups, revoked_nodes,
-});
+} required { repair });
 
 /// Numbers of data and parity shards, as they are stored.
 pub(super) fn shard_counts(profile: ErasureProfile) -> (u32, u32) {
@@ -85,6 +85,7 @@ impl ProtoField<proto::PlacementGroupRecord> for PlacementGroupRecord {
             level: self.level.to_proto(),
             slots: self.slots.to_proto(),
             epoch: self.epoch.0,
+            moves: self.moves.to_proto(),
         }
     }
 
@@ -95,6 +96,7 @@ impl ProtoField<proto::PlacementGroupRecord> for PlacementGroupRecord {
             level: field("level", stored.level)?,
             slots: field("slots", stored.slots)?,
             epoch: field("epoch", stored.epoch)?,
+            moves: field("moves", stored.moves)?,
         })
     }
 }

@@ -55,9 +55,10 @@ impl ProtoField<Stored> for Command {
                     wrapped_key: wrapped_key.clone(),
                 })
             }
-            Self::Seal { evidence_id, parts } => Stored::Seal(proto::Seal {
+            Self::Seal { evidence_id, parts, written } => Stored::Seal(proto::Seal {
                 evidence_id: evidence_id.to_proto(),
                 parts: Some(parts.to_proto()),
+                written: Some(written.to_proto()),
             }),
             Self::AbortUpload { evidence_id, reason } => Stored::AbortUpload(proto::AbortUpload {
                 evidence_id: evidence_id.to_proto(),
@@ -140,6 +141,9 @@ impl ProtoField<Stored> for Command {
                     expected_revision: *expected_revision,
                 })
             }
+            Self::Repair(it) => {
+                Stored::Repair(proto::RepairCommand { command: Some(it.to_proto()) })
+            }
             Self::AdvanceClock => Stored::AdvanceClock(proto::AdvanceClock {}),
             Self::RecordBackup => Stored::RecordBackup(proto::RecordBackup {}),
             Self::RestoreLedger { token, source } => Stored::RestoreLedger(proto::RestoreLedger {
@@ -170,6 +174,7 @@ impl ProtoField<Stored> for Command {
             Stored::Seal(it) => Self::Seal {
                 evidence_id: field("evidence_id", it.evidence_id)?,
                 parts: required("parts", it.parts)?,
+                written: field("written", it.written.unwrap_or_default())?,
             },
             Stored::AbortUpload(it) => Self::AbortUpload {
                 evidence_id: field("evidence_id", it.evidence_id)?,
@@ -239,6 +244,7 @@ impl ProtoField<Stored> for Command {
                 command: required("command", it.command)?,
                 expected_revision: it.expected_revision,
             },
+            Stored::Repair(it) => Self::Repair(required("command", it.command)?),
             Stored::AdvanceClock(proto::AdvanceClock {}) => Self::AdvanceClock,
             Stored::RecordBackup(proto::RecordBackup {}) => Self::RecordBackup,
             Stored::RestoreLedger(it) => {

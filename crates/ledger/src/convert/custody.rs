@@ -22,7 +22,7 @@ stored_enum!(ParameterKey => {
     Role, Clearance, Holder, Active, Revision, Origin, Kind, Profile, PlacementGroup, Bytes,
     MissingShards, Range, Disk, Name, Weight, Node, PreviousNode, Endpoint, Zone, Rack, Host,
     FailureDomain, KeyId, Member, RemovedMember, Source, Chunk, Slot, Time, PreviousTime,
-    ComplianceTime, Approvals, Caller,
+    ComplianceTime, Approvals, Caller, PreviousDisk, BytesPerSecond, DelaySeconds,
 });
 
 impl ProtoField<proto::Parameter> for (ParameterKey, String) {

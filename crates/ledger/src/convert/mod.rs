@@ -30,6 +30,7 @@ mod evidence;
 mod outcome;
 mod query;
 mod records;
+mod repair;
 mod response;
 
 use custos_wire::{FieldError, ProtoField};

@@ -17,7 +17,7 @@ proto_message!(ListEvidence => EvidenceListing {
     after, limit, recording,
 } renamed { case as case_id });
 proto_message!(ListEntries => EntryListing { from, limit, evidence_id, record });
-proto_message!(ListDamage => DamageListing { after, limit, evidence_id });
+proto_message!(ListDamage => DamageListing { after, limit });
 
 impl ProtoField<DamagePosition> for (DiskId, ShardKey) {
     fn to_proto(&self) -> DamagePosition {
@@ -54,6 +54,8 @@ impl ProtoField<LedgerQuery> for Query {
             Self::Upload(id) => Sent::Upload(id.to_proto()),
             Self::ShardPolicy(id) => Sent::ShardPolicy(id.to_proto()),
             Self::ListEvidence(it) => Sent::ListEvidence(it.to_proto()),
+            Self::GroupItems(it) => Sent::GroupItems(it.to_proto()),
+            Self::RepairCounts { with_usage } => Sent::RepairCounts(*with_usage),
             Self::Checkpoint => Sent::Checkpoint(Nothing {}),
             Self::Entries(it) => Sent::Entries(it.to_proto()),
             Self::ProveInclusion(index) => Sent::ProveInclusion(index.0),
@@ -78,6 +80,8 @@ impl ProtoField<LedgerQuery> for Query {
             Sent::Upload(it) => Self::Upload(field("upload", it)?),
             Sent::ShardPolicy(it) => Self::ShardPolicy(field("shard_policy", it)?),
             Sent::ListEvidence(it) => Self::ListEvidence(field("list_evidence", it)?),
+            Sent::GroupItems(it) => Self::GroupItems(field("group_items", it)?),
+            Sent::RepairCounts(with_usage) => Self::RepairCounts { with_usage },
             Sent::Checkpoint(Nothing {}) => Self::Checkpoint,
             Sent::Entries(it) => Self::Entries(field("entries", it)?),
             Sent::ProveInclusion(it) => Self::ProveInclusion(field("prove_inclusion", it)?),

@@ -13,7 +13,7 @@ use crate::{
 
 proto_message!(ClusterInfo => internal::ClusterInfo { origin } required { clock });
 proto_message!(ShardPolicy => internal::ShardPolicy {
-    placement_group, manifest, deletion, is_restore_unconfirmed,
+    placement_group, manifest, deletion, is_restore_unconfirmed, chunk_bytes, incomplete,
 } renamed { retain_until as retain_until_ms });
 proto_message!(ManifestRoot => internal::ManifestRoot { chunks, salt, digest });
 proto_message!(DeletionAuthorization => internal::DeletionAuthorization { reason, ledger_index });
@@ -55,6 +55,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             }
             Self::Upload(it) => Sent::Upload(internal::UploadResponse { session: it.to_proto() }),
             Self::ShardPolicy(it) => Sent::ShardPolicy(it.to_proto()),
+            Self::GroupItems(it) => Sent::GroupItems(it.to_proto()),
+            Self::RepairCounts(it) => Sent::RepairCounts(it.to_proto()),
             Self::List(page) => Sent::ListEvidence(page.to_proto()),
             Self::Checkpoint(it) => Sent::Checkpoint(it.to_proto()),
             Self::Entries(page) => Sent::Entries(page.to_proto()),
@@ -85,6 +87,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::EvidenceSummary(it) => Self::EvidenceSummary(field("evidence", it.evidence)?),
             Sent::Upload(it) => Self::Upload(field("session", it.session)?),
             Sent::ShardPolicy(it) => Self::ShardPolicy(field("shard_policy", it)?),
+            Sent::GroupItems(it) => Self::GroupItems(field("group_items", it)?),
+            Sent::RepairCounts(it) => Self::RepairCounts(field("repair_counts", it)?),
             Sent::ListEvidence(it) => Self::List(field("list_evidence", it)?),
             Sent::Checkpoint(it) => Self::Checkpoint(field("checkpoint", it)?),
             Sent::Entries(it) => Self::Entries(field("entries", it)?),

@@ -1,8 +1,8 @@
 //! Reports of damaged and of repaired shards.
 
 use custos_core::{
-    CustodyAction, DiskId, ParameterKey, Parameters, Rejection, RejectionCode, Rule, ShardDamage,
-    ShardKey, Timestamp,
+    CustodyAction, DiskId, DiskState, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    ShardDamage, ShardKey, Timestamp,
 };
 
 use super::{
@@ -27,7 +27,7 @@ pub(super) fn report(
     check_operator(&envelope.actor)?;
     check_line("what", &found.what, DAMAGE_TEXT_BYTES_MAX)?;
     let disk = known_disk(kv, disk_id)?;
-    if damage::load(kv, disk_id, &found.key).is_some() {
+    if disk.state == DiskState::Removed || damage::load(kv, disk_id, &found.key).is_some() {
         return Ok(Outcome::DamageNoted);
     }
     if damage::count(kv) >= DAMAGE_ITEMS_MAX {

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    DiskId, DiskRecord, DiskState, NodeId, ParameterKey, Parameters, Rejection, RejectionCode,
-    Rule, Timestamp,
+    ClusterMap, DiskId, DiskRecord, DiskState, NodeId, ParameterKey, Parameters, Rejection,
+    RejectionCode, Rule, Timestamp,
 };
 
 use super::{
@@ -13,8 +13,11 @@ use super::{
 };
 use crate::{
     DISKS_MAX, DISKS_PER_COMMAND_MAX, DISKS_PER_NODE_MAX, DiskClaim, Envelope, Kv, KvRead, Outcome,
-    stored::cluster_map,
+    stored::{cluster_map, damage, group_items},
 };
+
+/// Includes removed disks, because those that a node replaces are removed automatically.
+const DISKS_PER_NODE_EVER_MAX: usize = 4 * DISKS_PER_NODE_MAX;
 
 /// Puts disks into service. Repeating the command changes nothing.
 ///
@@ -68,10 +71,14 @@ pub(super) fn register(
     }
     if new > 0 && envelope.actor.name == node.name {
         let mut own = cluster_map::disks(kv);
-        own.retain(|disk| disk.node_id == node_id && disk.state != DiskState::Removed);
-        if own.len() + new > DISKS_PER_NODE_MAX {
-            let reason = format!("{new} more would exceed the {DISKS_PER_NODE_MAX} of a node");
-            return reject(RejectionCode::LimitExceeded, Rule::I10, "disks", reason);
+        own.retain(|disk| disk.node_id == node_id);
+        let current = own.iter().filter(|disk| disk.state != DiskState::Removed).count();
+        for (count, limit) in [(current, DISKS_PER_NODE_MAX), (own.len(), DISKS_PER_NODE_EVER_MAX)]
+        {
+            if count + new > limit {
+                let reason = format!("{new} more would exceed the {limit} of a node");
+                return reject(RejectionCode::LimitExceeded, Rule::I10, "disks", reason);
+            }
         }
     }
     if changes.is_empty() {
@@ -91,10 +98,20 @@ pub(super) fn register(
     if parameters.0.len() > 1 {
         enter_change(kv, envelope, now, "register_disks", parameters);
     }
-    for (_, after) in &changes {
+    for (before, after) in &changes {
         cluster_map::save_disk(kv, after);
+        if before.as_ref().is_some_and(|before| before.state == DiskState::Removed) {
+            cluster_map::update_repair_state(kv, |state| state.draining.push(after.disk_id));
+        }
     }
     Ok(Outcome::MapChanged(cluster_map::advance_epoch(kv)))
+}
+
+fn has_unreadable_evidence(kv: &impl KvRead) -> bool {
+    group_items::incomplete_totals(kv).iter().any(|it| {
+        cluster_map::placement_group(kv, it.placement_group)
+            .is_some_and(|group| it.missing > group.profile.parity())
+    })
 }
 
 /// Returns whether only generation and opening have changed.
@@ -127,7 +144,8 @@ fn check_claim(
 ) -> Result<(), Rejection> {
     let disk_id = claim.disk_id;
     let is_same_node = node_id == recorded.node_id;
-    if recorded.state == DiskState::Removed {
+    // Otherwise one gateway could destroy evidence by decommissioning disks (invariant I8).
+    if recorded.state == DiskState::Removed && !has_unreadable_evidence(kv) {
         let reason = format!(
             "disk {disk_id} was decommissioned; wipe it, and it can be added with a new identity"
         );
@@ -210,20 +228,36 @@ pub(super) fn remove(
     if disk.state == DiskState::Removed {
         return Ok(Outcome::MapChanged(cluster_map::epoch(kv)));
     }
-    let groups = cluster_map::placement_groups(kv);
-    let used = groups.iter().filter(|group| group.slots.contains(&disk_id)).count();
-    if used > 0 {
-        let reason =
-            format!("disk {disk_id} has slots of {used} placement groups, so it must remain");
-        return reject(RejectionCode::ResourceInUse, Rule::I1, "disk", reason);
-    }
+    check_unused(&cluster_map::load(kv), "disk", disk_id)?;
     let parameters = Parameters::default()
         .with(ParameterKey::Disk, disk_id)
         .with(ParameterKey::Name, &disk.name)
         .with(ParameterKey::Reason, reason);
     enter_change(kv, envelope, now, "remove_disk", parameters);
-    cluster_map::save_disk(kv, &DiskRecord { state: DiskState::Removed, ..disk });
+    save_removed(kv, disk);
     Ok(Outcome::MapChanged(cluster_map::advance_epoch(kv)))
+}
+
+/// Rejects a disk that has or receives a slot. `field` is `disk` or `node`.
+pub(super) fn check_unused(map: &ClusterMap, field: &str, disk: DiskId) -> Result<(), Rejection> {
+    let used = map.placement_groups.iter().filter(|group| group.slot_on(disk).is_some()).count();
+    if used == 0 {
+        return Ok(());
+    }
+    let name = map.disk_name(disk);
+    let reason = format!(
+        "{name} has slots of {used} placement groups; run `custos {field} drain --wait` first"
+    );
+    reject(RejectionCode::ResourceInUse, Rule::I1, field, reason)
+}
+
+pub(super) fn save_removed(kv: &mut impl Kv, disk: DiskRecord) {
+    damage::remove_unassigned(kv, disk.disk_id);
+    cluster_map::update_repair_state(kv, |state| {
+        state.absent.retain(|it| it.disk != disk.disk_id);
+        state.draining.retain(|id| *id != disk.disk_id);
+    });
+    cluster_map::save_disk(kv, &DiskRecord { state: DiskState::Removed, ..disk });
 }
 
 pub(super) fn known_disk(kv: &impl KvRead, disk_id: DiskId) -> Result<DiskRecord, Rejection> {

@@ -24,6 +24,7 @@ use crate::{
     stored::{
         data_key,
         evidence::{self, DestroyedEvidence, EvidenceLifecycle},
+        group_items,
         listing::{self, Listing},
         record_index::{self, SecondaryIndex},
         revisions,
@@ -299,6 +300,7 @@ pub(super) fn complete_destruction(
 fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &EvidenceMetadata) {
     let id = record.evidence_id;
     data_key::delete(kv, id);
+    group_items::remove_sealed(kv, record);
     listing::remove(kv, Listing::All, id);
     if let Some(case) = metadata.case.as_ref().or(record.descriptor.case.as_ref()) {
         listing::remove(kv, Listing::Case(case), id);

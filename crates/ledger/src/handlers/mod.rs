@@ -21,6 +21,7 @@ mod grants;
 mod holds;
 mod ledger_members;
 mod metadata;
+pub(crate) mod moves;
 mod operation;
 mod permissions;
 mod placement_groups;
@@ -29,6 +30,7 @@ mod principal;
 pub(crate) mod reading;
 mod register_node;
 mod registers;
+mod repair;
 mod repeat;
 mod restore;
 pub(crate) mod retention_status;
@@ -155,8 +157,8 @@ fn execute<K: Kv>(
                 None => uploads::open(kv, &CommandContext::new(kv, envelope, clock)?, requested),
             }
         }
-        Command::Seal { evidence_id, parts } => {
-            seal::seal(kv, envelope, clock, *evidence_id, parts)
+        Command::Seal { evidence_id, parts, written } => {
+            seal::seal(kv, envelope, clock, *evidence_id, parts, written)
         }
         Command::AbortUpload { evidence_id, reason } => {
             uploads::abort(kv, envelope, now, *evidence_id, reason)
@@ -168,6 +170,7 @@ fn execute<K: Kv>(
             let context = CommandContext::new(kv, envelope, clock)?;
             dispatch::execute(kv, &context, clock, command)
         }
+        Command::Repair(command) => repair::execute(kv, envelope, now, command),
         Command::AdvanceClock => {
             operation::check_operator(&envelope.actor)?;
             Ok(Outcome::ClockAdvanced)
@@ -264,6 +267,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
         | Command::AdoptKey { .. }
         | Command::AdmitLedgerMember { .. }
         | Command::RetireLedgerMember { .. }
+        | Command::Repair(_)
         | Command::RecordBackup
         | Command::AdvanceClock
         | Command::RestoreLedger { .. } => None,

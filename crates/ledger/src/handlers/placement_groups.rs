@@ -53,6 +53,7 @@ pub(super) fn create(
             level: new.level,
             slots: new.slots.clone(),
             epoch,
+            moves: Vec::new(),
         };
         cluster_map::save_placement_group(kv, &record);
     }

@@ -3,13 +3,14 @@ use custos_core::{
     Rejection, RejectionCode, Rule, SealedParts, Sha256Hash, Stage, Timestamp,
     limits::EVIDENCE_BYTES_MAX,
     records::{Case, CaseState, Record, RecordsPolicy},
+    repair::WrittenSlots,
 };
 
 use super::{
     check_opener,
     checks::reject,
     context::{agency_of, find_case, find_recorder, unassigned},
-    no_such_evidence, policy,
+    moves, no_such_evidence, policy,
     reading::unit_of,
     retention_status,
 };
@@ -44,6 +45,7 @@ pub(super) fn seal(
     clock: &Clock,
     evidence_id: EvidenceId,
     parts: &SealedParts,
+    written: &WrittenSlots,
 ) -> Result<Outcome, Rejection> {
     let lifecycle = evidence::load(kv, evidence_id).ok_or_else(|| no_such_evidence(evidence_id))?;
     check_opener(lifecycle.actor(), &envelope.actor)?;
@@ -94,6 +96,7 @@ pub(super) fn seal(
         listing::add(kv, Listing::Recording(recording), evidence_id);
     }
     assign(kv, &policy, &record);
+    moves::add_sealed(kv, &record, written);
     uploads::remove_open(kv, &record.actor);
     let record = Box::new(record);
     evidence::save(kv, evidence_id, &EvidenceLifecycle::Sealed(record.clone()));

@@ -21,7 +21,7 @@ use crate::{
     stored::{
         cluster_map, data_key,
         evidence::{self, AbortedUpload, EvidenceLifecycle},
-        uploads,
+        group_items, uploads,
     },
 };
 
@@ -111,6 +111,7 @@ pub(super) fn open(
 
     uploads::save(kv, upload_key, evidence_id);
     uploads::add_open(kv, &requested.actor);
+    group_items::add_upload(kv, requested.placement_group, evidence_id);
     let parameters = Parameters::default()
         .with(ParameterKey::Kind, descriptor.kind)
         .with(ParameterKey::Profile, requested.profile)
@@ -198,7 +199,7 @@ pub(super) fn abort(
     }
     check_opener(lifecycle.actor(), &envelope.actor)?;
     match &lifecycle {
-        EvidenceLifecycle::Open(_) => {}
+        EvidenceLifecycle::Open(it) => group_items::remove_upload(kv, it.placement_group, id),
         EvidenceLifecycle::Aborted(aborted) => return Ok(Outcome::Aborted(aborted.abort_index)),
         EvidenceLifecycle::Sealed(_) | EvidenceLifecycle::Destroyed(_) => {
             let reason = "was sealed and destroyed";

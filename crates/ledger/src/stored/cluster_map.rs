@@ -1,6 +1,7 @@
 //! The cluster map.
 //!
 //! - `0x04` → epoch (u64); absent before the first node registers, which is epoch 0.
+//! - `0x08` → `RepairState`; absent until it is first changed.
 //! - `0x50 ‖ node ID` → `NodeRecord`.
 //! - `0x51 ‖ disk ID` → `DiskRecord`, also of released and removed disks.
 //! - `0x52 ‖ placement group ID (u32)` → `PlacementGroupRecord`. The IDs have no gaps.
@@ -9,7 +10,7 @@
 
 use custos_core::{
     ClusterMap, DiskId, DiskRecord, Epoch, NodeId, NodeRecord, PlacementGroupId,
-    PlacementGroupRecord, RevokedNode,
+    PlacementGroupRecord, RevokedNode, repair::RepairState,
 };
 
 use super::{load_all, load_message, load_number, prefix, save_message, save_number};
@@ -24,7 +25,28 @@ pub(crate) fn load(kv: &impl KvRead) -> ClusterMap {
         disks: disks(kv),
         placement_groups: placement_groups(kv),
         revoked_nodes: revoked_nodes(kv),
+        repair: repair_state(kv),
     }
+}
+
+pub(crate) fn repair_state(kv: &impl KvRead) -> RepairState {
+    load_message::<proto::RepairState, _>(kv, &[prefix::REPAIR_STATE]).unwrap_or_default()
+}
+
+/// Changes the state of repair. Returns whether it differs from before.
+pub(crate) fn update_repair_state(kv: &mut impl Kv, change: impl FnOnce(&mut RepairState)) -> bool {
+    let before = repair_state(kv);
+    let mut state = before.clone();
+    change(&mut state);
+    state.absent.sort_by_key(|it| it.disk);
+    state.maintenance.sort_by_key(|it| it.node);
+    state.draining.sort_unstable();
+    state.draining.dedup();
+    let is_changed = state != before;
+    if is_changed {
+        save_message::<proto::RepairState>(kv, &[prefix::REPAIR_STATE], &state);
+    }
+    is_changed
 }
 
 pub(crate) fn epoch(kv: &impl KvRead) -> Epoch {
@@ -44,6 +66,10 @@ pub(crate) fn node(kv: &impl KvRead, id: NodeId) -> Option<NodeRecord> {
 
 pub(crate) fn save_node(kv: &mut impl Kv, node: &NodeRecord) {
     save_message::<proto::NodeRecord>(kv, &key(prefix::NODE, node.node_id.as_bytes()), node);
+}
+
+pub(crate) fn delete_node(kv: &mut impl Kv, id: NodeId) {
+    kv.delete(&key(prefix::NODE, id.as_bytes()));
 }
 
 pub(crate) fn nodes(kv: &impl KvRead) -> Vec<NodeRecord> {

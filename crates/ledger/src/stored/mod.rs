@@ -15,6 +15,7 @@ pub(crate) mod custody_log;
 pub(crate) mod damage;
 pub(crate) mod data_key;
 pub(crate) mod evidence;
+pub(crate) mod group_items;
 pub(crate) mod ledger_member;
 pub(crate) mod listing;
 pub(crate) mod record_index;
@@ -41,6 +42,7 @@ mod prefix {
     pub(super) const DAMAGE_COUNT: u8 = 0x05;
     pub(super) const KEY_ID: u8 = 0x06;
     pub(super) const LEDGER_MEMBER_LAST_ID: u8 = 0x07;
+    pub(super) const REPAIR_STATE: u8 = 0x08;
     pub(super) const EVIDENCE: u8 = 0x10;
     pub(super) const UPLOAD_NAME: u8 = 0x11;
     pub(super) const OPEN_UPLOADS: u8 = 0x12;
@@ -62,7 +64,10 @@ mod prefix {
     pub(super) const REVOKED_NODE: u8 = 0x54;
     pub(super) const GATEWAY: u8 = 0x55;
     pub(super) const DAMAGE: u8 = 0x60;
-    pub(super) const DAMAGE_BY_EVIDENCE: u8 = 0x61;
+    pub(super) const GROUP_ITEM: u8 = 0x62;
+    pub(super) const INCOMPLETE_ITEM: u8 = 0x63;
+    pub(super) const INCOMPLETE_TOTAL: u8 = 0x64;
+    pub(super) const GROUP_USAGE: u8 = 0x65;
     pub(super) const REVISION: u8 = 0x70;
     pub(super) const EARLIER_REVISION: u8 = 0x71;
     pub(super) const RECORD_INDEX: u8 = 0x72;

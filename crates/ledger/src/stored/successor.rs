@@ -2,14 +2,14 @@
 //! ADR 17).
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, LedgerMember, LedgerMemberState, LogIndex,
-    RevokedNode, Timestamp,
+    CustodyAction, DiskState, EvidenceId, EvidenceRecord, LedgerMember, LedgerMemberState,
+    LogIndex, PlacementGroupRecord, RevokedNode, Timestamp,
     records::{Record, RecordKind, Revision},
 };
 use data_encoding::HEXLOWER;
 
 use super::{
-    clock, custody_log, data_key, decode_stored,
+    clock, cluster_map, custody_log, data_key, decode_stored,
     evidence::{self, EvidenceLifecycle},
     load_number, prefix, record_index, revisions,
 };
@@ -99,7 +99,30 @@ impl<K: KvRead> States<'_, K> {
                 let again: RevokedNode = decode_stored::<proto::RevokedNode, _>(other);
                 clock::load(own).is_some_and(|clock| again.revoked_at >= clock.time)
             }),
-            prefix::NODE | prefix::DISK | prefix::RECORDER_SEEN => other.is_some(),
+            prefix::GROUP_ITEM => {
+                let id = key.last_chunk().map(|id| EvidenceId::from_bytes(*id));
+                let found = id.and_then(|id| evidence::load(later, id));
+                matches!(
+                    found,
+                    Some(EvidenceLifecycle::Aborted(_) | EvidenceLifecycle::Destroyed(_))
+                )
+            }
+            prefix::PLACEMENT_GROUP => other.is_some_and(|other| {
+                let [before, after] = [value, other]
+                    .map(decode_stored::<proto::PlacementGroupRecord, PlacementGroupRecord>);
+                let fixed = |it: &PlacementGroupRecord| {
+                    (it.placement_group_id, it.profile, it.level, it.slots.len())
+                };
+                fixed(&before) == fixed(&after)
+                    && cluster_map::epoch(later) > cluster_map::epoch(own)
+            }),
+            prefix::NODE => {
+                other.is_some()
+                    || cluster_map::disks(later).iter().all(|disk| {
+                        disk.node_id.as_bytes()[..] != key[1..] || disk.state == DiskState::Removed
+                    })
+            }
+            prefix::REPAIR_STATE | prefix::DISK | prefix::RECORDER_SEEN => other.is_some(),
             // Data keys and index entries are checked with their evidence or record. Commands
             // delete the other keys.
             prefix::DATA_KEY
@@ -108,9 +131,11 @@ impl<K: KvRead> States<'_, K> {
             | prefix::LIST_BY_CASE
             | prefix::REQUEST
             | prefix::REQUEST_ORDER
+            | prefix::INCOMPLETE_ITEM
+            | prefix::INCOMPLETE_TOTAL
+            | prefix::GROUP_USAGE
             | prefix::DAMAGE_COUNT
-            | prefix::DAMAGE
-            | prefix::DAMAGE_BY_EVIDENCE => true,
+            | prefix::DAMAGE => true,
             // All other keys are written once, such as the origin and the custody log.
             _ => false,
         }

@@ -137,7 +137,7 @@ pub(crate) fn map(kv: &MemoryKv) -> ClusterMap {
 }
 
 pub(crate) fn list_damage(kv: &MemoryKv) -> Vec<DamageRecord> {
-    let page = ask(kv, ListDamage { after: None, limit: 1000, evidence_id: None });
+    let page = ask(kv, ListDamage { after: None, limit: 1000 });
     assert_eq!((page.items.len() as u64, page.more), (page.total, false));
     page.items
 }

@@ -1,6 +1,6 @@
 //! Reports of damaged shards and their repair.
 
-use custos_core::{ChunkIndex, CustodyAction, DiskId, EvidenceId, ShardDamage, ShardKey};
+use custos_core::{ChunkIndex, CustodyAction, DiskId, ShardDamage, ShardKey};
 use custos_ledger::{Command, DamageRecord, ListDamage, Outcome};
 
 use crate::{
@@ -44,11 +44,11 @@ fn i4_damage_and_its_repair_are_recorded_once() {
     assert_eq!(map(&world.kv).epoch, epoch);
 }
 
-/// Reads the damage of all evidence or of one item in pages of two.
-fn damage_of(world: &World, evidence_id: Option<EvidenceId>) -> Vec<(DiskId, ShardKey)> {
+/// Reads the damage in pages of two.
+fn damage_of(world: &World) -> Vec<(DiskId, ShardKey)> {
     let (mut listed, mut after) = (Vec::new(), None);
     loop {
-        let page = ask(&world.kv, ListDamage { after, limit: 2, evidence_id });
+        let page = ask(&world.kv, ListDamage { after, limit: 2 });
         listed.extend(page.items.iter().map(|item| (item.disk_id, item.damage.key)));
         after = listed.last().copied();
         if !page.more {
@@ -59,7 +59,7 @@ fn damage_of(world: &World, evidence_id: Option<EvidenceId>) -> Vec<(DiskId, Sha
 }
 
 #[test]
-fn damage_is_listed_by_disk_and_shard_for_all_evidence_or_one_item() {
+fn damage_is_listed_by_disk_and_shard() {
     let mut world = with_placement_group();
     let mut expected = Vec::new();
     for disk in [3, 1, 2] {
@@ -72,16 +72,10 @@ fn damage_is_listed_by_disk_and_shard_for_all_evidence_or_one_item() {
         }
     }
     expected.sort_unstable();
-    assert_eq!(damage_of(&world, None), expected);
-    let mut of_5 = expected.clone();
-    of_5.retain(|(_, key)| key.evidence_id == id(5));
-    assert_eq!(damage_of(&world, Some(id(5))), of_5);
-    assert_eq!(damage_of(&world, Some(id(0xff))).len(), 3);
-    assert_eq!(damage_of(&world, Some(id(9))), []);
-    for (disk_id, key) in of_5 {
+    assert_eq!(damage_of(&world), expected);
+    for (disk_id, key) in expected {
         let repair = Command::ReportRepair { disk_id, key };
         world.execute(&developer(), repair).expect("repaired");
     }
-    assert_eq!(damage_of(&world, Some(id(5))), []);
-    assert!(!world.kv.keys().any(|key| key[0] == 0x61 && key[1] == 5), "the index is empty");
+    assert_eq!(damage_of(&world), []);
 }

@@ -35,7 +35,7 @@ fn queries(evidence: EvidenceId, log_size: u64) -> Vec<Query> {
         entries(Some(evidence)),
         Query::ProveConsistency { old: 1 },
         Query::ClusterMap { newer_than: Epoch(0) },
-        Query::ListDamage(ListDamage { after: None, limit: 0, evidence_id: None }),
+        Query::ListDamage(ListDamage { after: None, limit: 0 }),
         Query::LedgerMembers,
         Query::Records(RecordsQuery::Record(RecordName { kind: RecordKind::Evidence, id: name })),
         Query::Records(RecordsQuery::History(history)),

@@ -3,7 +3,9 @@
 use custos_core::{
     ClusterMap, Descriptor, DiskGeneration, DiskRecord, DiskState, Epoch, ErasureProfile,
     ErrorKind, FailureDomain, Labels, NodeRecord, PlacementGroupId, PlacementGroupRecord, RunId,
-    Timestamp, limits::GRPC_MESSAGE_BYTES_MAX,
+    ShardSlot, Timestamp,
+    limits::LISTING_MESSAGE_BYTES_MAX,
+    repair::{Absence, MoveReason, RepairState, SlotMove},
 };
 use custos_ledger::{
     Command, CommandBatch, CustodyLeaf, DISKS_MAX, DISKS_PER_COMMAND_MAX, DecodeError, DiskClaim,
@@ -186,7 +188,22 @@ fn i10_the_largest_map_fits_into_one_message() {
         opening: run,
         state: DiskState::Removed,
     };
+    let (to, since) = (disk_id(0xff), Timestamp::from_millis(4_000_000_000_000));
+    let moving = SlotMove {
+        slot: ShardSlot(13),
+        to,
+        reason: MoveReason::Drain,
+        epoch: Epoch(u32::MAX.into()),
+        started_at: since,
+        copied: true,
+    };
+    let repair = RepairState {
+        absent: vec![Absence { disk: to, since, failed: true, confirmed: true }; DISKS_MAX],
+        draining: vec![to; DISKS_MAX],
+        ..RepairState::default()
+    };
     let placement_group = PlacementGroupRecord {
+        moves: vec![moving; 4],
         placement_group_id: PlacementGroupId(4095),
         profile: ErasureProfile::P10_4,
         level: FailureDomain::Disk,
@@ -199,7 +216,8 @@ fn i10_the_largest_map_fits_into_one_message() {
         disks: vec![disk; DISKS_MAX],
         placement_groups: vec![placement_group; PLACEMENT_GROUPS_MAX],
         revoked_nodes: Vec::new(),
+        repair,
     };
     let bytes = QueryResponse::ClusterMap(Some(Box::new(map))).encode().len();
-    assert!(bytes + 1024 <= GRPC_MESSAGE_BYTES_MAX, "{bytes} bytes");
+    assert!(bytes + 1024 <= LISTING_MESSAGE_BYTES_MAX, "{bytes} bytes");
 }

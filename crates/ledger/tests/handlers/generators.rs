@@ -12,6 +12,10 @@ use custos_core::{
         Hold, ListPage, Record, RecordKind, RecordList, RecordName, RecordPage, RecordsQuery,
         RecordsResponse, RetentionStatus, Revision, StageReport,
     },
+    repair::{
+        Absence, Maintenance, MoveId, MoveReason, PlannedMove, RepairSettings, RepairState,
+        SlotMove, WrittenSlots,
+    },
 };
 use custos_ledger::{
     ClusterInfo,
@@ -22,9 +26,13 @@ use custos_ledger::{
         Seal,
     },
     CommandBatch, ConsistencyProof, DamagePage, DamageRecord, DiskClaim, EntryPage, Envelope,
-    EvidencePage, ListDamage, ListEntries, ListEvidence, NewPlacementGroup,
+    EvidencePage, ListDamage, ListEntries, ListEvidence, ListGroupItems, NewPlacementGroup,
     Outcome::{self, RecordsChanged, UploadOpen},
     Query, QueryResponse, ViewRequest,
+    repair::{
+        BeginMoves, CancelMoves, DrainDisks, FinishMoves, RemoveNode, RepairCommand, ReportAbsence,
+        ReportSlot, SetMaintenance, SlotCondition, UpdateSettings,
+    },
 };
 use proptest::{collection::vec, prelude::*};
 
@@ -65,6 +73,9 @@ generate_values!(
     FailureDomain => one_of(FailureDomain::ALL),
     DiskState => one_of(&[DiskState::InService, DiskState::Released, DiskState::Removed]),
     LedgerMemberState => one_of(&[LedgerMemberState::Admitted, LedgerMemberState::Retired]),
+    MoveReason => one_of(MoveReason::ALL),
+    SlotCondition =>
+        one_of(&[SlotCondition::Complete, SlotCondition::Incomplete, SlotCondition::Unreadable]),
     CustodyAction => one_of(CustodyAction::ALL),
     RecordKind => one_of(RecordKind::ALL),
     RecordList => one_of(RecordList::ALL),
@@ -105,14 +116,32 @@ generate_structs! {
     NodeRecord { node_id, name, endpoint, labels, run, registered_at }
     RevokedNode { identity, revoked_at }
     DiskRecord { disk_id, node_id, name, weight, generation, opening, state }
-    PlacementGroupRecord { placement_group_id, profile, level, slots, epoch }
+    PlacementGroupRecord { placement_group_id, profile, level, slots, epoch, moves }
+    SlotMove { slot, to, reason, epoch, started_at, copied }
+    MoveId { placement_group, slot, to, epoch }
+    PlannedMove { placement_group, slot, from, to, reason }
+    WrittenSlots { disks, missing }
+    RepairState { settings, absent, draining, maintenance }
+    RepairSettings { paused, bytes_per_second, delay_seconds }
+    Absence { disk, since, failed, confirmed }
+    Maintenance { node, until }
+    BeginMoves { moves }
+    FinishMoves { moves }
+    CancelMoves { moves, reason }
+    ReportSlot { disk, placement_group, slot, evidence, condition }
+    ReportAbsence { absent, returned }
+    DrainDisks { disks, cancel }
+    RemoveNode { node, reason }
+    SetMaintenance { node, duration_seconds }
+    UpdateSettings { paused, bytes_per_second, delay_seconds }
+    ListGroupItems { placement_group, after, limit, incomplete_only }
     DamageRecord { disk_id, damage, reported_at, log_index }
     DamagePage { items, total, more }
     EntryPage { items, next }
     EvidencePage { items, resume_after }
     ListEvidence { after, limit, case, recording }
     ListEntries { from, limit, evidence_id, record }
-    ListDamage { after, limit, evidence_id }
+    ListDamage { after, limit }
     RecordName { kind, id }
     HistoryPage { kind, id, after, limit }
     ListPage { list, kind, org_unit, prefix, after, limit }
@@ -146,6 +175,7 @@ impl Generate for ClusterMap {
             disks: Vec::<DiskRecord>::generate(source),
             placement_groups: Vec::<PlacementGroupRecord>::generate(source),
             revoked_nodes: Vec::<RevokedNode>::generate(source),
+            repair: RepairState::generate(source),
         });
         let sorted = |mut map: ClusterMap| {
             map.nodes.sort_by_key(|node| node.node_id);
@@ -200,7 +230,7 @@ impl Generate for Command {
                 upload_key, evidence_id, descriptor, profile, chunk_size, placement_group,
                 wrapped_key,
             }
-            Seal { evidence_id, parts }
+            Seal { evidence_id, parts, written }
             AbortUpload { evidence_id, reason }
             RegisterNode { node_id, name, endpoint, labels, run }
             RegisterDisks { node_id, disks }
@@ -218,10 +248,29 @@ impl Generate for Command {
         };
         let others = [
             Just(Self::RecordBackup).boxed(),
+            RepairCommand::generate(source).prop_map(Self::Repair).boxed(),
             ViewRequest::generate(source).prop_map(RecordView).boxed(),
             records_commands(source).prop_map(records).boxed(),
         ];
         union(variants.into_iter().chain(others))
+    }
+}
+
+impl Generate for RepairCommand {
+    fn generate(source: &Source) -> BoxedStrategy<Self> {
+        union(values!(
+            source:
+            Self::BeginMoves,
+            Self::ReportCopied,
+            Self::FinishMoves,
+            Self::CancelMoves,
+            Self::ReportSlot,
+            Self::ReportAbsence,
+            Self::DrainDisks,
+            Self::RemoveNode,
+            Self::SetMaintenance,
+            Self::UpdateSettings,
+        ))
     }
 }
 
@@ -263,6 +312,8 @@ impl Generate for Query {
             Self::EvidenceSummary,
             Self::Upload,
             Self::ShardPolicy,
+            Self::GroupItems,
+            |with_usage| Self::RepairCounts { with_usage },
             Self::ListEvidence,
             Self::Entries,
             Self::ProveInclusion,

@@ -135,8 +135,6 @@ fn the_bytes_of_the_cluster_stay() {
     check("cluster_commands.txt", &envelopes(&commands));
     check("cluster_custody_leaves.txt", &(leaves(&world) + &root(&world)));
     check("cluster_state.txt", &state(&world, |key| matches!(key, 0x04..=0x06 | 0x50..=0x60)));
-    let key = ["61", &"01".repeat(32), "0000000000000007", "00", &"5a".repeat(16)];
-    assert_eq!(state(&world, |key| key == 0x61), format!("{} = \n", key.concat()));
 }
 
 #[test]
@@ -172,4 +170,11 @@ fn the_bytes_of_remembered_requests_stay() {
     }
     let text = state(&world, |key| matches!(key, 0x02 | 0x42 | 0x43));
     check("remembered_requests.txt", &text);
+}
+
+#[test]
+fn the_bytes_of_repair_stay() {
+    let (world, commands) = crate::repair::every_command();
+    let stored = state(&world, |key| matches!(key, 0x08 | 0x52 | 0x62..=0x65));
+    check("repair.txt", &(envelopes(&commands) + &stored + &root(&world)));
 }

@@ -61,7 +61,11 @@ fn the_evidence_of_a_case_is_found_by_the_exact_case_id() {
 fn seal_many(world: &mut World, count: usize, descriptor: &Descriptor) {
     for number in 0..count {
         world.execute(&station(), numbered(number, descriptor.clone())).expect("opened");
-        let seal = Command::Seal { evidence_id: numbered_id(number), parts: parts(1) };
+        let seal = Command::Seal {
+            evidence_id: numbered_id(number),
+            parts: parts(1),
+            written: Default::default(),
+        };
         world.execute(&station(), seal).expect("sealed");
     }
 }

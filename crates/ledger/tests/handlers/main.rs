@@ -19,6 +19,7 @@ mod records_golden;
 #[path = "../../../wire/tests/generators/mod.rs"]
 mod records_values;
 mod rejections;
+mod repair;
 mod repeats;
 mod retention;
 mod sequences;

@@ -101,7 +101,7 @@ fn on_evidence() -> impl Strategy<Value = Command> {
             command
         }),
         4 => (ids(), all_parts)
-            .prop_map(|(evidence_id, parts)| Command::Seal { evidence_id, parts }),
+            .prop_map(|(evidence_id, parts)| Command::Seal { evidence_id, parts, written: Default::default() }),
         1 => (ids(), texts())
             .prop_map(|(evidence_id, reason)| Command::AbortUpload { evidence_id, reason }),
         3 => (0..IDS, edges(), edges()).prop_map(|(number, start, end)| view(number, start, end)),

@@ -241,7 +241,7 @@ pub(crate) fn numbered(number: usize, descriptor: Descriptor) -> Command {
 }
 
 pub(crate) fn seal(number: u8, parts: SealedParts) -> Command {
-    Command::Seal { evidence_id: id(number), parts }
+    Command::Seal { evidence_id: id(number), parts, written: Default::default() }
 }
 
 pub(crate) fn abort(number: u8) -> Command {

@@ -417,7 +417,9 @@ fn command(request: &Request, expected_revision: Option<u32>) -> Command {
                 wrapped_key: vec![0x5a; 60],
             }
         }
-        Request::Seal(id) => Command::Seal { evidence_id: *id, parts: parts(*id) },
+        Request::Seal(id) => {
+            Command::Seal { evidence_id: *id, parts: parts(*id), written: Default::default() }
+        }
         Request::Abort(id) => {
             Command::AbortUpload { evidence_id: *id, reason: "camera test".to_owned() }
         }

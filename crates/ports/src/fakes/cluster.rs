@@ -61,6 +61,7 @@ impl MemoryCluster {
             level: FailureDomain::Host,
             slots: (0..profile.total()).map(|number| DiskId(id(number))).collect(),
             epoch,
+            moves: Vec::new(),
         });
         Self { map: Mutex::new(Arc::new(map)), stores }
     }

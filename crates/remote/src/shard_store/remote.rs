@@ -9,8 +9,8 @@ use custos_ports::{
 use custos_wire::{
     ProtoField,
     internal_v1::{
-        GetStatusRequest, ListAllRequest, ListQuarantinedItemsRequest, ListRequest, RemoveRequest,
-        VerifyRequest, shard_service_client::ShardServiceClient,
+        GetStatusRequest, ListAllRequest, ListQuarantinedItemsRequest, ListRequest, ProveRequest,
+        RemoveRequest, VerifyRequest, shard_service_client::ShardServiceClient,
     },
 };
 use tokio::time::{Instant, timeout_at};
@@ -218,6 +218,20 @@ impl ShardStore for RemoteShardStore {
             });
             let response = session.client.verify(request).await?.into_inner();
             session.check_responder(response.responder)
+        })
+        .await
+    }
+
+    async fn prove(&self, key: &ShardKey, challenge: [u8; 32]) -> Result<[u8; 32], ShardError> {
+        self.call("prove", Call::Control, self.deadlines.read, |mut session| async move {
+            let request = session.request(ProveRequest {
+                target: Some(session.target.to_proto()),
+                key: Some(key.to_proto()),
+                challenge: challenge.to_vec(),
+            });
+            let response = session.client.prove(request).await?.into_inner();
+            session.check_responder(response.responder)?;
+            Ok(ProtoField::from_proto(response.proof)?)
         })
         .await
     }

@@ -33,9 +33,9 @@ use custos_wire::{
         self, AddDiskRequest, AddDiskResponse, DetachDiskRequest, DetachDiskResponse,
         GetStatusRequest, GetStatusResponse, ListAllRequest, ListAllResponse,
         ListQuarantinedItemsRequest, ListQuarantinedItemsResponse, ListRequest, ListResponse,
-        ReadHead, ReadRequest, ReadResponse, RemoveRequest, RemoveResponse,
-        UpdateScrubSettingsRequest, UpdateScrubSettingsResponse, VerifyRequest, VerifyResponse,
-        WriteRequest, WriteResponse,
+        ProveRequest, ProveResponse, ReadHead, ReadRequest, ReadResponse, RemoveRequest,
+        RemoveResponse, UpdateScrubSettingsRequest, UpdateScrubSettingsResponse, VerifyRequest,
+        VerifyResponse, WriteRequest, WriteResponse,
         read_response::Message as Read,
         shard_service_server::{ShardService, ShardServiceServer},
         write_request::Message as Write,
@@ -245,6 +245,18 @@ impl ShardService for StorageNode {
         let page = page.map_err(failed)?;
         let (responder, items) = (Some(responder.to_proto()), page.items.to_proto());
         Ok(Response::new(ListAllResponse { responder, items, more: page.more }))
+    }
+
+    async fn prove(
+        &self,
+        request: Request<ProveRequest>,
+    ) -> Result<Response<ProveResponse>, Status> {
+        let responder = self.admit(&request, target(request.get_ref().target.clone())?).await?;
+        let ProveRequest { key, challenge, .. } = request.into_inner();
+        let (key, challenge) =
+            (parse_field("key", key)?, parse_field("challenge", Some(challenge))?);
+        let proof = self.store.prove(&key, challenge).await.map_err(failed)?.to_vec();
+        Ok(Response::new(ProveResponse { responder: Some(responder.to_proto()), proof }))
     }
 
     async fn verify(

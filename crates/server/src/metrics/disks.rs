@@ -12,7 +12,7 @@ type Labels = Vec<(&'static str, String)>;
 type Metric = (&'static str, &'static str, fn(&DiskReport) -> Option<u64>);
 
 /// An offline disk has only `online`.
-const METRICS: [Metric; 13] = [
+const METRICS: [Metric; 15] = [
     ("online", "1 if the disk is in service", |disk| Some(disk.offline.is_none().into())),
     ("suspect", "1 if the disk is slow or failing and gets no new shards", |disk| {
         Some(disk.suspect.is_some().into())
@@ -27,6 +27,12 @@ const METRICS: [Metric; 13] = [
     }),
     ("io_errors", "Failed reads, writes and syncs since the start", |disk| Some(disk.io_errors)),
     ("quarantined", "Quarantined records and files", |disk| Some(disk.quarantined)),
+    ("repair_read_bytes", "Bytes that repair has read from other disks", |disk| {
+        Some(disk.repair.as_ref()?.read_bytes)
+    }),
+    ("repair_written_bytes", "Bytes that repair has written", |disk| {
+        Some(disk.repair.as_ref()?.written_bytes)
+    }),
     ("scrub_checked_bytes", "Bytes that the current scrub pass has checked", |disk| {
         Some(disk.scrub.as_ref()?.bytes_checked)
     }),

@@ -24,6 +24,11 @@ pub(crate) trait Backend: ShardStore {
 
     fn kind(&self) -> DiskKind;
 
+    /// Whether extents were missing or damaged when the disk was opened.
+    fn was_damaged(&self) -> bool {
+        false
+    }
+
     /// The stored generation.
     fn generation(&self) -> DiskGeneration;
 
@@ -49,6 +54,10 @@ impl Backend for LocalDisk {
 
     fn kind(&self) -> DiskKind {
         DiskKind::Local
+    }
+
+    fn was_damaged(&self) -> bool {
+        self.scan_report().damaged_extents > 0
     }
 
     fn generation(&self) -> DiskGeneration {

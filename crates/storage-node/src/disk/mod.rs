@@ -18,4 +18,6 @@ pub use health::HealthLimits;
 #[cfg(test)]
 pub(crate) use memory_disk::MemoryDisk;
 pub(crate) use node_store::NodeStore;
-pub(crate) use opener::{Expected, OpenDisk, OpenFailure, Opener, Problem, bucket_location};
+pub(crate) use opener::{
+    Expected, OpenDisk, OpenFailure, Opener, Problem, bucket_location, mount_point,
+};

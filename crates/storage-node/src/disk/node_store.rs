@@ -7,11 +7,12 @@ use async_trait::async_trait;
 use custos_core::limits::SHARD_PAYLOAD_BYTES_MAX;
 use custos_core::{ChunkIndex, DiskGeneration, DiskId, DiskKind, EvidenceId, PlacementGroupId};
 use custos_ports::{
-    DeletionAuthorization, DiskReport, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage,
-    ShardRead, ShardStore, ShardWrite,
+    DeletionAuthorization, DiskReport, Quarantined, RemovalReason, ShardEntry, ShardError,
+    ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite,
 };
+use custos_repair::OwnStore;
 use parking_lot::{Mutex, RwLock};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinError;
 use tokio::time::{Instant, timeout};
 
@@ -49,6 +50,10 @@ pub(crate) struct NodeStore {
     reads: Arc<Semaphore>,
     /// Estimated size of a shard, based on recent reads.
     payload_guess: AtomicUsize,
+    /// See [`Backend::was_damaged`].
+    pub(crate) was_damaged: bool,
+    /// The last corrupt shard that another node has tried to read.
+    pub(crate) last_corrupt: watch::Sender<Option<ShardKey>>,
 }
 
 impl NodeStore {
@@ -64,6 +69,8 @@ impl NodeStore {
             name: backend.name().to_owned(),
             disk_id: backend.id(),
             kind: backend.kind(),
+            was_damaged: backend.was_damaged(),
+            last_corrupt: watch::Sender::new(None),
             backend: RwLock::new(Some(backend)),
             generation,
             offline: RwLock::new(None),
@@ -179,7 +186,11 @@ impl NodeStore {
             let bytes = store.bytes_to_read(&key, range.as_ref()).await?;
             let mut reservation = store.reserve(bytes)?;
             let is_whole = range.is_none();
-            let read = store.read(&key, range).await?;
+            let read = store.read(&key, range).await.inspect_err(|error| {
+                if let ShardError::Corrupt { .. } = error {
+                    store.last_corrupt.send_replace(Some(key));
+                }
+            })?;
             drop(turn);
             let len = read.payload.len();
             let fitted = store.budget.fit(&mut reservation, len);
@@ -285,6 +296,15 @@ impl Drop for WriteWatch<'_> {
     fn drop(&mut self) {
         let now = self.store.opened.elapsed();
         self.store.health.lock().end_write(self.ticket, now, self.bytes, self.ended);
+    }
+}
+
+#[async_trait]
+impl OwnStore for NodeStore {
+    async fn remove_moved(&self, keys: &[ShardKey]) -> Result<(), ShardError> {
+        let ledger_index = self.authorizer.newest_entry(self).await?;
+        let authorization = DeletionAuthorization { reason: RemovalReason::Moved, ledger_index };
+        self.record_outcome(self.in_service()?.remove(keys, authorization).await)
     }
 }
 

@@ -1,4 +1,5 @@
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -46,13 +47,41 @@ impl OpenFailure {
     }
 }
 
-/// The recorded state of a location. If there is one, no other disk is opened or created there.
+/// The recorded state of a location. If there is one, no other disk is opened there, and one is
+/// created only after a wipe.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Expected {
     /// The last disk at this location.
     pub(crate) disk_id: Option<DiskId>,
     /// The bucket of that disk, if it was tiered.
     pub(crate) cold_location: Option<String>,
+    /// The mount point of the file system of that disk.
+    pub(crate) mount_point: Option<String>,
+}
+
+impl Expected {
+    /// Returns whether a configured directory is empty although its file system is mounted.
+    pub(crate) async fn is_wiped(&self, spec: &DiskSpec) -> bool {
+        let (DiskLocation::Folder(folder), WhenAbsent::Create, Some(recorded)) =
+            (spec.location.clone(), spec.absent, self.mount_point.clone())
+        else {
+            return false;
+        };
+        let check = move || {
+            mount_point(&folder) == Some(recorded)
+                && is_empty(&folder)
+                && is_empty(&folder.join("extents"))
+        };
+        tokio::task::spawn_blocking(check).await.unwrap_or(false)
+    }
+}
+
+/// Returns the mount point of the file system of an existing directory. Blocks the thread.
+pub(crate) fn mount_point(folder: &Path) -> Option<String> {
+    let folder = folder.canonicalize().ok()?;
+    let device = |dir: &Path| fs::metadata(dir).ok().map(|it| it.dev());
+    let top = folder.ancestors().take_while(|dir| device(dir) == device(&folder)).last()?;
+    Some(top.display().to_string())
 }
 
 #[derive(Clone)]
@@ -76,6 +105,13 @@ impl Opener {
         spec: &DiskSpec,
         expected: &Expected,
     ) -> Result<OpenDisk, OpenFailure> {
+        let expected = match expected.is_wiped(spec).await {
+            true => {
+                tracing::warn!(disk = spec.name, "the disk was wiped; creating a new one");
+                &Expected::default()
+            }
+            false => expected,
+        };
         let new_id = match (expected.disk_id, spec.absent) {
             (None, WhenAbsent::Create) => Some(DiskId(self.entropy.array())),
             _ => None,

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use custos_core::{DiskId, ErrorKind};
-use custos_ports::LedgerError;
+use custos_ports::{LedgerError, ShardStore};
 use tokio::time::timeout;
 
 use super::start::{added_spec, expected};
@@ -37,11 +37,20 @@ impl Node {
         self.bring_in(&spec, &Expected::default(), Origin::Added).await
     }
 
-    /// Tries to open disks that were missing.
+    /// Tries to open disks that were missing, and replaces those that were wiped.
     pub(crate) async fn reopen(&self) {
         let _alone = self.changing.lock().await;
         if self.failure.borrow().is_some() {
             return;
+        }
+        for disk in self.serving() {
+            if disk.store.status().await.offline.is_some() {
+                let spec = self.spec(&disk.location);
+                let expected = expected(&spec, &*self.locations.lock().await);
+                if expected.is_wiped(&spec).await {
+                    self.retire(&disk, "it was wiped", Retry::Later);
+                }
+            }
         }
         let waiting = |slot: &Slot| match slot {
             Slot::Out(out) if out.retry == Retry::Later => Some(out.location.clone()),
@@ -161,7 +170,7 @@ impl Node {
         disk.store.take_offline(reason);
         // Forget the location before another disk can use it.
         self.forget(&disk.location).await;
-        self.retire(&disk, reason);
+        self.retire(&disk, reason, Retry::Never);
         disk.closed_within(DISK_STOP_TIMEOUT).await;
         Ok(())
     }

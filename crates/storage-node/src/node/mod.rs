@@ -1,6 +1,7 @@
 //! A running node: its identity and its disks.
 
 mod disk_changes;
+mod repair;
 mod resolve_target;
 mod serving_disk;
 mod start;
@@ -169,7 +170,7 @@ impl Node {
             };
             if let Some(reason) = supervision::lost(&map, self.own, own) {
                 disk.store.take_offline(&reason);
-                self.retire(&disk, &reason);
+                self.retire(&disk, &reason, Retry::Never);
             }
         }
         // The store of a disk that is out of service must not hide the disk on another node.
@@ -181,13 +182,13 @@ impl Node {
     }
 
     /// Takes a disk out of service and starts to close it.
-    fn retire(&self, disk: &Arc<ServingDisk>, reason: &str) {
+    fn retire(&self, disk: &Arc<ServingDisk>, reason: &str, retry: Retry) {
         let out = OutDisk {
             disk_id: Some(disk.store.disk_id()),
             name: disk.store.name().to_owned(),
             location: disk.location.clone(),
             reason: reason.to_owned(),
-            retry: Retry::Never,
+            retry,
         };
         {
             // Must be visible before the location becomes free.

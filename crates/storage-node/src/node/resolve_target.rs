@@ -82,7 +82,7 @@ impl Node {
     /// Refreshes the cluster map if a caller has a newer one. If this fails, the older map is safe
     /// to use: generations protect the disks, and the caller knows newer placement groups.
     /// Refreshes are therefore limited in time and number.
-    async fn catch_up(&self, known: Epoch) {
+    pub(crate) async fn catch_up(&self, known: Epoch) {
         if self.deps.cluster.map().epoch >= known {
             return;
         }

@@ -1,8 +1,10 @@
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use custos_core::{ConfiguredDisk, DiskReport, Epoch};
 use custos_ports::ShardStore;
+use custos_repair::DiskWorker;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -16,6 +18,8 @@ pub(crate) struct ServingDisk {
     pub(crate) store: Arc<NodeStore>,
     pub(crate) scrub: ScrubHandle,
     pub(crate) mover: Option<MoverHandle>,
+    /// The repair worker, while it runs.
+    pub(crate) repair: Mutex<Weak<DiskWorker>>,
     /// Location, as in the records of the node.
     pub(crate) location: String,
     /// First map epoch that contains the disk.
@@ -39,7 +43,15 @@ impl ServingDisk {
         registered: Epoch,
     ) -> Arc<Self> {
         let stage = watch::Sender::new(Stage::Open);
-        Arc::new(Self { store, scrub, mover, location, registered, stage })
+        Arc::new(Self {
+            store,
+            scrub,
+            mover,
+            repair: Mutex::default(),
+            location,
+            registered,
+            stage,
+        })
     }
 
     /// Stops the background tasks and closes the disk, in a separate task because a disk can hang.
@@ -77,6 +89,11 @@ impl ServingDisk {
         self.stage.send_replace(Stage::Closed);
     }
 
+    /// Waits until the disk begins to stop.
+    pub(crate) async fn stopping(&self) {
+        let _ = self.stage.subscribe().wait_for(|stage| *stage != Stage::Open).await;
+    }
+
     pub(crate) fn is_closed(&self) -> bool {
         *self.stage.borrow() == Stage::Closed
     }
@@ -96,11 +113,12 @@ impl ServingDisk {
     pub(crate) async fn report(&self) -> ConfiguredDisk {
         let report = self.store.status().await;
         let scrub = Some(self.scrub.status(report.shards));
+        let repair = self.repair.lock().upgrade().map(|worker| worker.report());
         ConfiguredDisk {
             id: Some(self.store.disk_id()),
             generation: self.store.generation(),
             name: self.store.name().to_owned(),
-            report: DiskReport { scrub, ..report },
+            report: DiskReport { scrub, repair, ..report },
         }
     }
 }

@@ -1,7 +1,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use custos_core::{Actor, DiskId, Epoch, ErrorKind, NodeId, RunId};
+use custos_core::{Actor, DiskId, Epoch, ErrorKind, RunId};
 use custos_ports::{LedgerError, ShardStore};
 use futures::future::join_all;
 use parking_lot::{Mutex, RwLock};
@@ -10,6 +10,7 @@ use tokio::sync::{Semaphore, watch};
 use super::{Node, OutDisk, Retry, ServingDisk, Slot};
 use crate::disk::{
     Authorizer, Backend, ByteBudget, Expected, NodeStore, OpenDisk, OpenFailure, Opener, Problem,
+    mount_point,
 };
 use crate::duplicate_node;
 use crate::error::address_of;
@@ -36,7 +37,7 @@ pub(crate) async fn start(
         let locations = folder.locations()?;
         Ok((folder, locations))
     });
-    let (folder, locations) = opened.await.expect("opening the folder does not panic")?;
+    let (mut folder, locations) = opened.await.expect("opening the folder does not panic")?;
     let specs = specs(&options, &locations)?;
     let opener = Opener {
         local: options.local.clone(),
@@ -48,7 +49,7 @@ pub(crate) async fn start(
     let actor = Actor { name: options.name.clone(), ..Actor::system() };
     let registrar = Registrar::new(deps.ledger.clone(), deps.entropy.clone(), actor.clone());
     let run = RunId(deps.entropy.array());
-    let registered = match register(&registrar, &options, &deps, folder.node_id(), run).await {
+    let registered = match register(&registrar, &options, &deps, &mut folder, run).await {
         Ok(registered) => registered,
         Err(error) => {
             close_all(&opened).await;
@@ -129,7 +130,8 @@ pub(super) fn expected(spec: &DiskSpec, locations: &Locations) -> Expected {
     let disk_id = locations.at(&location).map(|location| location.disk_id);
     let cold_location =
         disk_id.and_then(|id| locations.cold_location(id, &location)).map(str::to_owned);
-    Expected { disk_id, cold_location }
+    let mount_point = locations.at(&location).and_then(|it| it.mount_point.clone());
+    Expected { disk_id, cold_location, mount_point }
 }
 
 async fn open_all(
@@ -170,12 +172,21 @@ async fn register(
     registrar: &Registrar,
     options: &StorageOptions,
     deps: &StorageDeps,
-    node_id: NodeId,
+    folder: &mut NodeFolder,
     run: RunId,
 ) -> Result<Epoch, StartError> {
     let StorageOptions { name, endpoint, .. } = options;
     let rejected = |error| node_rejected(name, error);
     let map = registrar.newest_map(&*deps.cluster, name).await.map_err(rejected)?;
+    // A node that has lost its directory continues under the identity of its name and address.
+    // Another address could be a second machine that was given the name by mistake.
+    let named = || {
+        map.nodes
+            .iter()
+            .find(|it| it.name == *name && it.endpoint == *endpoint && !endpoint.is_empty())
+    };
+    let node_id =
+        map.node(folder.node_id()).or_else(named).map_or(folder.node_id(), |it| it.node_id);
     if let Some(other) = duplicate_node::running(&map, node_id, endpoint, &deps.peers).await {
         return Err(StartError::SameIdentity(Box::new(SameIdentity {
             node_id,
@@ -186,6 +197,10 @@ async fn register(
             other_endpoint: other.endpoint,
             other_run: other.run,
         })));
+    }
+    if node_id != folder.node_id() {
+        tracing::warn!(node = name, id = %node_id, "new directory; continuing as the known node");
+        folder.adopt(node_id)?;
     }
     registrar.node(options, node_id, run).await.map_err(rejected)
 }
@@ -313,7 +328,8 @@ impl Node {
         let saving = tokio::task::spawn_blocking(move || {
             let mut all = [(location, origin)].into_iter().chain(cold);
             all.try_for_each(|(location, origin)| {
-                locations.record(Location { location, disk_id, origin })
+                let mount_point = mount_point(location.as_ref());
+                locations.record(Location { location, disk_id, origin, mount_point })
             })
         });
         if let Err(error) = saving.await.expect("recording a location does not panic") {

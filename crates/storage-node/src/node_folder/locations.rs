@@ -34,6 +34,8 @@ pub(crate) struct Location {
     pub(crate) location: String,
     pub(crate) disk_id: DiskId,
     pub(crate) origin: Origin,
+    /// Mount point of the file system of a directory.
+    pub(crate) mount_point: Option<String>,
 }
 
 /// The disks by location. They distinguish swapped, wiped or unmounted disks from new ones.
@@ -99,11 +101,15 @@ fn render(items: &[Location]) -> String {
     let disks: Vec<Value> = items
         .iter()
         .map(|item| {
-            json!({
+            let mut disk = json!({
                 "disk_id": item.disk_id.to_string(),
                 "origin": item.origin.name(),
                 "location": item.location,
-            })
+            });
+            if let Some(mount_point) = &item.mount_point {
+                disk["mount_point"] = json!(mount_point);
+            }
+            disk
         })
         .collect();
     format!("{:#}\n", json!({ "disks": disks, "format": FORMAT, "version": VERSION }))
@@ -127,6 +133,7 @@ fn parse_location(item: &Value) -> Option<Location> {
         location: item["location"].as_str()?.to_owned(),
         disk_id: item["disk_id"].as_str()?.parse().ok()?,
         origin,
+        mount_point: item["mount_point"].as_str().map(str::to_owned),
     })
 }
 
@@ -140,6 +147,7 @@ mod tests {
         let file = dir.path().join("disks.json");
         let mut locations = Locations::load(&file).expect("none yet");
         let location = |text: &str, id, origin| Location {
+            mount_point: None,
             location: text.to_owned(),
             disk_id: DiskId([id; 16]),
             origin,

@@ -54,6 +54,14 @@ impl NodeFolder {
         self.node_id
     }
 
+    /// Replaces the identity. Durable on return; blocks the thread.
+    pub(crate) fn adopt(&mut self, node_id: NodeId) -> Result<(), StartError> {
+        let file = self.dir.join("node.json");
+        self.node_id = node_id;
+        write_atomically(&file, render(node_id).as_bytes(), Readers::Everyone)
+            .map_err(StartError::io("write", &file))
+    }
+
     /// The file with the scrub progress of a disk.
     pub(crate) fn scrub_file(&self, disk: DiskId) -> PathBuf {
         self.dir.join("scrub").join(format!("{disk}.json"))

@@ -1,9 +1,7 @@
 use std::sync::Arc;
 
 use backon::Retryable;
-use custos_core::{
-    Actor, ChunkIndex, DiskId, EvidenceId, PlacementGroupId, Salt, ShardDamage, ShardKey, ShardSlot,
-};
+use custos_core::{Actor, DiskId, ShardDamage, ShardKey};
 use custos_ledger::{Command, Envelope, ListDamage};
 use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
 
@@ -53,8 +51,8 @@ impl DamageReporter {
         disk_id: DiskId,
         after: Option<ShardKey>,
     ) -> Result<Vec<ShardKey>, LedgerError> {
-        let after = Some((disk_id, after.unwrap_or_else(before_all)));
-        let page = self.ledger.read(ListDamage { after, limit: 0, evidence_id: None }).await?;
+        let after = Some((disk_id, after.unwrap_or_else(ShardKey::first)));
+        let page = self.ledger.read(ListDamage { after, limit: 0 }).await?;
         let of_disk = page.items.into_iter().take_while(|item| item.disk_id == disk_id);
         Ok(of_disk.map(|item| item.damage.key).collect())
     }
@@ -76,17 +74,6 @@ impl DamageReporter {
             entry_salt: self.entropy.array(),
             command,
         }
-    }
-}
-
-/// The smallest shard key.
-fn before_all() -> ShardKey {
-    ShardKey {
-        placement_group: PlacementGroupId(0),
-        evidence_id: EvidenceId::from_bytes([0; 16]),
-        chunk: ChunkIndex(0),
-        slot: ShardSlot(0),
-        salt: Salt([0; 16]),
     }
 }
 

@@ -3,7 +3,7 @@
 //! Damage is recorded in the ledger before the cursor passes the shard, so that no damage is lost.
 
 mod damage_reporter;
-mod pace;
+
 mod progress;
 mod scrubber;
 mod settings;
@@ -11,7 +11,7 @@ mod settings;
 pub(crate) mod tests;
 
 pub(crate) use damage_reporter::DamageReporter;
-pub(crate) use pace::Pace;
+
 pub use progress::ScrubProgress;
 pub(crate) use scrubber::{RETRY_PAUSE, ScrubHandle, Scrubber};
 pub use settings::ScrubSettings;

@@ -2,7 +2,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use custos_core::{DiskId, DiskKind, ScrubChange, ScrubStatus, ShardDamage, ShardEntry, ShardKey};
+use custos_core::{
+    DiskId, DiskKind, Pace, ScrubChange, ScrubStatus, ShardDamage, ShardEntry, ShardKey,
+};
 use custos_ports::{Clock, LedgerError, ShardError, ShardStore};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -11,7 +13,7 @@ use tokio::time::Instant;
 
 use super::damage_reporter::{DamageReporter, Reported};
 use super::progress::Next;
-use super::{Pace, ScrubProgress, ScrubSettings};
+use super::{ScrubProgress, ScrubSettings};
 
 /// Shards per page.
 const PAGE_ITEMS: usize = 256;

@@ -137,7 +137,7 @@ async fn a_pass_removes_only_readable_shards_from_the_damage_records() {
     let mut progress = scrub.progress();
     progress.wait_for(|progress| progress.pass_ended.is_some()).await.expect("it runs");
     scrub.stop().await;
-    let query = Query::ListDamage(ListDamage { after: None, limit: 0, evidence_id: None });
+    let query = Query::ListDamage(ListDamage { after: None, limit: 0 });
     let Ok(QueryResponse::Damage(DamagePage { items, .. })) = ledger.query(query).await else {
         panic!("damage")
     };

@@ -11,9 +11,10 @@ use std::sync::Arc;
 
 use custos_core::limits::GRPC_MESSAGE_BYTES_MAX;
 use custos_core::{
-    DeletionAuthorization, DiskId, EvidenceId, LogIndex, PlacementGroupId, ShardKey,
+    ChunkIndex, DeletionAuthorization, DiskId, Epoch, EvidenceId, LogIndex, PlacementGroupId,
+    ShardKey,
 };
-use custos_ports::{ShardError, ShardStore};
+use custos_ports::{ShardError, ShardStore, possession_proof};
 use custos_remote::access::{self, Authorized, RejectionLog};
 use custos_remote::convert::ShardResponder;
 use custos_remote::failure::shard_error_to_status;
@@ -59,9 +60,12 @@ impl ShardHandler {
     async fn check_reader(
         &self,
         caller: &Extensions,
+        target: Option<&v1::Target>,
         placement_group: Option<u32>,
         evidence_id: &[u8],
     ) -> Result<(), WireError> {
+        // The caller can have just begun to receive a slot.
+        self.node.catch_up(Epoch(target.map_or(0, |it| it.epoch))).await;
         let map = self.node.cluster().map();
         let checked =
             access::check_shard_reader(caller, &map, placement_group.map(PlacementGroupId));
@@ -157,19 +161,35 @@ impl ShardService for ShardHandler {
     ) -> Result<Response<Self::ReadStream>, Status> {
         let (_, caller, request) = request.into_parts();
         let key = request.key.clone().unwrap_or_default();
-        self.check_reader(&caller, Some(key.placement_group), &key.evidence_id).await?;
+        if key.chunk != ChunkIndex::MANIFEST.0
+            || !access::is_manifest_reader(&caller, &self.node.cluster().map())
+        {
+            self.check_reader(
+                &caller,
+                request.target.as_ref(),
+                Some(key.placement_group),
+                &key.evidence_id,
+            )
+            .await?;
+        }
         self.send(request).await.map(Response::new)
     }
 
     async fn list(&self, request: Request<v1::ListRequest>) -> Reply<v1::ListResponse> {
         let (_, caller, request) = request.into_parts();
-        self.check_reader(&caller, Some(request.placement_group), &request.evidence_id).await?;
+        self.check_reader(
+            &caller,
+            request.target.as_ref(),
+            Some(request.placement_group),
+            &request.evidence_id,
+        )
+        .await?;
         self.list_evidence(request).await.map(Response::new)
     }
 
     async fn list_all(&self, request: Request<v1::ListAllRequest>) -> Reply<v1::ListAllResponse> {
         let (_, caller, request) = request.into_parts();
-        self.check_reader(&caller, request.placement_group, &[]).await?;
+        self.check_reader(&caller, request.target.as_ref(), request.placement_group, &[]).await?;
         self.list_disk(request).await.map(Response::new)
     }
 
@@ -178,6 +198,15 @@ impl ShardService for ShardHandler {
         let (disk, key) = self.resolve_shard(target.as_ref(), key.as_ref()).await?;
         disk.store.verify(&key).await.map_err(failed)?;
         Ok(Response::new(v1::VerifyResponse { responder: self.responder(&disk) }))
+    }
+
+    async fn prove(&self, request: Request<v1::ProveRequest>) -> Reply<v1::ProveResponse> {
+        let v1::ProveRequest { target, key, challenge } = request.into_inner();
+        let challenge = parse_field("challenge", Some(challenge))?;
+        let (disk, key) = self.resolve_shard(target.as_ref(), key.as_ref()).await?;
+        let (shard, _memory) = disk.store.read_reserved(key, None).await.map_err(failed)?;
+        let proof = possession_proof(&shard, challenge).to_vec();
+        Ok(Response::new(v1::ProveResponse { responder: self.responder(&disk), proof }))
     }
 
     async fn remove(&self, request: Request<v1::RemoveRequest>) -> Reply<v1::RemoveResponse> {

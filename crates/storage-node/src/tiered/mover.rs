@@ -2,7 +2,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use custos_core::{
-    DeletionAuthorization, LogIndex, RemovalReason, ShardEntry, ShardWrite, WritePurpose,
+    DeletionAuthorization, LogIndex, Pace, RemovalReason, ShardEntry, ShardWrite, WritePurpose,
 };
 use custos_ports::{ShardError, ShardKey, ShardStore};
 use parking_lot::Mutex;
@@ -12,7 +12,6 @@ use tokio::time::Instant;
 
 use super::TieredStore;
 use crate::disk::Authorizer;
-use crate::scrub::Pace;
 
 /// Shards per page.
 const PAGE_ITEMS: usize = 256;

@@ -249,6 +249,7 @@ impl ShardStore for TieredStore {
             io_errors: hot.io_errors + cold.io_errors,
             quarantined: hot.quarantined + cold.quarantined,
             scrub: None,
+            repair: None,
         }
     }
 }

@@ -88,7 +88,8 @@ async fn seal_with(
         manifest_root: head.digest,
         missing_shards: 0,
     };
-    submit(ledger, &developer(), Command::Seal { evidence_id, parts }).await;
+    submit(ledger, &developer(), Command::Seal { evidence_id, parts, written: Default::default() })
+        .await;
     newest_entry(ledger).await
 }
 

@@ -74,6 +74,7 @@ struct PermissiveLedger {
 impl PermissiveLedger {
     fn placement_groups(epoch: Epoch) -> Vec<PlacementGroupRecord> {
         let record = |placement_group| PlacementGroupRecord {
+            moves: Vec::new(),
             placement_group_id: PlacementGroupId(placement_group),
             profile: ErasureProfile::P2_1,
             level: FailureDomain::Disk,

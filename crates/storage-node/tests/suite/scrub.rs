@@ -25,11 +25,7 @@ async fn until(
 }
 
 async fn damage(rig: &Rig) -> Vec<DamageRecord> {
-    match rig
-        .ledger
-        .query(Query::ListDamage(ListDamage { after: None, limit: 100, evidence_id: None }))
-        .await
-    {
+    match rig.ledger.query(Query::ListDamage(ListDamage { after: None, limit: 100 })).await {
         Ok(QueryResponse::Damage(DamagePage { items, .. })) => items,
         other => panic!("{other:?}"),
     }

@@ -39,7 +39,7 @@ async fn a_node_creates_and_registers_its_disks_and_keeps_them_after_a_restart()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_missing_or_wiped_disk_is_reported_and_not_replaced() {
+async fn a_missing_or_unmounted_disk_is_reported_and_not_replaced() {
     let rig = Rig::new();
     let node = rig.start("a", 3).await;
     let ids: Vec<_> = node.stores().iter().map(|(id, _)| *id).collect();
@@ -47,6 +47,14 @@ async fn a_missing_or_wiped_disk_is_reported_and_not_replaced() {
     fs::rename(rig.disk_dir("a", 0), rig.disk_dir("a", 9)).expect("unmounted");
     fs::remove_dir_all(rig.disk_dir("a", 1)).expect("wiped");
     fs::create_dir(rig.disk_dir("a", 1)).expect("wiped");
+    // The disks had file systems of their own, so the empty directory is a bare mount point.
+    let file = rig.options("a", 3).folder.join("disks.json");
+    let mut recorded: serde_json::Value =
+        serde_json::from_slice(&fs::read(&file).expect("read")).expect("JSON");
+    for disk in recorded["disks"].as_array_mut().expect("a list") {
+        disk["mount_point"] = disk["location"].clone();
+    }
+    fs::write(&file, recorded.to_string()).expect("written");
 
     let mut options = rig.options("a", 3);
     // The node must not try to open the disks again.

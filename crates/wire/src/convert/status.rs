@@ -4,7 +4,12 @@ use custos_core::{
     ClusterStatus, ConfiguredDisk, DamagedShard, DiskKind, DiskReport, DiskState, DiskStatus,
     FailureDomain, Fullness, LedgerMemberReport, LedgerMemberState, LedgerMemberStatus, NodeReport,
     NodeStatus, PlacementGroupSummary, Quarantined, RaftRole, RaftVote, ScrubChange, ScrubStatus,
-    UnregisteredDisk, records::ClockState,
+    UnregisteredDisk,
+    records::ClockState,
+    repair::{
+        AbsentDisk, DegradedChunks, DiskRepairReport, Maintenance, MoveReason, MoveStatus,
+        RepairAlarm, RepairAlarmKind, RepairSettings, RepairStatus,
+    },
 };
 
 use crate::{internal_v1, proto_enum, proto_message, v1};
@@ -19,7 +24,7 @@ proto_enum!(RaftRole => v1::RaftRole { Leader, Follower, Candidate, Learner, Sto
 
 proto_message!(ClusterStatus => v1::GetClusterStatusResponse {
     origin, epoch, nodes, placement_groups, damaged_shards, ledger_members, ledger_unreachable,
-} required { clock });
+} required { clock, repair });
 proto_message!(PlacementGroupSummary => v1::PlacementGroupSummary {
     erasure_profile, failure_domain, count,
 });
@@ -32,7 +37,7 @@ proto_message!(DiskStatus => v1::DiskStatus {
 });
 proto_message!(DiskReport => v1::DiskReport {
     kind, offline, suspect, shards, payload_bytes, stored_bytes, total_bytes, free_bytes, fullness,
-    io_errors, quarantined, scrub,
+    io_errors, quarantined, scrub, repair,
 });
 proto_message!(ScrubStatus => v1::ScrubStatus {
     pass_started, pass_ended, shards_checked, bytes_checked, damaged, damaged_total,
@@ -65,3 +70,24 @@ proto_message!(ScrubChange => internal_v1::UpdateScrubSettingsRequest {
 proto_message!(ScrubChange => v1::UpdateScrubSettingsRequest {
     bytes_per_second, period_days, paused, start,
 } header { disk });
+
+proto_enum!(MoveReason => v1::MoveReason { Repair, Full, Drain, Rebalance });
+proto_enum!(RepairAlarmKind => v1::RepairAlarmKind {
+    Unreadable, LastFailure, Outage, NoProgress, NoSpace,
+});
+proto_message!(RepairStatus => v1::RepairStatus {
+    fully_redundant, alarms, degraded, misplaced_chunks, damaged_shards, absent_disks,
+    draining_disks, maintenance, moves, remaining_moves, remaining_bytes, bytes_per_second,
+    estimated_end,
+} required { settings });
+proto_message!(RepairSettings => v1::RepairSettings { paused, bytes_per_second, delay_seconds });
+proto_message!(RepairAlarm => v1::RepairAlarm { kind, message });
+proto_message!(DegradedChunks => v1::DegradedChunks { missing_shards, parity_shards, chunks });
+proto_message!(AbsentDisk => v1::AbsentDisk { disk, name } required { since, repair_at });
+proto_message!(Maintenance => v1::NodeMaintenance { node } required { until });
+proto_message!(MoveStatus => v1::MoveStatus {
+    placement_group, slot, source, destination, reason, size, copied,
+});
+proto_message!(DiskRepairReport => v1::DiskRepairReport {
+    read_bytes, written_bytes, bytes_per_second, received_bytes, error, failing_seconds,
+});

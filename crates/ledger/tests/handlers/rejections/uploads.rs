@@ -135,7 +135,7 @@ scenarios! {
         let abort = Command::AbortUpload { evidence_id: numbered_id(5), reason: "x".to_owned() };
         station: abort.clone(), abort.clone(), photo(most) => done;
         station: photo(most + 1) => LimitExceeded I10 actor;
-        let seal = Command::Seal { evidence_id: numbered_id(6), parts: parts(1) };
+        let seal = Command::Seal { evidence_id: numbered_id(6), parts: parts(1), written: Default::default() };
         station: seal.clone(), seal.clone(), photo(most + 1) => done;
         station: photo(most + 2) => LimitExceeded I10 actor;
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Completed work adds a debt that decreases with time. The rate can change at any time, and idle
 /// time does not allow a burst.
 #[derive(Debug, Default)]
-pub(crate) struct Pace {
+pub struct Pace {
     /// Debt in bytes times 1000.
     debt: u128,
     settled: Duration,
@@ -13,7 +13,7 @@ pub(crate) struct Pace {
 
 impl Pace {
     /// Reduces the debt by the time since the last call.
-    pub(crate) fn settle(&mut self, now: Duration, bytes_per_second: u64) {
+    pub fn settle(&mut self, now: Duration, bytes_per_second: u64) {
         let passed = now.saturating_sub(self.settled);
         self.settled = now;
         // The unit is bytes times 1000. Rounding down makes waits slightly longer.
@@ -22,12 +22,13 @@ impl Pace {
     }
 
     /// Adds completed work.
-    pub(crate) fn charge(&mut self, bytes: u64) {
+    pub fn charge(&mut self, bytes: u64) {
         self.debt += u128::from(bytes) * 1000;
     }
 
     /// The time until the next work may start.
-    pub(crate) fn wait(&self, bytes_per_second: u64) -> Duration {
+    #[must_use]
+    pub fn wait(&self, bytes_per_second: u64) -> Duration {
         let millis = self.debt.div_ceil(u128::from(bytes_per_second.max(1)));
         Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX))
     }
