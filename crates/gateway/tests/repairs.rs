@@ -98,9 +98,7 @@ async fn run(scenario: Scenario, failure: Option<(usize, Failure)>) -> usize {
         assert_eq!(sim.assigned_shards(receipt.evidence_id).await, *shards);
         sim.check(receipt, bytes).await;
     }
-    let steps = sim.steps();
-    sim.expect_no_surplus_after_audit().await;
-    steps
+    sim.steps()
 }
 
 async fn fail_at_every_step(scenario: Scenario) {

@@ -39,6 +39,7 @@ async fn unhealthy() -> Fake {
         fixture::cluster(vec![fixture::node("store-1", vec![nearly_full, copy]), away]);
     status.damaged_shards = 2;
     status.repair.damaged_shards = 2;
+    status.repair.fully_redundant = false;
     let fake = Fake::start().await;
     let mut state = fake.state();
     state.status = status;

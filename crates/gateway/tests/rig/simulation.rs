@@ -189,15 +189,12 @@ impl Simulation {
         self.world.observe().await.status(&self.ledger.map(), &counts, self.world.now())
     }
 
-    /// Waits until redundancy is full, nothing moves, and reachable disks have only shards of their
-    /// own placement groups.
+    /// Waits until redundancy is full, nothing moves, and no reachable disk has a shard of another.
     pub(crate) async fn settle(&mut self) {
         for _ in 0..300 {
             self.pass(1).await;
             let (status, map) = (self.status().await, self.ledger.map());
-            let is_own = |disk: DiskId, key: &ShardKey| {
-                map.placement_group(key.placement_group).is_some_and(|it| it.slots.contains(&disk))
-            };
+            let is_own = |disk: DiskId, key: &ShardKey| assigned(&map, key) == disk;
             let mut serving = self.world.observe().await.serving.into_keys();
             if status.fully_redundant
                 && status.remaining_moves == 0
@@ -210,19 +207,6 @@ impl Simulation {
             }
         }
         panic!("not settled after ten minutes: {:#?}", self.status().await);
-    }
-
-    /// Checks that no reachable disk has a shard of another after the audit that follows a scrub.
-    pub(crate) async fn expect_no_surplus_after_audit(&mut self) {
-        self.world.faults.lock().planned = None;
-        self.workers.values().for_each(|worker| worker.request_audit());
-        self.pass(20).await;
-        let map = self.ledger.map();
-        for disk in self.world.observe().await.serving.into_keys() {
-            for key in self.stores[number_of(disk)].keys() {
-                assert_eq!(assigned(&map, &key), disk, "{key}");
-            }
-        }
     }
 
     /// Returns the number of shards of evidence that are intact on their assigned disks.

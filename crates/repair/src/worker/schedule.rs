@@ -20,6 +20,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 const REPEAT_FACTOR: u32 = 4;
 /// Interval at which the chunks of open uploads are completed.
 const UPLOADS_INTERVAL: Duration = Duration::from_secs(300);
+/// The first time is earlier, because a disk has missed writes while its node was down.
+const UPLOADS_AFTER_START: Duration = Duration::from_secs(60);
 
 /// Among tasks with the same margin, the first one runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,7 +116,7 @@ pub(super) struct Schedule {
 
 impl Schedule {
     pub(super) fn new(disk: DiskId, search_interval: Duration) -> Self {
-        let (next_search, next_uploads) = (Instant::now(), Instant::now() + UPLOADS_INTERVAL);
+        let (next_search, next_uploads) = (Instant::now(), Instant::now() + UPLOADS_AFTER_START);
         Self {
             disk,
             tasks: BTreeMap::new(),
