@@ -18,7 +18,7 @@ fn limit() -> Duration {
     Duration::from_secs(short_or_long(180, 1800))
 }
 
-fn is_settled(status: &Value) -> bool {
+fn is_complete(status: &Value) -> bool {
     status["fully_redundant"] == true && status["remaining_moves"] == 0
 }
 
@@ -89,7 +89,7 @@ fn i9_four_nodes_are_added_to_six_and_four_are_removed_under_load() {
     let settle = |cluster: &NodeCluster| {
         cluster.wait_for_repair("the end of all moves", limit(), |status| {
             assert_eq!(status["degraded"], json!([]), "moves do not reduce redundancy");
-            is_settled(status)
+            is_complete(status)
         });
     };
     let rest = |cluster: &mut NodeCluster| {
@@ -142,7 +142,7 @@ fn i9_nodes_that_return_with_an_empty_disk_or_a_new_volume_are_filled_again_at_o
     cluster.daemon(empty_disk).restart();
     cluster.daemon(new_volume).restart();
 
-    cluster.wait_for_repair("full redundancy", limit(), is_settled);
+    cluster.wait_for_repair("full redundancy", limit(), is_complete);
     let status = cluster.wait_for_status(0, "the old disks to be decommissioned", |it| it.healthy);
     assert_eq!(status.nodes.len(), 6);
 
