@@ -1,4 +1,7 @@
-use crate::{NodeCluster, SourceFile};
+use crate::{NodeCluster, SourceFile, number};
+
+/// Data shards of profile 4+2. Higher slots contain parity.
+const DATA_SLOTS: u64 = 4;
 
 /// Scrubs a disk with damaged shards, waits until they are repaired although nobody reads them, and
 /// scrubs again. Returns the number of damaged shards that the first scrub found.
@@ -24,6 +27,7 @@ pub fn expect_damage_found_and_repaired(
     let found = cli.run_json_lines(&["damage", "ls"]);
     assert_eq!(found.len() as u64, damaged.damaged_shards, "the status counts the listed shards");
     assert!(!found.is_empty() && found.iter().all(|item| item["disk"] == disk_id), "{found:?}");
+    assert!(found.iter().any(|it| number(it, "slot") < DATA_SLOTS), "no data shard: {found:?}");
     assert!(!damaged.fully_redundant);
 
     cli.run_json(&["repair", "resume"]);

@@ -8,7 +8,7 @@ use std::{
 
 use custos_tests::{
     ClusterStatus, Content, DiskStatus, Member, NodeCluster, Scratch, SeededRandom, Workload,
-    metrics_page, put_args, short_or_long, text, wipe,
+    flip_payload_bits, metrics_page, put_args, short_or_long, text, wait_until, wipe,
 };
 use serde_json::{Value, json};
 
@@ -146,7 +146,8 @@ fn i9_nodes_that_return_with_an_empty_disk_or_a_new_volume_are_filled_again_at_o
     let status = cluster.wait_for_status(0, "the old disks to be decommissioned", |it| it.healthy);
     assert_eq!(status.nodes.len(), 6);
 
-    // The index still lists the shards of lost extents.
+    // The index still lists the shards of lost extents. Only their repair reads the flipped bits.
+    flip_payload_bits(&cluster.config(third).disks()[0], 64 << 10, &mut random);
     cluster.daemon(empty_disk).terminate();
     wipe(&cluster.config(empty_disk).disks()[0].join("extents"));
     cluster.daemon(empty_disk).restart();
@@ -157,6 +158,20 @@ fn i9_nodes_that_return_with_an_empty_disk_or_a_new_volume_are_filled_again_at_o
                 .filter_map(|it| it.report.as_ref()?.repair.as_ref())
                 .any(|it| it.written_bytes >= 9 * MIB)
     });
+    cluster.wait_for_status(0, "the repair of the flipped bits", |status| {
+        let report = status.node("s2").disks[0].report.as_ref().and_then(|it| it.repair.as_ref());
+        status.fully_redundant && report.is_some_and(|it| it.written_bytes >= 9 * MIB)
+    });
+
+    let metrics = cluster.config(Member::Gateway(0)).metrics;
+    let is_full =
+        || metrics_page(metrics).expect("a page").contains("\ncustos_repair_fully_redundant 1");
+    wait_until("full redundancy in the metrics", limit(), is_full);
+    cluster.daemon(Member::Ledger).kill9();
+    wait_until("unknown redundancy without the ledger", limit(), || !is_full());
+    cluster.daemon(Member::Ledger).restart();
+    cluster.wait_until_whole();
+
     [third, fourth].into_iter().for_each(|node| cluster.daemon(node).kill9());
     sealed.iter().for_each(|(content, id)| cluster.cli(1).expect_content(*content, id));
 }

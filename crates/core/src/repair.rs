@@ -209,7 +209,7 @@ pub struct Maintenance {
 pub struct RepairState {
     pub settings: RepairSettings,
     pub absent: Vec<Absence>,
-    /// Disks that give up their slots and get no new ones.
+    /// Disks whose slots move away, and that get no new ones.
     pub draining: Vec<DiskId>,
     pub maintenance: Vec<Maintenance>,
 }

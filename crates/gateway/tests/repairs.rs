@@ -4,7 +4,7 @@ mod rig;
 
 use custos_core::{
     ChunkIndex, CustodyAction, ErasureProfile, LogIndex, NodeId, PlacementGroupId, Receipt,
-    ShardDamage, ShardSlot,
+    ShardDamage, ShardRead, ShardSlot, ShardWrite, Timestamp, WritePurpose,
     repair::{MoveId, MoveReason, PlannedMove, RepairAlarmKind},
 };
 use custos_ledger::{
@@ -307,6 +307,44 @@ async fn i9_lasting_damage_on_another_disk_does_not_stop_a_slow_drain() {
     sim.command(drain(0)).await;
     sim.pass(400).await;
     assert_eq!(sim.stores[0].keys(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn i8_headers_on_k_disks_of_one_node_do_not_make_a_chunk_of_an_open_upload() {
+    // Disk i is on host i % 6.
+    for (disks, expected) in [([0, 6, 12, 18], 1), ([0, 7, 8, 9], 6)] {
+        let mut sim = Simulation::start(Rig::with_hosts(ErasureProfile::P4_2, 24, 6));
+        let id = sim.start_put(1, &footage(CHUNK)).await.expect("uploaded").evidence_id();
+        for (slot, disk) in disks.into_iter().enumerate() {
+            let key = sim.stores[slot].keys()[0];
+            let ShardRead { header, payload } =
+                sim.stores[slot].read(&key, None).await.expect("read");
+            let (retain_until, purpose) = (Timestamp::from_millis(0), WritePurpose::Ingest);
+            sim.stores[disk]
+                .write(ShardWrite { key, retain_until, purpose, header, payload })
+                .await
+                .expect("written");
+        }
+        for disk in 1..6 {
+            sim.lose_shards(disk).await;
+        }
+        sim.pass(90).await;
+        assert_eq!(sim.assigned_shards(id).await, expected, "{disks:?}");
+    }
+}
+
+#[tokio::test]
+async fn i1_an_absent_disk_is_not_decommissioned_while_evidence_is_unreadable() {
+    let rig = Rig::with_hosts(ErasureProfile::P4_2, 8, 8);
+    rig.put(1, &footage(10)).await.expect("uploaded");
+    let silence = |disk: usize| rig.nodes.silence(NodeId(disk_id(disk).0));
+    let actor = officer();
+    let remove = |disk| rig.gateway.decommission_disk(&actor, disk_id(disk), "lost".to_owned());
+    [0, 1, 6, 7].into_iter().for_each(silence);
+    remove(6).await.expect("everything is readable");
+    silence(2);
+    let error = remove(7).await.expect_err("rejected");
+    assert!(error.to_string().contains("unreadable evidence"), "{error}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -43,7 +43,7 @@ pub struct Controller {
     sources: Sources,
     /// Disks that were absent in the last step, with the time from which they may be reported.
     absent: BTreeMap<DiskId, Timestamp>,
-    /// With the end of the distrust.
+    /// Nodes that the planner avoids, each until the given time.
     distrusted: BTreeMap<NodeId, Timestamp>,
 }
 

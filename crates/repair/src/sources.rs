@@ -292,7 +292,7 @@ impl Sources {
 }
 
 /// Returns the entries of headers that k failure domains have for k different slots, if `assumed`
-/// further ones agree. Disks would not do, because one node can invent any number of them.
+/// further ones agree. Disks are not counted, because one node can invent any number of them.
 fn agreed(
     map: &ClusterMap,
     group: &PlacementGroupRecord,

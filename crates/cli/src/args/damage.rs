@@ -6,7 +6,7 @@ Examples:
   custos damage ls --limit 20
   custos damage ls --json | jq -r .evidence | sort -u
 
-Damaged shards that are not repaired yet. Reading the evidence repairs them if enough of
+Damaged shards that are not repaired yet. Their nodes repair them if enough of
 its other shards are intact.
 
 JSON, one line per shard: disk, placement_group, evidence, chunk (a number, or

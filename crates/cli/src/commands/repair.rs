@@ -70,7 +70,7 @@ pub(super) async fn follow_drain(
         (is_draining(status) && (slots > 0 || shards > 0))
             .then(|| match slots {
 0 => format!("{what} keeps {shards} shards until other disks confirm them; if they never do, as after \
-                 a failed upload, `custos disk detach` gives them up"),
+                 a failed upload, `custos disk detach` abandons them"),
 _ => format!("{what} has {}", units::count(slots.into(), "slot", "slots")),
 })
     };

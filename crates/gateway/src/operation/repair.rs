@@ -151,12 +151,12 @@ impl Gateway {
         } else if shards > 0 {
             format!(
                 "still has {shards} shards that other disks have not confirmed; run `custos {field} \
-                 drain --wait`, or `custos disk detach` to give them up"
+                 drain --wait`, or `custos disk detach` to abandon them"
             )
         } else if is_unreadable && disks.iter().any(is_unknown) {
             format!(
                 "can have the last shards of unreadable evidence; bring it back, or run `custos \
-                 {field} drain` to give it up"
+                 {field} drain` to abandon it"
             )
         } else {
             return Ok(());

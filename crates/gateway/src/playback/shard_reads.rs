@@ -188,7 +188,7 @@ impl<'a> ShardReads<'a> {
         self.start_next();
     }
 
-    /// Remembers a missing or damaged shard for repair if it is on its assigned disk.
+    /// Remembers a missing or damaged shard for a report if it is on its assigned disk.
     fn note_finding(
         &mut self,
         slot: ShardSlot,

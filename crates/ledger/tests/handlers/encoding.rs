@@ -4,7 +4,7 @@ use custos_core::{
     ClusterMap, Descriptor, DiskGeneration, DiskRecord, DiskState, Epoch, ErasureProfile,
     ErrorKind, FailureDomain, Labels, NodeRecord, PlacementGroupId, PlacementGroupRecord, RunId,
     ShardSlot, Timestamp,
-    limits::LISTING_MESSAGE_BYTES_MAX,
+    limits::{GRPC_MESSAGE_BYTES_MAX, LISTING_MESSAGE_BYTES_MAX},
     repair::{Absence, MoveReason, RepairState, SlotMove},
 };
 use custos_ledger::{
@@ -203,21 +203,27 @@ fn i10_the_largest_map_fits_into_one_message() {
         ..RepairState::default()
     };
     let placement_group = PlacementGroupRecord {
-        moves: vec![moving; 4],
+        moves: Vec::new(),
         placement_group_id: PlacementGroupId(4095),
         profile: ErasureProfile::P10_4,
         level: FailureDomain::Disk,
         slots: vec![disk_id(0xff); 14],
         epoch: Epoch(u64::MAX),
     };
-    let map = ClusterMap {
+    let mut map = ClusterMap {
         epoch: Epoch(u64::MAX),
         nodes: vec![node; NODES_MAX],
         disks: vec![disk; DISKS_MAX],
         placement_groups: vec![placement_group; PLACEMENT_GROUPS_MAX],
         revoked_nodes: Vec::new(),
-        repair,
+        repair: RepairState::default(),
     };
+    let bytes = QueryResponse::ClusterMap(Some(Box::new(map.clone()))).encode().len();
+    assert!(bytes + 1024 <= GRPC_MESSAGE_BYTES_MAX, "{bytes} bytes");
+
+    // With the largest state of repair, it stays within what clients of the ledger accept.
+    map.repair = repair;
+    map.placement_groups.iter_mut().for_each(|group| group.moves = vec![moving; 4]);
     let bytes = QueryResponse::ClusterMap(Some(Box::new(map))).encode().len();
     assert!(bytes + 1024 <= LISTING_MESSAGE_BYTES_MAX, "{bytes} bytes");
 }

@@ -1,12 +1,12 @@
 //! Slot moves, drains, and the evidence that repair must complete.
 
 use custos_core::{
-    Actor, PlacementGroupId,
+    Actor, DiskId, PlacementGroupId,
     RejectionCode::{self, *},
     ShardSlot,
     repair::{Absence, MoveId, MoveReason, PlannedMove, WrittenSlots},
 };
-use custos_ledger::{Command, Envelope, GetRepairCounts, ListGroupItems, repair::*};
+use custos_ledger::{Command, DiskClaim, Envelope, GetRepairCounts, ListGroupItems, repair::*};
 
 use crate::{
     cluster_world::{
@@ -271,4 +271,24 @@ fn i9_damage_that_no_repair_would_end_is_not_kept() {
     done(&mut world, RepairCommand::ReportCopied(id));
     done(&mut world, finish(id));
     assert_eq!(list_damage(&world.kv), []);
+}
+
+#[test]
+fn i10_a_node_cannot_fill_the_cluster_map_with_disks_that_it_replaces() {
+    let mut world = world();
+    let node = sender(&world, &report(7, 0, SlotCondition::Incomplete));
+    let mut apply = |actor: &Actor, command| {
+        let envelope = world.envelope(actor, command);
+        custos_ledger::apply(&mut world.kv, &envelope, world.now)
+    };
+    for round in 0..8_u128 {
+        let disks = (0..128).map(|number| DiskId((1 + 128 * round + number).to_be_bytes()));
+        let claims = disks.clone().map(|disk_id| DiskClaim { disk_id, ..claim(7, 1) }).collect();
+        let rejection = apply(&node, register_disks(7, claims)).err().map(|it| it.code);
+        assert_eq!(rejection, (round == 7).then_some(LimitExceeded));
+        for disk_id in disks.filter(|_| rejection.is_none()) {
+            apply(&developer(), Command::RemoveDisk { disk_id, reason: "replaced".to_owned() })
+                .expect("removed");
+        }
+    }
 }

@@ -97,7 +97,7 @@ pub struct DiskWorker {
 #[derive(Default)]
 struct Meter {
     pace: Pace,
-    /// Margin of the running task.
+    /// Further failures that the placement group of the running task survives.
     margin: usize,
     written_bytes: u64,
     /// Written bytes by second since the start, for the last seconds with writes.
