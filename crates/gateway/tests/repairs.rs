@@ -373,6 +373,21 @@ async fn i9_a_receiver_that_never_copies_raises_an_alarm() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_node_with_an_old_map_does_not_repair_damage_that_was_reported_after_a_pause() {
+    // The workers have read the map, and have not run yet.
+    let (mut sim, ..) = loaded(6, 1000).await;
+    sim.command(RepairCommand::UpdateSettings(UpdateSettings {
+        paused: Some(true),
+        ..UpdateSettings::default()
+    }))
+    .await;
+    let damage = ShardDamage { key: sim.stores[5].keys()[0], what: "checksum".to_owned() };
+    sim.submit(Command::ReportDamage { disk_id: disk_id(5), damage }).await;
+    sim.pass(10).await;
+    assert_eq!((sim.steps(), sim.status().await.damaged_shards), (0, 1));
+}
+
+#[tokio::test(start_paused = true)]
 async fn i9_recorded_damage_is_repaired_without_a_read() {
     let (mut sim, receipt, _) = loaded(6, 2 * CHUNK + 5).await;
     for key in sim.stores[5].keys() {

@@ -20,7 +20,7 @@ use custos_core::{
     repair::{DiskRepairReport, RepairCounts},
 };
 use custos_ledger::GetRepairCounts;
-use custos_ports::{LedgerExt, ShardError, ShardStore};
+use custos_ports::{LedgerError, LedgerExt, ShardError, ShardStore};
 use parking_lot::Mutex;
 use tokio::{
     sync::Semaphore,
@@ -70,10 +70,19 @@ impl Workers {
         Arc::new(Self { deps, memory: Semaphore::new(MEMORY_MIB_MAX as usize), counts })
     }
 
+    /// Also refreshes the cluster map if there is work, so that an earlier pause applies to it.
+    async fn read_counts(&self) -> Result<RepairCounts, LedgerError> {
+        let counts = self.deps.ledger.read(GetRepairCounts { with_usage: false }).await?;
+        if counts != RepairCounts::default() {
+            self.deps.cluster.refresh().await?;
+        }
+        Ok(counts)
+    }
+
     async fn counts(&self) -> Arc<RepairCounts> {
         let mut cached = self.counts.lock().await;
         if cached.0 <= Instant::now() {
-            match self.deps.ledger.read(GetRepairCounts { with_usage: false }).await {
+            match self.read_counts().await {
                 Ok(counts) => cached.1 = Arc::new(counts),
                 Err(error) => debug!(%error, "cannot read the counts of repair"),
             }
