@@ -225,6 +225,12 @@ impl RepairState {
         self.absence(disk).is_some()
     }
 
+    /// Returns whether a disk is absent and is not expected to return.
+    #[must_use]
+    pub fn is_abandoned(&self, disk: DiskId) -> bool {
+        self.absence(disk).is_some_and(|it| it.failed || self.is_draining(disk))
+    }
+
     #[must_use]
     pub fn is_draining(&self, disk: DiskId) -> bool {
         self.draining.binary_search(&disk).is_ok()

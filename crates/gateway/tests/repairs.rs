@@ -241,6 +241,36 @@ async fn i9_unreadable_evidence_raises_an_alarm_and_does_not_block_the_repair_of
     assert_eq!(sim.assigned_shards(lost.evidence_id).await, 6);
 }
 
+#[tokio::test(start_paused = true)]
+async fn i9_more_than_m_absent_slots_move_once_their_disks_are_drained_and_no_shard_is_deleted() {
+    let (mut sim, receipt, _) = loaded(9, 1000).await;
+    sim.fail(&[0, 1, 2], Fault::Offline);
+    sim.command(drain(0)).await;
+    sim.command(drain(1)).await;
+    sim.pass(60).await;
+    assert_eq!(slots(&sim)[..3], [0, 1, 2], "disk 2 can return");
+    sim.command(drain(2)).await;
+    sim.pass(120).await;
+    assert!(slots(&sim).iter().all(|disk| *disk > 2), "{:?}", slots(&sim));
+    assert_eq!(alarms(&sim).await, [RepairAlarmKind::Unreadable]);
+
+    sim.fail(&[0, 1, 2], Fault::None);
+    sim.workers.values().for_each(|worker| worker.request_audit());
+    sim.settle().await;
+    assert_eq!(sim.assigned_shards(receipt.evidence_id).await, 6);
+}
+
+#[tokio::test(start_paused = true)]
+async fn i9_redundancy_stays_full_when_evidence_is_sealed_during_a_drain() {
+    let (mut sim, _, bytes) = loaded(7, 1000).await;
+    sim.stop_worker(6);
+    sim.command(drain(0)).await;
+    sim.pass(10).await;
+    sim.put(2, &bytes).await.expect("uploaded");
+    let status = sim.status().await;
+    assert_eq!((status.moves.len(), status.fully_redundant), (1, true));
+}
+
 /// Begins to move slot 0 to disk 6, whose node reports a copy that it has not made.
 async fn falsely_copied(sim: &mut Simulation) -> MoveId {
     sim.stop_worker(6);

@@ -78,7 +78,7 @@ impl Controller {
             .await?;
         let map = self.deps.cluster.map();
         let status = seen.status(&map, &counts, now);
-        if status.fully_redundant {
+        if status.fully_redundant && counts.incomplete.is_empty() {
             self.remove_replaced(&map, seen).await?;
         }
         if status.remaining_moves > 0 && !status.settings.paused {

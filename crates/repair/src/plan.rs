@@ -74,9 +74,13 @@ impl Situation<'_> {
         slot: ShardSlot,
         disk: DiskId,
     ) -> Option<MoveReason> {
+        let state = &self.map.repair;
         let has_sources = || {
-            self.map.repair.absent.is_empty()
+            let awaited =
+                group.slots.iter().filter(|it| state.is_absent(**it) && !state.is_abandoned(**it));
+            state.absent.is_empty()
                 || self.map.absent_slots(group).len() <= group.profile.parity()
+                || awaited.count() == 0
         };
         let mut incomplete = self.counts.incomplete_of(group.placement_group_id);
         if group.move_of(slot).is_some() || !has_sources() {

@@ -163,7 +163,8 @@ impl Sources {
         Err(RepairError::Unreadable { evidence_id, chunk })
     }
 
-    /// Fails unless the disks that did not respond are known as absent, and at most m are assigned.
+    /// Fails unless the disks that did not respond are known as absent, and at most m are assigned
+    /// or none is expected to return.
     fn check_failures(
         &self,
         group: &PlacementGroupRecord,
@@ -171,8 +172,10 @@ impl Sources {
     ) -> Result<(), ShardError> {
         let map = self.cluster.map();
         let assigned = group.slots.iter().filter(|disk| failures.contains_key(disk)).count();
-        let counts =
-            |disk: DiskId| assigned > group.profile.parity() || !map.repair.is_absent(disk);
+        let counts = |disk: DiskId| {
+            (assigned > group.profile.parity() && !map.repair.is_abandoned(disk))
+                || !map.repair.is_absent(disk)
+        };
         failures.into_iter().find(|(disk, _)| counts(*disk)).map_or(Ok(()), |(_, it)| Err(it))
     }
 

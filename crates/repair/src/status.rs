@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use custos_core::{
     ClusterMap, DiskId, Timestamp,
     repair::{
-        AbsentDisk, DegradedChunks, DiskRepairReport, MoveStatus, RepairAlarm, RepairAlarmKind,
-        RepairCounts, RepairStatus, SlotSet,
+        AbsentDisk, DegradedChunks, DiskRepairReport, IncompleteChunks, MoveStatus, RepairAlarm,
+        RepairAlarmKind, RepairCounts, RepairStatus, SlotSet,
     },
 };
 
@@ -53,7 +53,7 @@ impl Situation<'_> {
         RepairStatus {
             fully_redundant: absent_disks.is_empty()
                 && degraded.is_empty()
-                && self.counts.incomplete.is_empty()
+                && self.counts.incomplete.iter().all(|it| self.only_waits_for_moves(it))
                 && self.counts.damaged_shards == 0,
             settings: state.settings,
             alarms: self.alarms(&degraded, &plan),
@@ -74,6 +74,14 @@ impl Situation<'_> {
             bytes_per_second,
             estimated_end: seconds.map(|seconds| self.now.plus_seconds(seconds)),
         }
+    }
+
+    /// Evidence that is sealed while a slot moves has all shards on the disks that are assigned now.
+    fn only_waits_for_moves(&self, chunks: &IncompleteChunks) -> bool {
+        let moves =
+            self.map.placement_group(chunks.placement_group).into_iter().flat_map(|it| &it.moves);
+        chunks.missing == 0
+            && moves.fold(chunks.slots, |slots, it| slots.without(it.slot)).is_empty()
     }
 
     /// A replacement has the name of the disk that it replaces, so the label has a part of the ID.
@@ -104,6 +112,7 @@ impl Situation<'_> {
             for it in self.counts.incomplete_of(group.placement_group_id) {
                 complete = complete.saturating_sub(it.chunks);
                 match missing_shards(it, absent) {
+                    0 if self.only_waits_for_moves(it) => {}
                     0 => misplaced += it.chunks,
                     missing => *sums.entry((missing, parity)).or_default() += it.chunks,
                 }

@@ -40,6 +40,10 @@ const MEMORY_MIB_MAX: u32 = 256;
 /// The configured rate is multiplied by this at the last failure, and divided by it while no shard
 /// is missing.
 const RATE_FACTOR: u64 = 4;
+/// While no shard is missing, a worker rests this many times as long as its last shard took. A busy
+/// cluster does not reach the rate, so the rate alone would leave its clients no share.
+const REST_FACTOR: u32 = 3;
+const REST_MAX: Duration = Duration::from_secs(1);
 /// The reported rate is the average of this many seconds.
 const RATE_SECONDS: u64 = 20;
 
@@ -108,6 +112,8 @@ struct Meter {
     pace: Pace,
     /// Further failures that the placement group of the running task survives.
     margin: usize,
+    /// Start of the work on the last shard of this step.
+    resumed: Option<Instant>,
     written_bytes: u64,
     /// Written bytes by second since the start, for the last seconds with writes.
     recent: VecDeque<(u64, u64)>,
@@ -154,6 +160,7 @@ impl DiskWorker {
             if let Err(error) = &result {
                 warn!(disk = self.store.name(), %task, %error, "repair will try again");
             }
+            self.meter.lock().resumed = None;
             self.schedule.lock().record(task, result, started.elapsed());
         }
     }
@@ -214,6 +221,10 @@ impl DiskWorker {
 
     /// Waits until the rate allows more work, and counts `bytes` for it.
     async fn throttle(&self, bytes: u64) {
+        let resumed = self.meter.lock().resumed.take();
+        if let Some(resumed) = resumed {
+            sleep(REST_MAX.min(REST_FACTOR * resumed.elapsed())).await;
+        }
         loop {
             let configured = self.deps().cluster.map().repair.settings.bytes_per_second;
             let wait = {
@@ -226,6 +237,7 @@ impl DiskWorker {
                 meter.pace.settle(self.started.elapsed(), rate);
                 let wait = meter.pace.wait(rate);
                 if wait.is_zero() {
+                    meter.resumed = (meter.margin == usize::MAX).then(Instant::now);
                     return meter.pace.charge(bytes);
                 }
                 wait
