@@ -70,6 +70,8 @@ fn compile(package: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
         .opt_level(2)
         .debug(false)
         .warnings(false)
+        // Log messages have the names of source files, which must not depend on the machine.
+        .flag(format!("-ffile-prefix-map={}=.", package.display()))
         // `librocksdb-sys` names the library; this script only says where it is.
         .cargo_metadata(false)
         .include(package.join("rocksdb/include"))

@@ -184,6 +184,15 @@ def revoked_on_storage_nodes():
     assert "endpoint" in next(node for node in administer("GetClusterStatus").nodes if node.name == "s1").unreachable
 
 
+def displaced_members():
+    """A join replaces no other member, and no member that still responds."""
+    join = raft_service.JoinRequest(token=os.urandom(16), name="ledger-1", endpoint="https://" + cluster["raft"][1])
+    rejected("but the certificate is that of", code(connection(1, ME), RAFT + "Join", join)[1])
+    rejected("still responds", code(connection(1, 2), RAFT + "Join", join)[1])
+    join.name = "ledger-2"
+    rejected("has this name", code(connection(1, ME), RAFT + "Join", join)[1])
+
+
 def removed_member():
     """A removed member can neither use a stream that it has opened before, nor join again."""
     requests = queue.Queue()

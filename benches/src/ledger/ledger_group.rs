@@ -71,7 +71,7 @@ impl LedgerGroup {
             "data_dir": dir.join("data"),
             "listen": "127.0.0.1:0",
             "cluster_name": "custos.bench",
-            "raft": { "name": name, "listen": self.raft[number], "join": join },
+            "raft": { "name": name, "listen": self.raft[number], "members": join },
             "tls": {
                 "ca": self.tls_dir.join(CA_FILE),
                 "certificate": self.tls_dir.join(certificates::certificate_file(name)),

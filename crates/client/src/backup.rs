@@ -75,8 +75,9 @@ impl Client {
     /// `PermissionDenied`, or a server that does not respond.
     pub async fn backup_ledger(&self, known: &[Blake3Hash]) -> Result<BackupStream, ClientError> {
         let known_files = known.iter().flat_map(|hash| hash.0).collect();
-        let response = self.cluster().backup_ledger(v1::BackupLedgerRequest { known_files }).await;
-        let mut messages = response.map_err(|status| self.error_of(status))?.into_inner();
+        let request = v1::BackupLedgerRequest { known_files };
+        let open = || async { self.cluster().backup_ledger(request.clone()).await };
+        let mut messages = self.send(open).await?;
         match self.next_message(&mut messages).await? {
             Some(v1::backup_ledger_response::Message::Head(head)) => {
                 let head = BackupHead::from_proto(head)?;

@@ -1,6 +1,6 @@
 use std::{io, time::Duration};
 
-use backon::ExponentialBuilder;
+use backon::{BackoffBuilder, ExponentialBuilder};
 use custos_core::{limits, with_causes};
 use custos_wire::{
     Rpc,
@@ -9,8 +9,9 @@ use custos_wire::{
         playback_service_client::PlaybackServiceClient, upload_service_client::UploadServiceClient,
     },
 };
+use tokio::time::{Instant, sleep};
 use tonic::{
-    Request, Status,
+    ConnectError, Request, Status,
     client::Grpc,
     codegen::http::uri::PathAndQuery,
     transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity},
@@ -20,6 +21,9 @@ use tonic_prost::ProstCodec;
 use crate::{ClientConfig, ClientError};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Default time for which a connection is retried. A gateway restarts within it.
+const CONNECT_FOR: Duration = Duration::from_secs(10);
+const CONNECT_PAUSE_MAX: Duration = Duration::from_secs(1);
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pauses between attempts while the cluster is unavailable.
@@ -37,6 +41,7 @@ const FRAME_BYTES_MAX: u32 = 1 << 20;
 pub struct Client {
     channel: Channel,
     endpoint: String,
+    connect_for: Duration,
 }
 
 impl Client {
@@ -63,7 +68,40 @@ impl Client {
             .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
             .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
             .connect_lazy();
-        Ok(Self { channel, endpoint: config.endpoint.clone() })
+        Ok(Self { channel, endpoint: config.endpoint.clone(), connect_for: CONNECT_FOR })
+    }
+
+    /// Sets how long a call retries while no connection can be opened; 10 seconds by default. Uploads
+    /// use [`PutOptions::retry_for`](crate::PutOptions::retry_for) instead.
+    #[must_use]
+    pub fn connect_for(self, connect_for: Duration) -> Self {
+        Self { connect_for, ..self }
+    }
+
+    /// Starts a call, and repeats it while it cannot be sent. The server executes it at most once.
+    pub(crate) async fn send<T, F>(&self, call: impl Fn() -> F) -> Result<T, ClientError>
+    where
+        F: Future<Output = Result<tonic::Response<T>, Status>>,
+    {
+        let started = Instant::now();
+        let mut pauses = RETRY_PAUSES.with_max_delay(CONNECT_PAUSE_MAX).build();
+        loop {
+            let status = match call().await {
+                Ok(response) => return Ok(response.into_inner()),
+                Err(status) => status,
+            };
+            let is_unsent = is_unsent(&status);
+            let error = self.error_of(status);
+            let pause =
+                pauses.next().filter(|pause| started.elapsed() + *pause <= self.connect_for);
+            match pause {
+                Some(pause) if is_unsent && matches!(error, ClientError::Connect { .. }) => {
+                    tracing::debug!(%error, "connecting again");
+                    sleep(pause).await;
+                }
+                _ => return Err(error),
+            }
+        }
     }
 
     /// Returns the address of the server.
@@ -77,13 +115,15 @@ impl Client {
     /// # Errors
     /// What the server rejects, or a server that does not respond.
     pub async fn call<R: Rpc>(&self, request: R) -> Result<R::Response, ClientError> {
-        let mut grpc = Grpc::new(self.channel.clone())
-            .max_decoding_message_size(limits::LISTING_MESSAGE_BYTES_MAX);
-        grpc.ready().await.map_err(|error| self.error_of(Status::from_error(error.into())))?;
-        let codec = ProstCodec::<R, R::Response>::default();
-        let path = PathAndQuery::from_static(R::PATH);
-        let response = grpc.unary(Request::new(request), path, codec).await;
-        Ok(response.map_err(|status| self.error_of(status))?.into_inner())
+        self.send(|| async {
+            let mut grpc = Grpc::new(self.channel.clone())
+                .max_decoding_message_size(limits::LISTING_MESSAGE_BYTES_MAX);
+            grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
+            let codec = ProstCodec::<R, R::Response>::default();
+            grpc.unary(Request::new(request.clone()), PathAndQuery::from_static(R::PATH), codec)
+                .await
+        })
+        .await
     }
 
     pub(crate) fn uploads(&self) -> UploadServiceClient<Channel> {
@@ -111,6 +151,11 @@ impl Client {
             false => ClientError::Connect { endpoint, reason },
         }
     }
+}
+
+fn is_unsent(status: &Status) -> bool {
+    std::iter::successors(std::error::Error::source(status), |&error| error.source())
+        .any(|error| error.is::<ConnectError>())
 }
 
 /// Returns whether TLS failed because either side rejected the other's certificate.

@@ -129,8 +129,8 @@ impl Client {
         &self,
         request: StreamEvidenceRequest,
     ) -> Result<(StreamHead, Streaming<StreamEvidenceResponse>), ClientError> {
-        let response = self.playback().stream_evidence(request).await;
-        let mut messages = response.map_err(|error| self.error_of(error))?.into_inner();
+        let open = || async { self.playback().stream_evidence(request.clone()).await };
+        let mut messages = self.send(open).await?;
         match messages.message().await.map_err(|error| self.error_of(error))? {
             Some(StreamEvidenceResponse { message: Some(Message::Head(head)) }) => {
                 Ok((head, messages))

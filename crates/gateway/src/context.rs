@@ -153,7 +153,7 @@ impl Gateway {
         let ingest_buffers = pool(options.ingest_buffer_bytes_max.max(ingest_bytes_min()));
         let playback_buffers = pool(options.playback_buffer_bytes_max.max(playback_bytes_min()));
         let inner = Inner {
-            stores: Stores::new(deadlines, limits, deps.metrics.suspect_stores.clone()),
+            stores: Stores::new(deadlines, limits, &deps.metrics),
             placement_group_turn: AtomicU64::new(0),
             hedging: Hedging::new(options.hedge_after_min),
             damage_reports: DamageReports::default(),

@@ -1,7 +1,10 @@
+use std::sync::atomic::AtomicU64;
+
 use prometheus_client::{
-    metrics::{counter::Counter, gauge::Gauge},
+    metrics::{counter::Counter, family::Family, gauge::Gauge},
     registry::Registry,
 };
+use tokio::time::Instant;
 
 use crate::repair_metrics::RepairMetrics;
 
@@ -33,6 +36,44 @@ pub struct GatewayMetrics {
     /// Reads of parity shards because a data shard was slow.
     pub hedged_reads: Counter,
     pub(crate) repair: RepairMetrics,
+    pub(crate) writes: WriteMetrics,
+}
+
+/// Number and total duration of the shard writes to each disk.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct WriteMetrics {
+    count: Family<DiskLabel, Counter>,
+    seconds: Family<DiskLabel, Counter<f64, AtomicU64>>,
+}
+
+type DiskLabel = [(&'static str, String); 1];
+
+impl WriteMetrics {
+    pub(crate) fn of(&self, disk: &str) -> DiskWrites {
+        let label = [("disk", label_value(disk))];
+        let count = self.count.get_or_create(&label).clone();
+        DiskWrites { count, seconds: self.seconds.get_or_create(&label).clone() }
+    }
+}
+
+pub(crate) struct DiskWrites {
+    count: Counter,
+    seconds: Counter<f64, AtomicU64>,
+}
+
+/// Counts a write that began at this time, when it ends or is cancelled.
+pub(crate) struct WriteTimer<'a>(pub(crate) &'a DiskWrites, pub(crate) Instant);
+
+impl Drop for WriteTimer<'_> {
+    fn drop(&mut self) {
+        self.0.count.inc();
+        self.0.seconds.inc_by(self.1.elapsed().as_secs_f64());
+    }
+}
+
+/// Nodes choose the names of their disks, and the encoder does not escape labels.
+pub(crate) fn label_value(name: &str) -> String {
+    name.replace(['"', '\\'], "_")
 }
 
 impl GatewayMetrics {
@@ -40,6 +81,9 @@ impl GatewayMetrics {
     pub fn register(&self, registry: &mut Registry) {
         self.repair.register(registry);
         let registry = registry.sub_registry_with_prefix("custos_gateway");
+        registry.register("shard_writes", "Writes to each disk", self.writes.count.clone());
+        let help = "Total duration of the writes to each disk";
+        registry.register("shard_write_seconds", help, self.writes.seconds.clone());
         for (name, help, gauge) in [
             ("uploads_running", "Uploads in progress", &self.uploads_running),
             ("streams_running", "Streams in progress", &self.streams_running),

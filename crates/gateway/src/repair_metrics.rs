@@ -7,6 +7,8 @@ use prometheus_client::{
     registry::Registry,
 };
 
+use crate::metrics::label_value;
+
 type Gauges = Family<Vec<(&'static str, String)>, Gauge>;
 
 /// Name, help text and value.
@@ -71,8 +73,7 @@ impl RepairMetrics {
         }
         self.moves.clear();
         for it in &status.moves {
-            // Nodes choose the names of their disks, and the encoder does not escape labels.
-            let destination = it.destination.replace(['"', '\\'], "_");
+            let destination = label_value(&it.destination);
             let labels = vec![("destination", destination), ("reason", it.reason.to_string())];
             self.moves.get_or_create(&labels).inc();
         }

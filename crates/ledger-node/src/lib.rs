@@ -15,5 +15,5 @@ mod service;
 pub use backup_key::{BackupKey, BackupSignature};
 pub use bootstrap::Bootstrap;
 pub use raft_admin::RaftAdmin;
-pub use raft_service::RaftHandler;
+pub use raft_service::{Admission, RaftHandler, RaftPhase};
 pub use service::LedgerHandler;

@@ -1,9 +1,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use custos_core::{Actor, LedgerMember, NodeIdentity, NodeRole, Rejection, RejectionCode, Rule};
-use custos_ledger::{Command, Envelope};
-use custos_ports::{Entropy, Ledger, LedgerError, PeerFault, PeerInbox, RaftPeer};
+use custos_core::{
+    Actor, LedgerMember, LedgerMemberState, NodeIdentity, NodeRole, Rejection, RejectionCode, Rule,
+};
+use custos_ledger::{Command, Envelope, ListLedgerMembers};
+use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt, PeerFault, PeerInbox, RaftPeer};
 use custos_raftstore::RaftStoreHandle;
 use custos_remote::{
     access::Authorized,
@@ -21,30 +23,57 @@ use custos_wire::{
     },
 };
 use futures::{Stream, StreamExt, stream::BoxStream};
+use parking_lot::RwLock;
 use tonic::{Extensions, Request, Response, Status, Streaming};
 use tracing::info;
 
 use crate::BackupKey;
 
 /// Serves a member of the ledger's Raft group to the other members. Rejects all other callers.
+/// It responds from the start of the process, so that members can start in any order (ADR 20).
+#[derive(Clone, Default)]
+pub struct RaftHandler(Arc<RwLock<RaftPhase>>);
+
+/// How far the start of a member has come.
+#[derive(Clone, Default)]
+pub enum RaftPhase {
+    /// All calls are unavailable.
+    #[default]
+    Starting,
+    /// The process has no data and belongs to no group. Its configuration has these members.
+    Empty(Vec<String>),
+    /// The member exchanges Raft messages. It admits nobody, because a founder must get the first ID.
+    Replicating(RaftStoreHandle),
+    /// The start is complete.
+    Admitting(Admission),
+}
+
+/// What a member needs to admit others.
 #[derive(Clone)]
-pub struct RaftHandler {
-    store: RaftStoreHandle,
-    origin: String,
-    entropy: Arc<dyn Entropy>,
-    backup_key: BackupKey,
+pub struct Admission {
+    /// Its ledger.
+    pub store: RaftStoreHandle,
+    /// Origin line of the cluster's custody log.
+    pub origin: String,
+    /// Source of request IDs.
+    pub entropy: Arc<dyn Entropy>,
+    /// The key that new members receive.
+    pub backup_key: BackupKey,
 }
 
 impl RaftHandler {
-    /// Serves `store`. `origin` is the origin line of the cluster's custody log.
-    #[must_use]
-    pub fn new(
-        store: RaftStoreHandle,
-        origin: String,
-        entropy: Arc<dyn Entropy>,
-        backup_key: BackupKey,
-    ) -> Self {
-        Self { store, origin, entropy, backup_key }
+    /// Changes the phase of this handler and its clones.
+    pub fn enter(&self, phase: RaftPhase) {
+        *self.0.write() = phase;
+    }
+
+    fn store(&self) -> Result<RaftStoreHandle, Status> {
+        match &*self.0.read() {
+            RaftPhase::Replicating(store) | RaftPhase::Admitting(Admission { store, .. }) => {
+                Ok(store.clone())
+            }
+            RaftPhase::Starting | RaftPhase::Empty(_) => Err(starting()),
+        }
     }
 
     /// Returns the service for a tonic router.
@@ -55,6 +84,44 @@ impl RaftHandler {
             .max_encoding_message_size(GROUP_MESSAGE_BYTES_MAX);
         // The methods check the revocations, because a stream outlasts them.
         Authorized::new(server, Arc::default)
+    }
+}
+
+fn starting() -> Status {
+    WireError::new(
+        custos_core::ErrorKind::Unavailable,
+        "the member is starting, or waits for a majority",
+    )
+    .into()
+}
+
+impl Admission {
+    /// Takes the member with this name and endpoint out of the Raft group, if it has lost its data.
+    /// It has forgotten its votes, so it must not return under its ID.
+    async fn remove_predecessor(
+        &self,
+        token: [u8; 16],
+        name: &str,
+        endpoint: &str,
+    ) -> Result<(), LedgerError> {
+        let recorded = self.store.read(ListLedgerMembers).await?;
+        let old = recorded.iter().find(|it| {
+            it.state == LedgerMemberState::Admitted && it.name == name && it.endpoint == endpoint
+        });
+        let Some(old) = old.filter(|_| recorded.iter().all(|it| it.token != token)) else {
+            return Ok(());
+        };
+        if self.store.members().await?.iter().any(|it| it.id == old.id && it.report.is_some()) {
+            let reason = format!("member {} {name:?} still responds at {endpoint}", old.id);
+            return Err(
+                Rejection::new(RejectionCode::AlreadyExists, Rule::I6, "name", reason).into()
+            );
+        }
+        // A missing quorum can return, so the caller must retry.
+        let removed = self.store.remove_member(old.id).await;
+        removed.map_err(|error| LedgerError::Unavailable { reason: error.to_string() })?;
+        info!(id = %old.id, name, "replacing a member that has lost its data");
+        Ok(())
     }
 
     async fn admit(
@@ -72,6 +139,7 @@ impl RaftHandler {
             let reason = format!("is {} bytes; must be 16", given.len());
             Rejection::new(RejectionCode::InvalidValue, Rule::R14, "token", reason)
         })?;
+        self.remove_predecessor(token, &name, &endpoint).await?;
         let envelope = Envelope {
             request_id: self.entropy.array(),
             actor: Actor { name: node.name, ..Actor::system() },
@@ -90,7 +158,13 @@ impl RaftHandler {
         let origin = self.origin.clone();
         // A member gets the whole ledger anyway.
         let backup_key = [&self.backup_key.id[..], &self.backup_key.secret[..]].concat();
-        Ok(JoinResponse { origin, id: id.0, members: members.collect(), backup_key })
+        Ok(JoinResponse {
+            origin,
+            id: id.0,
+            members: members.collect(),
+            backup_key,
+            configured_members: Vec::new(),
+        })
     }
 }
 
@@ -100,7 +174,7 @@ impl RaftService for RaftHandler {
 
     async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
         let sender = Sender::of(&request)?;
-        let body = sender.deliver(&self.store, request.into_inner().body).await;
+        let body = sender.deliver(&self.store()?, request.into_inner().body).await;
         let body = body.map_err(|fault| status_of(&fault))?;
         Ok(Response::new(CallResponse { body }))
     }
@@ -110,14 +184,29 @@ impl RaftService for RaftHandler {
         request: Request<Streaming<ExchangeRequest>>,
     ) -> Result<Response<Self::ExchangeStream>, Status> {
         let sender = Sender::of(&request)?.into();
-        Ok(Response::new(responses(self.store.clone(), sender, request.into_inner()).boxed()))
+        Ok(Response::new(responses(self.store()?, sender, request.into_inner()).boxed()))
     }
 
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let node = node_of(request.extensions(), &[NodeRole::Ledger])?;
-        self.store.wait_until_current().await.map_err(|error| ledger_error_to_status(&error))?;
-        check_not_revoked(request.extensions(), &self.store.revocations())?;
-        let joined = self.admit(node, request.into_inner()).await;
+        let phase = self.0.read().clone();
+        let member = match phase {
+            RaftPhase::Admitting(member) => member,
+            RaftPhase::Empty(configured_members) => {
+                return Ok(Response::new(JoinResponse {
+                    configured_members,
+                    ..Default::default()
+                }));
+            }
+            RaftPhase::Starting | RaftPhase::Replicating(_) => return Err(starting()),
+        };
+        member.store.wait_until_current().await.map_err(|_| {
+            let message = "the member has data, but reaches no majority; if the others have lost \
+                           theirs, restore a backup";
+            WireError::new(custos_core::ErrorKind::Unavailable, message)
+        })?;
+        check_not_revoked(request.extensions(), &member.store.revocations())?;
+        let joined = member.admit(node, request.into_inner()).await;
         Ok(Response::new(joined.map_err(|error| ledger_error_to_status(&error))?))
     }
 }

@@ -13,11 +13,11 @@ use custos_wire::{
 };
 use parking_lot::RwLock;
 use tokio::time::Instant;
-use tonic::{Request, Status, transport::Channel};
+use tonic::{Request, Status};
 
 use crate::{
     Channels, PeerError,
-    channels::{Call, CallError, Peer},
+    channels::{Call, CallError, Channel, Peer},
     limits::{GROUP_MESSAGE_BYTES_MAX, STATUS_DEADLINE},
     raft_stream::RaftStream,
 };
@@ -33,7 +33,15 @@ pub struct RaftTransport {
 /// By endpoint and lane. Streams of removed members are kept because there are few.
 type Streams = HashMap<(String, PeerLane), Arc<RaftStream>>;
 
-/// Response to a process that joins the Raft group.
+/// Response to a process that asks to join the Raft group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum JoinReply {
+    Joined(Joined),
+    /// The called process belongs to no group either. Its configuration has these members.
+    Empty(Vec<String>),
+}
+
+/// The membership of a process that has joined.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Joined {
     pub origin: String,
@@ -71,7 +79,7 @@ impl RaftTransport {
         token: [u8; 16],
         name: &str,
         endpoint: &str,
-    ) -> Result<Joined, PeerError> {
+    ) -> Result<JoinReply, PeerError> {
         let peer = self.channels.peer(member)?;
         let limit = STATUS_DEADLINE * 4;
         let mut request = Request::new(JoinRequest {
@@ -84,14 +92,17 @@ impl RaftTransport {
             Ok(client(channel).join(request).await?.into_inner())
         });
         let response = response.await.map_err(|error| peer.error(error))?;
-        let JoinResponse { origin, id, members, backup_key } = response;
+        let JoinResponse { origin, id, members, backup_key, configured_members } = response;
+        if !configured_members.is_empty() {
+            return Ok(JoinReply::Empty(configured_members));
+        }
         let members = members.into_iter().map(|JoinedMember { id, endpoint, name }| RaftPeer {
             id: LedgerMemberId(id),
             name,
             endpoint,
         });
         let members = members.collect();
-        Ok(Joined { origin, id: LedgerMemberId(id), members, backup_key })
+        Ok(JoinReply::Joined(Joined { origin, id: LedgerMemberId(id), members, backup_key }))
     }
 }
 

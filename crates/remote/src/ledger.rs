@@ -25,11 +25,11 @@ use custos_wire::{
 use futures::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep_until};
 use tokio_stream::{Stream, StreamExt};
-use tonic::{Request, Status, transport::Channel};
+use tonic::{Request, Status};
 
 use crate::{
     Channels, PeerError,
-    channels::{Call, CallError, Peer, RpcError},
+    channels::{Call, CallError, Channel, Peer, RpcError},
     failure::ledger_error_from_status,
     jitter,
     limits::{
@@ -224,7 +224,7 @@ impl RemoteLedger {
         let mut maybe_executed = None;
         let mut pauses = LEDGER_PAUSES.build();
         loop {
-            let mut unavailable = Vec::new();
+            let (mut unavailable, mut foreign) = (Vec::new(), 0);
             let first = match deadlines.first {
                 First::Preferred => self.preferred.load(Ordering::Relaxed),
                 First::Configured => 0,
@@ -250,6 +250,14 @@ impl RemoteLedger {
                     // An earlier attempt may have been accepted.
                     full @ LedgerError::QueueFull { .. } if maybe_executed.is_some() => {
                         unavailable.push(full.to_string());
+                    }
+                    // The other endpoints can still belong to the cluster of this process.
+                    LedgerError::Rejected(it)
+                        if it.field == "origin"
+                            && (foreign + 1 < self.members.len() || maybe_executed.is_some()) =>
+                    {
+                        foreign += 1;
+                        unavailable.push(format!("{}: {it}", peer.endpoint()));
                     }
                     decided => return Err(decided),
                 }

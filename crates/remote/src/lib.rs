@@ -25,10 +25,10 @@ pub mod payload;
 mod raft_stream;
 mod shard_store;
 
-pub use channels::{Channels, PeerTls};
+pub use channels::{Channels, PeerTls, code_name};
 pub use cluster::{ClusterOptions, ClusterPeers, NodeClient};
 pub use error::PeerError;
-pub use group::{Joined, RaftTransport};
+pub use group::{JoinReply, Joined, RaftTransport};
 pub use identity::{Caller, actor_of, check_not_revoked, node_of, nodes_in};
 pub use ledger::{BackupParts, RemoteLedger, RemoteLedgerOptions};
 pub use shard_store::{Deadlines, RemoteShardStore};

@@ -14,7 +14,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
 use crate::{
-    channels::{Call, Peer},
+    channels::{Call, Peer, TlsVersion},
     group::{client, fault_of},
     limits::GROUP_CALLS_MAX,
 };
@@ -36,6 +36,7 @@ struct Open {
     outgoing: mpsc::Sender<ExchangeRequest>,
     replies: Arc<Replies>,
     reader: AbortHandle,
+    tls: TlsVersion,
 }
 
 impl Drop for Open {
@@ -91,6 +92,7 @@ impl RaftStream {
         if let Some(open) = self.usable() {
             return Ok(open);
         }
+        let tls = self.peer.tls_version();
         let (outgoing, requests) = mpsc::channel(GROUP_CALLS_MAX);
         let responses = self.peer.call(Call::Control(deadline), |channel| async move {
             Ok(client(channel).exchange(ReceiverStream::new(requests)).await?.into_inner())
@@ -99,13 +101,15 @@ impl RaftStream {
         let replies = Arc::new(Replies { waiting: Mutex::new(Some(Waiting::default())) });
         let endpoint = self.peer.endpoint().to_owned();
         let reader = tokio::spawn(read(responses, Arc::clone(&replies), endpoint)).abort_handle();
-        let open = Arc::new(Open { outgoing, replies, reader });
+        let open = Arc::new(Open { outgoing, replies, reader, tls });
         *self.open.lock() = Some(Arc::clone(&open));
         Ok(open)
     }
 
     fn usable(&self) -> Option<Arc<Open>> {
-        self.open.lock().clone().filter(|open| !open.outgoing.is_closed() && open.replies.is_open())
+        self.open.lock().clone().filter(|open| {
+            !open.outgoing.is_closed() && open.replies.is_open() && open.tls.is_current()
+        })
     }
 
     /// Closes the call. The next message opens another one.

@@ -2,11 +2,14 @@
 
 use std::{net::SocketAddr, path::PathBuf};
 
-use clap::{Args, Parser, Subcommand};
+use clap::{
+    Args, Parser, Subcommand, ValueEnum,
+    builder::{PossibleValuesParser, TypedValueParser},
+};
 use clap_complete::Shell;
-use custos_core::ErasureProfile;
+use custos_core::{ErasureProfile, NodeRole, Role};
 
-use crate::config::LogFormat;
+use crate::{authority::LEAF_VALID_DAYS, config::LogFormat};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -39,7 +42,7 @@ rejected with exit code 5, and the data directory stays empty.
 
 The restored process is a new ledger member and the only one; the ledger retires all others. Start
 it with `custosd run`, let the other members join with empty data directories, then restart storage
-nodes and gateways. Evidence that was uploaded after the backup is missing. deploy/README.md
+nodes and gateways. Evidence that was uploaded after the backup is missing. docs/operations.md
 describes all steps.
 
 For a bucket, set AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
@@ -59,7 +62,26 @@ for.
 
 The first start (no custosd.json in the data directory) creates the disks, the ledger and, if the
 cluster has none, the key file. Later, a missing disk is reported and skipped, and a missing ledger
-or key file stops the start.";
+or key file stops the start.
+
+Strings in the file can have ${NAME} or ${NAME:-default} from the environment. Renewed certificates
+are used without a restart. The metrics port also serves /livez and /readyz.";
+
+const KEY_NOTES: &str = "\
+Examples:
+  custosd key new keys/gateway-key
+  custosd key new keys/backup-key --kind backup
+
+An existing file is never replaced.";
+
+const CERTIFICATE_NOTES: &str = "\
+Examples:
+  custosd certificate authority --dir keys
+  custosd certificate node store-1 --dir keys --role storage --host store-1.evidence.example
+  custosd certificate client station-07 --dir keys --role station --endpoint https://custos-1:7400
+
+Each command writes NAME.pem and NAME.key.pem. The key of the authority, ca.key.pem, permits
+everything: keep the directory away from the servers.";
 
 /// The server of Custos, a distributed, write-once store for video evidence.
 #[derive(Debug, Parser)]
@@ -84,6 +106,12 @@ pub(crate) enum Command {
     /// Work with a configuration file
     #[command(subcommand)]
     Config(ConfigCommand),
+    /// Create encryption keys
+    #[command(subcommand)]
+    Key(KeyCommand),
+    /// Create a certificate authority, and issue certificates with it
+    #[command(subcommand, after_help = CERTIFICATE_NOTES)]
+    Certificate(CertificateCommand),
     /// Print shell completions
     Completions {
         /// Shell
@@ -112,8 +140,8 @@ pub(crate) struct DevArgs {
     /// Format of the log on stderr
     #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
     pub(crate) log_format: LogFormat,
-    /// Export spans to this OTLP gRPC collector, such as http://127.0.0.1:4317
-    #[arg(long, value_name = "URL", env = "OTEL_EXPORTER_OTLP_ENDPOINT")]
+    /// Export spans and metrics to this OTLP gRPC collector, such as http://127.0.0.1:4317
+    #[arg(long, value_name = "URL")]
     pub(crate) otlp: Option<String>,
 }
 
@@ -154,6 +182,94 @@ pub(crate) enum ConfigCommand {
         /// Configuration file (TOML)
         file: PathBuf,
     },
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum KeyCommand {
+    /// Create a key file
+    #[command(after_help = KEY_NOTES)]
+    New {
+        /// File to create
+        file: PathBuf,
+        /// Use of the key
+        #[arg(long, value_enum, default_value = "gateway")]
+        kind: KeyKind,
+    },
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum KeyKind {
+    /// The key-encryption key, for `key_file` of all gateways
+    Gateway,
+    /// The backup key, for `backup_key_file` of all ledger members
+    Backup,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum CertificateCommand {
+    /// Create an authority that is valid for ten years
+    #[command(after_help = CERTIFICATE_NOTES)]
+    Authority {
+        /// Directory for its files; created if it does not exist
+        #[arg(long)]
+        dir: PathBuf,
+    },
+    /// Issue the certificate of a custosd process
+    #[command(after_help = CERTIFICATE_NOTES)]
+    Node {
+        #[command(flatten)]
+        args: IssueArgs,
+        /// Roles of the process, separated by commas
+        #[arg(long = "role", value_name = "ROLE", required = true, value_delimiter = ',', value_parser = node_role())]
+        roles: Vec<NodeRole>,
+        /// DNS names and IP addresses at which others reach it, separated by commas [default: those of
+        /// the renewed certificate, or NAME]
+        #[arg(long = "host", value_name = "HOST", value_delimiter = ',', value_parser = host)]
+        hosts: Vec<String>,
+    },
+    /// Issue the certificate of a person or service, and write its configuration NAME.toml
+    #[command(after_help = CERTIFICATE_NOTES)]
+    Client {
+        #[command(flatten)]
+        args: IssueArgs,
+        /// Role of the person or service
+        #[arg(long, value_parser = client_role())]
+        role: Role,
+        /// Address of the gateways, such as https://evidence.example:7400
+        #[arg(long, value_name = "URL")]
+        endpoint: String,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct IssueArgs {
+    /// Name of the node, person or service
+    pub(crate) name: String,
+    /// Directory of the authority, and for the new files
+    #[arg(long)]
+    pub(crate) dir: PathBuf,
+    /// Days of validity
+    #[arg(long, default_value_t = LEAF_VALID_DAYS, value_parser = clap::value_parser!(u32).range(1..=3650))]
+    pub(crate) days: u32,
+    /// Replace the certificate and key of this name
+    #[arg(long)]
+    pub(crate) renew: bool,
+}
+
+fn node_role() -> impl TypedValueParser<Value = NodeRole> {
+    let names = PossibleValuesParser::new(NodeRole::ALL.iter().map(|role| role.name()));
+    names.map(|name| NodeRole::from_name(&name).expect("a possible value"))
+}
+
+fn client_role() -> impl TypedValueParser<Value = Role> {
+    let roles = Role::ALL.iter().filter(|role| **role != Role::System);
+    let names = PossibleValuesParser::new(roles.map(|role| role.name()));
+    names.map(|name| Role::from_name(&name).expect("a possible value"))
+}
+
+fn host(text: &str) -> Result<String, &'static str> {
+    let name = rustls::pki_types::ServerName::try_from(text);
+    name.map(|_| text.to_owned()).map_err(|_| "must be a DNS name or an IP address, without a port")
 }
 
 #[cfg(test)]

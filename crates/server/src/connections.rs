@@ -16,7 +16,7 @@ use tokio::{
     net::{TcpListener, TcpStream},
     sync::mpsc,
 };
-use tokio_rustls::{TlsAcceptor, server::TlsStream};
+use tokio_rustls::server::TlsStream;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::Connected;
 
@@ -24,6 +24,7 @@ use crate::{
     message_budget::Account,
     quota::{Claim, Exceeded, Quota},
     strangers::Strangers,
+    tls::Certificates,
 };
 
 /// Open connections of nodes of the cluster. No client can use them up.
@@ -44,19 +45,23 @@ const BUFFER_BYTES_PER_CALLER_MAX: usize = 512 << 20;
 /// Returns the connections of clients with a valid certificate. Never ends.
 pub(crate) fn accept(
     listener: TcpListener,
-    tls: TlsAcceptor,
+    tls: Arc<Certificates>,
 ) -> impl Stream<Item = io::Result<Connection>> {
     let (ready, connections) = mpsc::channel(1);
     tokio::spawn(run(listener, tls, ready));
     ReceiverStream::new(connections)
 }
 
-async fn run(listener: TcpListener, tls: TlsAcceptor, ready: mpsc::Sender<io::Result<Connection>>) {
+async fn run(
+    listener: TcpListener,
+    tls: Arc<Certificates>,
+    ready: mpsc::Sender<io::Result<Connection>>,
+) {
     let limits = Limits::new();
     let mut handshakes = Strangers::new(listener);
     loop {
         let (address, stream) = tokio::select! {
-            finished = handshakes.next(|stream| tls.accept(stream)) => finished,
+            finished = handshakes.next(|stream| tls.acceptor().accept(stream)) => finished,
             () = ready.closed() => return,
         };
         let Ok(stream) = stream else { continue };

@@ -12,12 +12,11 @@ use custos_wire::internal_v1::{
 use tonic::transport::Server;
 use tonic_health::{ServingStatus, server::HealthReporter};
 use tower_layer::{Identity, Stack};
-use tracing::info_span;
 
-use crate::{ServerError, message_budget::MessageBudget};
+use crate::{ServerError, message_budget::MessageBudget, metrics::CallMetrics};
 
 type Layers = Stack<MessageBudget, Identity>;
-pub(crate) type Router = tonic::transport::server::Router<Layers>;
+pub(crate) type Router = tonic::transport::server::Router<Stack<CallMetrics, Layers>>;
 
 /// HTTP/2 flow-control window of a stream.
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;
@@ -40,12 +39,13 @@ pub(crate) struct Services {
 
 impl Services {
     /// Starts with the health service and reflection.
-    pub(crate) fn new(has_gateway: bool) -> Result<Self, ServerError> {
+    pub(crate) fn new(has_gateway: bool, calls: CallMetrics) -> Result<Self, ServerError> {
         let (health, health_service) = tonic_health::server::health_reporter();
         // Many clients still use the older version of the reflection protocol.
         let newer = reflection(has_gateway).build_v1().map_err(ServerError::internal)?;
         let older = reflection(has_gateway).build_v1alpha().map_err(ServerError::internal)?;
-        let router = server().add_service(health_service).add_service(newer).add_service(older);
+        let router =
+            server().layer(calls).add_service(health_service).add_service(newer).add_service(older);
         Ok(Self { router, health })
     }
 
@@ -87,7 +87,6 @@ pub(crate) fn server() -> Server<Layers> {
         .concurrency_limit_per_connection(STREAMS_PER_CONNECTION_MAX as usize)
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .trace_fn(|request| info_span!("rpc", path = %request.uri().path()))
         .layer(MessageBudget)
 }
 

@@ -33,7 +33,7 @@ pub(crate) async fn initialize(
     let is_retryable = |error: &LedgerError| {
         matches!(error, LedgerError::Unavailable { .. }) && ledger.status().is_some()
     };
-    let members = "the other members of the ledger's group";
+    let members = "a majority of the ledger's members with their data";
     wait_for(members, || ledger.wait_until_current(), is_retryable).await?;
     if stage == Stage::FirstStart {
         // A repeated `InitCluster`, after an interrupted first start, changes nothing.

@@ -9,6 +9,7 @@
 // The future of a start contains the futures of all roles.
 #![recursion_limit = "256"]
 
+mod authority;
 mod cli;
 mod clock;
 mod config;
@@ -30,8 +31,10 @@ mod message_budget;
 mod metrics;
 mod node_admin;
 mod node_peers;
+mod provisioning;
 mod quota;
 mod raft_start;
+mod readiness;
 mod restore;
 mod roles;
 mod server;
@@ -45,7 +48,6 @@ mod waiting;
 mod wiring;
 
 use std::{
-    env,
     io::{self, Write},
     num::NonZero,
     process::ExitCode,
@@ -60,12 +62,13 @@ use custos_ports::{Clock, Entropy};
 use tokio::runtime::{self, Runtime};
 
 use crate::{
-    cli::{Cli, Command, ConfigCommand, RunArgs},
+    cli::{Cli, Command, ConfigCommand, KeyCommand, RunArgs},
     clock::SystemClock,
     config::{LogOptions, Process, ServerConfig},
     data_dir::{DataDir, ForeignFiles, Identity},
     entropy::SystemEntropy,
     error::ServerError,
+    metrics::MetricsPage,
     server::Server,
     shutdown::StopSignals,
     sockets::Sockets,
@@ -77,7 +80,6 @@ use crate::{
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-const OTLP_VARIABLE: &str = "OTEL_EXPORTER_OTLP_ENDPOINT";
 /// Threads for blocking reads. Each disk has a lower limit.
 const BLOCKING_THREADS_MAX: usize = 256;
 /// Longest wait for aborted tasks when the process ends.
@@ -106,8 +108,7 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
         Command::Run(RunArgs { config }) => {
             let Process { server, log, telemetry } = config::load(&config)?;
             let data_dir = DataDir::lock(&server.data_dir, ForeignFiles::Allow)?;
-            let collector = telemetry.otlp_endpoint.or_else(|| env::var(OTLP_VARIABLE).ok());
-            serve(server, data_dir, None, &log, collector)
+            serve(server, data_dir, None, &log, telemetry.otlp_endpoint)
         }
         Command::Restore(args) => {
             tls::install_crypto_provider();
@@ -121,6 +122,8 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
             }
             print(&config::effective(&process))
         }
+        Command::Key(KeyCommand::New { file, kind }) => print(&provisioning::new_key(kind, &file)?),
+        Command::Certificate(command) => print(&provisioning::new_certificate(command)?),
         Command::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "custosd", &mut script);
@@ -159,13 +162,17 @@ fn serve(
     sockets::raise_file_limit();
     let result = runtime.block_on(async {
         let mut signals = StopSignals::catch()?;
+        let page = Arc::new(MetricsPage::new(data_dir.path().into(), SystemClock::default().now()));
+        if telemetry.exports_metrics() {
+            tokio::spawn(metrics::export(page.clone()));
+        }
         let server = tokio::select! {
             biased;
             signal = signals.next() => {
                 tracing::info!(signal, "stopping during the start");
                 return Ok(());
             }
-            server = start(config, data_dir, days_ahead) => server?,
+            server = start(config, data_dir, days_ahead, page) => server?,
         };
         let stop = async {
             let signal = signals.next().await;
@@ -184,6 +191,7 @@ async fn start(
     config: ServerConfig,
     data_dir: DataDir,
     days_ahead: Option<u32>,
+    page: Arc<MetricsPage>,
 ) -> Result<Server, ServerError> {
     if let Some(days @ 1..) = days_ahead {
         tracing::warn!(days, "the clock of the cluster runs ahead of the system clock");
@@ -192,7 +200,10 @@ async fn start(
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let raft = config.ledger.as_ref().and_then(|ledger| ledger.raft.as_ref());
     let raft = raft.map(|raft| raft.listen);
-    let sockets = Sockets::bind(config.listen, config.metrics_listen, raft).await?;
+    let mut sockets = Sockets::bind(config.listen, config.metrics_listen, raft).await?;
+    if let Some(listener) = sockets.metrics.take() {
+        tokio::spawn(metrics::serve(listener, page.clone()));
+    }
     if days_ahead.is_none() {
         tls::check_identity(&config)?;
     }
@@ -205,7 +216,7 @@ async fn start(
         }
         None => None,
     };
-    let deps = ServerDeps { clock, entropy, data_dir, sockets, authority };
+    let deps = ServerDeps { clock, entropy, data_dir, sockets, authority, page };
     wiring::build(config, identity, deps).await
 }
 

@@ -1,23 +1,28 @@
 //! Makes the ledger of this process a member of its Raft group, and serves the other members.
 
-use std::{path::Path, sync::Arc};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 use custos_core::{ErrorKind, LedgerMember, LedgerMemberId};
 use custos_ledger::Command;
-use custos_ledger_node::RaftHandler;
+use custos_ledger_node::{RaftHandler, RaftPhase};
 use custos_ports::{Entropy, Ledger, LedgerError, RaftPeer};
 use custos_raftstore::{Beginning, RaftOptions, RaftStoreHandle};
-use custos_remote::{Channels, Joined, PeerError, RaftTransport};
+use custos_remote::{Channels, JoinReply, Joined, PeerError, RaftTransport};
 use data_encoding::HEXLOWER;
 use tokio::net::TcpListener;
 
 use crate::{
     ServerError,
-    config::{RaftConfig, TlsFiles},
+    config::{DiskConfig, RaftConfig, ServerConfig},
     connections::accept,
+    data_dir::LEDGER_DIR,
     durable_file::{self, Readers},
     entropy::system_envelope,
-    grpc, tls,
+    grpc,
+    tls::Certificates,
     waiting::wait_for,
 };
 
@@ -44,22 +49,67 @@ impl Member {
         Ok(Self { config: config.clone(), token, transport: RaftTransport::new(channels) })
     }
 
-    /// Waits until a configured member adds this process to the group.
-    pub(crate) async fn join(&self) -> Result<Joined, ServerError> {
-        let RaftConfig { name, endpoint, join, .. } = &self.config;
-        let mut members = join.iter().cycle();
-        let attempt = || {
-            let member = members.next().expect("the configuration names a member");
-            self.transport.join(member, self.token, name, endpoint)
-        };
-        let group = format!("the ledger's group at {}", join.join(", "));
-        let joined = wait_for(group, attempt, |error| !is_rejected(error)).await;
-        let joined = joined.map_err(|error| {
-            let message = format!("the ledger's group rejects this process: {error}");
-            ServerError::new(error.kind(), message)
-        })?;
-        tracing::info!(id = %joined.id, origin = joined.origin, "joined the ledger's group");
+    /// Waits until a configured member adds this process to the group. Returns `None` if this process
+    /// must found the group instead (ADR 20).
+    pub(crate) async fn join(
+        &self,
+        config: &ServerConfig,
+        service: &RaftHandler,
+    ) -> Result<Option<Joined>, ServerError> {
+        let data = earlier_data(config);
+        if data.is_none() {
+            service.enter(RaftPhase::Empty(self.config.members.clone()));
+        }
+        let is_retryable = |error: &ServerError| error.kind().is_retryable();
+        let joined =
+            wait_for("the ledger's group", || self.try_join(data.as_deref()), is_retryable).await?;
+        service.enter(RaftPhase::Starting);
+        match &joined {
+            Some(Joined { id, origin, .. }) => {
+                tracing::info!(%id, origin, "joined the ledger's group")
+            }
+            None => tracing::info!("all members are empty: founding a new cluster"),
+        }
         Ok(joined)
+    }
+
+    /// Asks each of the other members once.
+    async fn try_join(&self, data: Option<&Path>) -> Result<Option<Joined>, ServerError> {
+        let RaftConfig { name, endpoint, members, .. } = &self.config;
+        let mut obstacles = Vec::new();
+        for member in self.config.other_members() {
+            match self.transport.join(member, self.token, name, endpoint).await {
+                Ok(JoinReply::Joined(joined)) => return Ok(Some(joined)),
+                Ok(JoinReply::Empty(theirs)) if theirs == *members => {}
+                // Different lists could have different founders.
+                Ok(JoinReply::Empty(theirs)) => {
+                    obstacles.push(format!("{member} has other raft.members: {theirs:?}"))
+                }
+                Err(error) if is_rejected(&error) => {
+                    let message = format!("the ledger's group rejects this process: {error}");
+                    return Err(ServerError::new(error.kind(), message));
+                }
+                Err(error) => obstacles.push(error.to_string()),
+            }
+        }
+        if let Some(path) = data {
+            obstacles.push(format!(
+                "no new cluster is founded, because {} has data of one; if all members have lost \
+                 the ledger, restore a backup",
+                path.display()
+            ));
+        }
+        let reason = if !obstacles.is_empty() {
+            obstacles.join("; ")
+        } else if members[0] != *endpoint {
+            format!(
+                "all members are empty, and the one with raft.endpoint {} founds the cluster",
+                members[0]
+            )
+        } else {
+            return Ok(None);
+        };
+        Err(ServerError::new(ErrorKind::Unavailable, reason))
     }
 
     /// Returns the Raft options of the ledger's store.
@@ -83,7 +133,11 @@ impl Member {
     ) -> Result<(), ServerError> {
         let RaftConfig { name, endpoint, .. } = self.config.clone();
         let command = Command::AdmitLedgerMember { token: self.token, name, endpoint };
-        let outcome = ledger.submit(system_envelope(command, entropy)).await?;
+        let envelope = system_envelope(command, entropy);
+        let is_retryable =
+            |error: &LedgerError| error.kind().is_retryable() && ledger.status().is_some();
+        let submit = || ledger.submit(envelope.clone());
+        let outcome = wait_for("the ledger to record this member", submit, is_retryable).await?;
         let recorded = LedgerMember::try_from(outcome).map_err(LedgerError::from)?.id;
         if recorded != own {
             let message = format!(
@@ -95,6 +149,16 @@ impl Member {
         }
         Ok(())
     }
+}
+
+/// Returns the ledger of an interrupted join, or a disk of this process that has been in service.
+fn earlier_data(config: &ServerConfig) -> Option<PathBuf> {
+    let disks = config.storage.iter().flat_map(|storage| &storage.disks);
+    let extents = disks.filter_map(|disk| match disk {
+        DiskConfig::Directory { path, .. } => Some(path.join("extents")),
+        DiskConfig::Bucket(_) => None,
+    });
+    extents.chain([config.data_dir.join(LEDGER_DIR)]).find(|path| path.exists())
 }
 
 /// Asks for a vote until this member has one or is rejected.
@@ -119,18 +183,11 @@ fn is_rejected(error: &PeerError) -> bool {
 }
 
 /// Serves the ledger's store to the other members.
-pub(crate) fn serve(
-    files: &TlsFiles,
-    listener: TcpListener,
-    service: RaftHandler,
-) -> Result<impl Future<Output = ()> + Send + 'static, ServerError> {
-    let tls = tls::acceptor(files)?;
+pub(crate) async fn serve(tls: Arc<Certificates>, listener: TcpListener, service: RaftHandler) {
     let router = grpc::server().add_service(service.into_server());
-    Ok(async move {
-        if let Err(error) = router.serve_with_incoming(accept(listener, tls)).await {
-            tracing::error!(%error, "the Raft service has stopped");
-        }
-    })
+    if let Err(error) = router.serve_with_incoming(accept(listener, tls)).await {
+        tracing::error!(%error, "the Raft service has stopped");
+    }
 }
 
 fn load_token(path: &Path, entropy: &Arc<dyn Entropy>) -> Result<[u8; 16], ServerError> {

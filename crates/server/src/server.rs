@@ -1,8 +1,11 @@
 use std::{future::pending, net::SocketAddr, sync::Arc, time::Duration};
 
 use custos_core::{ClusterMap, ErasureProfile};
-use tokio::{sync::watch, time::timeout};
-use tokio_rustls::TlsAcceptor;
+use tokio::{
+    sync::watch,
+    time::{sleep, timeout},
+};
+
 use tonic_health::{ServingStatus, server::HealthReporter};
 
 use crate::{
@@ -10,9 +13,11 @@ use crate::{
     connections::accept,
     data_dir::DataDir,
     grpc::Router,
-    metrics::{self, MetricsPage},
+    metrics::{MetricsPage, RoleMetrics},
+    readiness::Part,
     roles::Roles,
     sockets::{Sockets, cannot_listen},
+    tls::Certificates,
 };
 
 /// Time that requests in progress have to finish when a server stops.
@@ -22,7 +27,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECTIONS_WAITING_MAX: u32 = 1024;
 
 /// Condition under which a serving process reports that it is ready.
-pub(crate) enum Readiness {
+pub(crate) enum StartCondition {
     Immediate,
     /// Placement groups of `profile` exist. They are created once enough storage nodes have joined.
     PlacementGroups {
@@ -36,9 +41,10 @@ pub(crate) struct Server {
     pub(crate) router: Router,
     pub(crate) health: HealthReporter,
     pub(crate) sockets: Sockets,
-    pub(crate) tls: TlsAcceptor,
-    pub(crate) page: MetricsPage,
-    pub(crate) readiness: Readiness,
+    pub(crate) tls: Arc<Certificates>,
+    pub(crate) page: Arc<MetricsPage>,
+    pub(crate) shutdown_delay: Duration,
+    pub(crate) started: StartCondition,
     pub(crate) roles: Roles,
     pub(crate) data_dir: DataDir,
 }
@@ -52,18 +58,20 @@ impl Server {
         stop: impl Future<Output = ()>,
         announce: impl FnOnce(SocketAddr) -> Result<(), ServerError>,
     ) -> Result<(), ServerError> {
-        let Self { router, health, sockets, tls, page, readiness, roles, data_dir } = self;
-        let Sockets { api, address, metrics, raft: _ } = sockets;
+        let Self { router, health, sockets, tls, page, shutdown_delay, started, roles, data_dir } =
+            self;
+        let Sockets { api, address, .. } = sockets;
         let api = api.listen(CONNECTIONS_WAITING_MAX);
         let api = api.map_err(|error| cannot_listen(address, &error))?;
         let (draining, _) = watch::channel(false);
         let mut serving =
             tokio::spawn(router.serve_with_incoming_shutdown(accept(api, tls), drained(&draining)));
-        let metrics = metrics.map(|listener| tokio::spawn(metrics::serve(listener, page)));
+
         tracing::info!(%address, "serving");
 
         let announced = async {
-            readiness.wait().await;
+            started.wait().await;
+            page.readiness.set(Part::Process, Ok(()));
             match announce(address) {
                 Ok(()) => pending().await,
                 Err(error) => error,
@@ -77,16 +85,19 @@ impl Server {
                 Err(ServerError::internal(format!("the gRPC server has stopped: {ended:?}")))
             }
         };
+        page.readiness.set(Part::Process, Err("stopping".to_owned()));
         health.set_service_status("", ServingStatus::NotServing).await;
+        if result.is_ok() {
+            // Load balancers send new connections until they notice.
+            sleep(shutdown_delay).await;
+        }
         roles.leave_lead().await;
         draining.send_replace(true);
         if !serving.is_finished() && timeout(DRAIN_TIMEOUT, &mut serving).await.is_err() {
             tracing::warn!(seconds = DRAIN_TIMEOUT.as_secs(), "aborting requests in progress");
             serving.abort();
         }
-        if let Some(metrics) = metrics {
-            metrics.abort();
-        }
+        page.set_roles(RoleMetrics::default());
         roles.close().await;
         tracing::info!("stopped");
         // Only now may another process lock the data directory.
@@ -95,7 +106,7 @@ impl Server {
     }
 }
 
-impl Readiness {
+impl StartCondition {
     async fn wait(self) {
         let Self::PlacementGroups { mut cluster_map, profile } = self else { return };
         // Fails only when the server stops.

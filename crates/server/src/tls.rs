@@ -1,12 +1,16 @@
-use std::{error::Error, path::Path, sync::Arc};
+//! The certificates of a process: checked at the start, and read again when they are renewed.
+
+use std::{error::Error, path::Path, sync::Arc, time::Duration};
 
 use custos_core::{ErrorKind, NodeIdentity, NodeRole, with_causes};
-use custos_remote::{PeerTls, nodes_in};
+use custos_remote::{Channels, PeerTls, nodes_in};
+use parking_lot::RwLock;
 use rustls::{
     RootCertStore,
-    pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
-    server::WebPkiClientVerifier,
+    pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject},
+    server::{WebPkiClientVerifier, danger::ClientCertVerifier},
 };
+use tokio::{sync::watch, task::spawn_blocking, time::sleep};
 use tokio_rustls::TlsAcceptor;
 use x509_parser::prelude::{FromDer, Pem, X509Certificate};
 
@@ -14,7 +18,98 @@ use crate::{
     ServerError,
     config::{ServerConfig, TlsFiles},
     durable_file,
+    metrics::CertificateMetrics,
 };
+
+/// Interval at which the files are read. Notifications would miss the links that Kubernetes swaps.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
+
+type TlsError = Box<dyn Error + Send + Sync>;
+
+/// The current certificates of this process, for the connections that it accepts and opens.
+pub(crate) struct Certificates {
+    config: ServerConfig,
+    pem: watch::Sender<PeerTls>,
+    acceptor: RwLock<TlsAcceptor>,
+    metrics: CertificateMetrics,
+}
+
+impl Certificates {
+    pub(crate) fn load(
+        config: &ServerConfig,
+        metrics: CertificateMetrics,
+    ) -> Result<Arc<Self>, ServerError> {
+        let pem = peer_tls(&config.tls)?;
+        let acceptor = RwLock::new(acceptor(&config.tls, &pem)?);
+        if let Err(error) = verify(&pem) {
+            tracing::warn!(%error, "other processes will probably reject the certificate of this one");
+        }
+        report_expiry(&metrics, &pem);
+        Ok(Arc::new(Self {
+            config: config.clone(),
+            pem: watch::Sender::new(pem),
+            acceptor,
+            metrics,
+        }))
+    }
+
+    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+        self.acceptor.read().clone()
+    }
+
+    /// Returns new, separate connections to other processes.
+    pub(crate) fn channels(&self) -> Channels {
+        Channels::renewing(self.pem.subscribe())
+    }
+
+    /// Uses changed files as soon as they are valid. Never returns.
+    pub(crate) async fn follow_renewals(self: Arc<Self>) {
+        let mut logged = None;
+        loop {
+            sleep(RELOAD_INTERVAL).await;
+            let certificates = self.clone();
+            let Ok(reloaded) = spawn_blocking(move || certificates.reload()).await else {
+                continue;
+            };
+            let error = reloaded.err().map(|error| error.to_string());
+            // The error for an expired certificate has the current time.
+            let reason = error.as_ref().map(|it| it.replace(char::is_numeric, ""));
+            if reason.is_some() && reason != logged {
+                tracing::warn!(error, "keeping the previous certificates");
+            }
+            self.metrics.rejected.set(error.is_some().into());
+            logged = reason;
+        }
+    }
+
+    fn reload(&self) -> Result<(), ServerError> {
+        let files = &self.config.tls;
+        let pem = peer_tls(files)?;
+        if pem == *self.pem.borrow() {
+            return Ok(());
+        }
+        check_identity_in(&self.config, &pem.certificate_pem)?;
+        verify(&pem).map_err(|error| invalid(files, &error))?;
+        check_hosts(&self.config, &pem).map_err(|error| invalid(files, &error))?;
+        *self.acceptor.write() = acceptor(files, &pem)?;
+        report_expiry(&self.metrics, &pem);
+        self.pem.send_replace(pem);
+        tracing::info!("certificates reloaded");
+        Ok(())
+    }
+}
+
+/// A chain is valid until any of its certificates expires.
+/// Of several authorities, the newest replaces the others.
+fn report_expiry(metrics: &CertificateMetrics, pem: &PeerTls) {
+    let ends = |pem: &str| {
+        certificates(pem).unwrap_or_default().into_iter().filter_map(|der| {
+            Some(X509Certificate::from_der(&der).ok()?.1.validity().not_after.timestamp())
+        })
+    };
+    metrics.set_expiry("node", ends(&pem.certificate_pem).min());
+    metrics.set_expiry("authority", ends(&pem.ca_pem).max());
+}
 
 /// Selects aws-lc-rs for all TLS connections of this process.
 pub(crate) fn install_crypto_provider() {
@@ -23,38 +118,68 @@ pub(crate) fn install_crypto_provider() {
 }
 
 /// Requires client certificates that the cluster's authority signed.
-pub(crate) fn acceptor(files: &TlsFiles) -> Result<TlsAcceptor, ServerError> {
-    server_config(&peer_tls(files)?).map(|config| Arc::new(config).into()).map_err(|error| {
-        let TlsFiles { ca, certificate, key } = files;
-        let message = format!(
-            "cannot set up TLS with {}, {} and {}: {}",
-            ca.display(),
-            certificate.display(),
-            key.display(),
-            with_causes(&*error)
-        );
-        ServerError::new(ErrorKind::Invalid, message)
-    })
+fn acceptor(files: &TlsFiles, pem: &PeerTls) -> Result<TlsAcceptor, ServerError> {
+    server_config(pem).map(|config| Arc::new(config).into()).map_err(|error| invalid(files, &error))
 }
 
-fn server_config(tls: &PeerTls) -> Result<rustls::ServerConfig, Box<dyn Error + Send + Sync>> {
-    let certificates =
-        |pem: &str| CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>();
+fn invalid(TlsFiles { ca, certificate, key }: &TlsFiles, error: &TlsError) -> ServerError {
+    let message = format!(
+        "cannot set up TLS with {}, {} and {}: {}",
+        ca.display(),
+        certificate.display(),
+        key.display(),
+        with_causes(&**error)
+    );
+    ServerError::new(ErrorKind::Invalid, message)
+}
+
+fn certificates(pem: &str) -> Result<Vec<CertificateDer<'static>>, TlsError> {
+    Ok(CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>()?)
+}
+
+fn verifier(tls: &PeerTls) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
     let mut roots = RootCertStore::empty();
     for authority in certificates(&tls.ca_pem)? {
         roots.add(authority)?;
     }
-    let verifier = WebPkiClientVerifier::builder(Arc::new(roots)).build()?;
+    Ok(WebPkiClientVerifier::builder(Arc::new(roots)).build()?)
+}
+
+/// Checks that a process with the same authorities accepts the certificate now.
+fn verify(tls: &PeerTls) -> Result<(), TlsError> {
+    let chain = certificates(&tls.certificate_pem)?;
+    let (own, intermediates) = chain.split_first().ok_or("the certificate is missing")?;
+    verifier(tls)?.verify_client_cert(own, intermediates, UnixTime::now())?;
+    Ok(())
+}
+
+/// Checks that the certificate is for the endpoints at which other processes reach this one.
+fn check_hosts(config: &ServerConfig, tls: &PeerTls) -> Result<(), TlsError> {
+    let raft = config.ledger.as_ref().and_then(|it| Some(&it.raft.as_ref()?.endpoint));
+    let storage = config.storage.as_ref().and_then(|it| it.endpoint.as_ref());
+    let own = CertificateDer::from_pem_slice(tls.certificate_pem.as_bytes())?;
+    for endpoint in raft.into_iter().chain(storage) {
+        if let Some((host, _)) = endpoint.trim_start_matches("https://").rsplit_once(':') {
+            rustls::client::verify_server_name(
+                &(&own).try_into()?,
+                &host.trim_matches(['[', ']']).try_into()?,
+            )?;
+        }
+    }
+    Ok(())
+}
+
+fn server_config(tls: &PeerTls) -> Result<rustls::ServerConfig, TlsError> {
     let key = PrivateKeyDer::from_pem_slice(tls.key_pem.as_bytes())?;
     let mut config = rustls::ServerConfig::builder()
-        .with_client_cert_verifier(verifier)
+        .with_client_cert_verifier(verifier(tls)?)
         .with_single_cert(certificates(&tls.certificate_pem)?, key)?;
     config.alpn_protocols = vec![b"h2".to_vec()];
     Ok(config)
 }
 
 /// Reads the files with which this process connects to the rest of its cluster.
-pub(crate) fn peer_tls(files: &TlsFiles) -> Result<PeerTls, ServerError> {
+fn peer_tls(files: &TlsFiles) -> Result<PeerTls, ServerError> {
     Ok(PeerTls {
         ca_pem: read(&files.ca)?,
         certificate_pem: read(&files.certificate)?,
@@ -72,8 +197,12 @@ fn read(path: &Path) -> Result<String, ServerError> {
 /// Checks that the certificate of this process names it in each of its roles. Otherwise the rest of
 /// the cluster rejects it.
 pub(crate) fn check_identity(config: &ServerConfig) -> Result<(), ServerError> {
+    check_identity_in(config, &read(&config.tls.certificate)?)
+}
+
+fn check_identity_in(config: &ServerConfig, certificate: &str) -> Result<(), ServerError> {
     let path = &config.tls.certificate;
-    let named = nodes_of(&read(path)?).map_err(|reason| {
+    let named = nodes_of(certificate).map_err(|reason| {
         let message = format!("certificate {} {reason}", path.display());
         ServerError::new(ErrorKind::Invalid, message)
     })?;

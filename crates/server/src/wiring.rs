@@ -1,11 +1,11 @@
 //! Opens the roles of one process and connects them.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use custos_gateway::{
     CertificateAuthority, Gateway, GatewayDeps, GatewayMetrics, GatewayOptions, LedgerAdmin,
 };
-use custos_ledger_node::{Bootstrap, LedgerHandler, RaftAdmin, RaftHandler};
+use custos_ledger_node::{Admission, Bootstrap, LedgerHandler, RaftAdmin, RaftHandler, RaftPhase};
 use custos_ports::{Clock, Cluster, Entropy, Ledger};
 use custos_raftstore::{Beginning, Options, RaftStore};
 use custos_remote::{Channels, ClusterOptions, ClusterPeers, Joined, access::RejectionLog};
@@ -23,14 +23,15 @@ use crate::{
     ledger_start,
     local_disks::LocalDisks,
     local_raft_admin::LocalRaftAdmin,
-    metrics::MetricsPage,
+    metrics::{MetricsPage, RoleMetrics},
     node_admin::ClusterAdmin,
     node_peers::RemoteNodes,
     raft_start,
     roles::Roles,
-    server::{Readiness, Server},
+    server::{Server, StartCondition},
     sockets::Sockets,
-    storage_start, tls,
+    storage_start,
+    tls::Certificates,
     waiting::wait_for,
 };
 
@@ -40,6 +41,7 @@ pub(crate) struct ServerDeps {
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) data_dir: DataDir,
     pub(crate) sockets: Sockets,
+    pub(crate) page: Arc<MetricsPage>,
     /// The certificate authority, if this process runs it.
     pub(crate) authority: Option<Arc<dyn CertificateAuthority>>,
 }
@@ -51,16 +53,28 @@ pub(crate) async fn build(
     identity: Identity,
     mut deps: ServerDeps,
 ) -> Result<Server, ServerError> {
-    let tls = tls::acceptor(&config.tls)?;
-    let services = Services::new(config.gateway.is_some())?;
-    let channels = Channels::new(tls::peer_tls(&config.tls)?);
+    let tls = Certificates::load(&config, deps.page.certificates.clone())?;
+    let services = Services::new(config.gateway.is_some(), deps.page.calls.clone())?;
     let raft_listener = deps.sockets.raft.take();
     let mut roles = Roles::default();
-    let wiring = Wiring { config: &config, deps: &deps, channels };
+    roles.tasks.spawn(tls.clone().follow_renewals());
+    let wiring =
+        Wiring { config: &config, deps: &deps, channels: tls.channels(), tls: tls.clone() };
     match wiring.open(identity, raft_listener, services, &mut roles).await {
-        Ok((Services { router, health }, page, readiness)) => {
-            let ServerDeps { sockets, data_dir, .. } = deps;
-            Ok(Server { router, health, sockets, tls, page, readiness, roles, data_dir })
+        Ok((Services { router, health }, started)) => {
+            let ServerDeps { sockets, data_dir, page, .. } = deps;
+            let shutdown_delay = Duration::from_secs(config.shutdown_delay_seconds.into());
+            Ok(Server {
+                router,
+                health,
+                sockets,
+                tls,
+                page,
+                shutdown_delay,
+                started,
+                roles,
+                data_dir,
+            })
         }
         Err(error) => {
             roles.close().await;
@@ -73,6 +87,7 @@ struct Wiring<'a> {
     config: &'a ServerConfig,
     deps: &'a ServerDeps,
     channels: Channels,
+    tls: Arc<Certificates>,
 }
 
 /// The ledger and the administration of its Raft group, in this process or in others.
@@ -90,7 +105,7 @@ impl Wiring<'_> {
         raft_listener: Option<TcpListener>,
         mut services: Services,
         roles: &mut Roles,
-    ) -> Result<(Services, MetricsPage, Readiness), ServerError> {
+    ) -> Result<(Services, StartCondition), ServerError> {
         let Identity { manifest, kek, stage } = identity;
         let (access, mut manifest) = match &self.config.ledger {
             Some(ledger) => self.open_ledger(ledger, manifest, stage, raft_listener, roles).await?,
@@ -115,10 +130,16 @@ impl Wiring<'_> {
             let mut disks = LocalDisks::new(peers.clone());
             disks.set(storage.stores());
             roles.tasks.spawn(storage.repair());
+            let readiness = self.deps.page.readiness.clone();
+            roles.tasks.spawn(readiness.wait_for_storage(
+                storage.local(),
+                ledger.clone(),
+                peers.clone(),
+            ));
             roles.storage = Some(storage);
             roles.tasks.spawn(disks.follow(changes));
         }
-        let readiness = self.create_placement_groups(&ledger, &peers, roles).await?;
+        let started = self.create_placement_groups(&ledger, &peers, roles).await?;
         let metrics = self.config.gateway.as_ref().map(|_| GatewayMetrics::default());
         if let (Some(config), Some(metrics)) = (&self.config.gateway, &metrics) {
             let entropy = &self.deps.entropy;
@@ -132,18 +153,17 @@ impl Wiring<'_> {
             roles.tasks.spawn(gateway.clone().run_repair_controller());
             services = services.add_gateway(gateway).await;
         }
-        let page = MetricsPage::new(
+        self.deps.page.set_roles(RoleMetrics::new(
             metrics.as_ref(),
             roles.storage.as_ref().map(|storage| storage.local()),
             roles.ledger.clone(),
-            self.deps.clock.now(),
-        );
+        ));
         let ServerConfig { data_dir, ledger, storage, gateway, .. } = self.config;
         tracing::info!(
             origin = %manifest.origin, dir = %data_dir.display(), ledger = ledger.is_some(),
             storage = storage.is_some(), gateway = gateway.is_some(), "all roles are open"
         );
-        Ok((services, page, readiness))
+        Ok((services, started))
     }
 
     /// Opens the ledger of this process, and joins its Raft group if it has one.
@@ -157,13 +177,15 @@ impl Wiring<'_> {
     ) -> Result<(LedgerAccess, Manifest), ServerError> {
         let (data_dir, entropy) = (self.deps.data_dir.path(), &self.deps.entropy);
         let dir = data_dir.join(LEDGER_DIR);
-        let member = match &config.raft {
-            Some(raft) => {
-                let channels = Channels::new(tls::peer_tls(&self.config.tls)?);
-                Some(raft_start::Member::new(raft, data_dir, channels, entropy)?)
-            }
-            None => None,
-        };
+        let member = config
+            .raft
+            .as_ref()
+            .map(|raft| raft_start::Member::new(raft, data_dir, self.tls.channels(), entropy))
+            .transpose()?;
+        let service = RaftHandler::default();
+        if let Some(listener) = listener {
+            roles.tasks.spawn(raft_start::serve(self.tls.clone(), listener, service.clone()));
+        }
         let mut options = Options::new(&dir, self.deps.clock.clone());
         let key_file = backup_key::path(data_dir, Some(config));
         let (mut manifest, beginning, introduced) = match (manifest, &member) {
@@ -171,12 +193,18 @@ impl Wiring<'_> {
                 options.node_id = RaftStore::node_of(&dir)?.unwrap_or(options.node_id);
                 (manifest, Beginning::Founding, Vec::new())
             }
-            (None, Some(member)) => {
-                let Joined { origin, id, members, backup_key } = member.join().await?;
-                backup_key::install_received(&key_file, backup_key)?;
-                options.node_id = id;
-                (Manifest::of_cluster(origin), Beginning::Joining, members)
-            }
+            (None, Some(member)) => match member.join(self.config, &service).await? {
+                Some(Joined { origin, id, members, backup_key }) => {
+                    backup_key::install_received(&key_file, backup_key)?;
+                    options.node_id = id;
+                    (Manifest::of_cluster(origin), Beginning::Joining, members)
+                }
+                None => {
+                    let manifest = Manifest::of_new_cluster(&config.cluster_name, &**entropy);
+                    manifest.save_draft(data_dir)?;
+                    (manifest, Beginning::Founding, Vec::new())
+                }
+            },
             (None, None) => unreachable!("a process without a Raft group has a manifest"),
         };
         let key = backup_key::resolve(&key_file, manifest.backup_key_id, &**entropy)?;
@@ -189,24 +217,26 @@ impl Wiring<'_> {
             member.as_ref().map(|it| it.options(&manifest.origin, beginning, introduced));
         let ledger = ledger_start::open(options, stage).await?;
         roles.ledger = Some(ledger.clone());
-        if let Some(listener) = listener {
-            let service = RaftHandler::new(
-                ledger.clone(),
-                manifest.origin.clone(),
-                entropy.clone(),
-                key.clone(),
-            );
-            roles.tasks.spawn(raft_start::serve(&self.config.tls, listener, service)?);
-        }
+        service.enter(RaftPhase::Replicating(ledger.clone()));
+        roles.tasks.spawn(self.deps.page.readiness.clone().follow_ledger(ledger.clone()));
         let cluster = (manifest.origin.as_str(), cluster_stage);
         ledger_start::initialize(&ledger, &dir, cluster, &config.policy, entropy).await?;
         if let Some(member) = &member {
             member.record(&ledger, own, entropy).await?;
-            roles.tasks.spawn(raft_start::ask_for_vote(ledger.clone(), own));
         }
         if stage == Stage::FirstStart {
             manifest.save(data_dir)?;
         }
+        // A voter without a manifest would have to join again, which can need its own vote.
+        if member.is_some() {
+            roles.tasks.spawn(raft_start::ask_for_vote(ledger.clone(), own));
+        }
+        service.enter(RaftPhase::Admitting(Admission {
+            store: ledger.clone(),
+            origin: manifest.origin.clone(),
+            entropy: entropy.clone(),
+            backup_key: key.clone(),
+        }));
         let local = RaftAdmin::new(ledger.clone(), key);
         let admin = Arc::new(LocalRaftAdmin(local.clone()));
         Ok((LedgerAccess { ledger: Arc::new(ledger), admin, local: Some(local) }, manifest))
@@ -259,20 +289,23 @@ impl Wiring<'_> {
         ledger: &Arc<dyn Ledger>,
         peers: &ClusterPeers,
         roles: &mut Roles,
-    ) -> Result<Readiness, ServerError> {
-        let Some(config) = &self.config.ledger else { return Ok(Readiness::Immediate) };
+    ) -> Result<StartCondition, ServerError> {
+        let Some(config) = &self.config.ledger else { return Ok(StartCondition::Immediate) };
         let entropy = &self.deps.entropy;
         if let Some(profile) = self.config.own_placement_group_profile() {
             first_placement_group::create(&**ledger, peers, entropy, profile).await?;
-            return Ok(Readiness::Immediate);
+            return Ok(StartCondition::Immediate);
         }
         let nodes = usize::try_from(config.expect_nodes).expect("a 32-bit number fits");
         let bootstrap = Bootstrap::new(nodes, config.profile);
         roles.tasks.spawn(bootstrap.run(ledger.clone(), entropy.clone()));
         if self.config.gateway.is_none() {
-            return Ok(Readiness::Immediate);
+            return Ok(StartCondition::Immediate);
         }
-        Ok(Readiness::PlacementGroups { cluster_map: peers.changes(), profile: config.profile })
+        Ok(StartCondition::PlacementGroups {
+            cluster_map: peers.changes(),
+            profile: config.profile,
+        })
     }
 
     async fn gateway(

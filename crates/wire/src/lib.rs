@@ -31,7 +31,7 @@ pub mod internal_v1 {
 }
 
 /// The request of a public unary method.
-pub trait Rpc: prost::Message + Default + 'static {
+pub trait Rpc: prost::Message + Clone + Default + 'static {
     type Response: prost::Message + Default + 'static;
     /// Path of the method, such as `/custos.v1.CaseService/GetCase`.
     const PATH: &'static str;

@@ -10,6 +10,7 @@ mod console;
 mod demo;
 mod dependencies;
 mod footage;
+mod image;
 mod layers;
 mod names;
 mod process;
@@ -37,7 +38,7 @@ cargo xtask COMMAND
   test [FILTER…]    Run setup and verify, as CI does; with FILTER, only the tests whose names
                     contain it
   test --long [FILTER…]
-                    Run the repair and chaos tests in full size with release binaries (90 minutes)
+                    Run the repair, chaos and deployment tests in full size (two hours)
   verify            Run all checks and tests
   fix               Format the code and apply the automatic fixes of clippy
   setup             Install the system packages that the build needs
@@ -45,6 +46,9 @@ cargo xtask COMMAND
                     Simulate 10,000 crashes of the shard store, 1,000 faulty runs of the ledger,
                     and 10,000 command sequences against its model, starting with seed N; --long
                     runs 10 to 100 times as many, which takes hours. Also fails repair at each step
+  image [--name NAME:TAG] [--output FILE] [--binaries DIR]
+                    Build the container image, without a container engine, and write it to
+                    target/custos-image.tar; --binaries takes the programs from DIR instead
   footage           Fetch the test footage and print its path
 
 The first build takes about 12 minutes on two cores, mostly for RocksDB; later ones take seconds.
@@ -81,6 +85,10 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
             } else {
                 verify::run_matching_tests(&workspace, &arguments)
             }
+        }
+        "image" => {
+            setup::run()?;
+            image::run(&workspace, &arguments)
         }
         "sim" => sim::run(&workspace, &arguments),
         name if !arguments.is_empty() => bail!("`{name}` takes no arguments\n\n{HELP}"),

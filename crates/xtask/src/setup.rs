@@ -53,6 +53,9 @@ const NEEDS: [Need; 5] = [
     },
 ];
 
+const DEPLOYMENT_PACKAGES: &str = "busybox-static containerd containernetworking-plugins curl dbus \
+    e2fsprogs jq nftables podman procps prometheus runc systemd";
+
 /// How packages can be installed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Installer {
@@ -130,7 +133,35 @@ pub(crate) fn run() -> Result<()> {
     Ok(())
 }
 
-fn install(installer: Installer, missing: &[Need]) -> Result<()> {
+/// Installs the packages of the deployment tests. Returns whether all are installed.
+///
+/// # Errors
+/// The installation fails.
+pub(crate) fn for_deployment_tests() -> Result<bool> {
+    let mut query = Command::new("dpkg-query");
+    query
+        .args(["--show", "--showformat=${db:Status-Status} "])
+        .args(DEPLOYMENT_PACKAGES.split(' '));
+    if process::stdout_of(&mut query)
+        .is_ok_and(|it| it.split_whitespace().all(|it| it == "installed"))
+    {
+        return Ok(true);
+    }
+    // With a running systemd, the installation would start Prometheus and containerd.
+    if Installer::detect() != Installer::Root || Path::new("/run/systemd/system").exists() {
+        console::say(&format!(
+            "the deployment tests need root and these packages: {DEPLOYMENT_PACKAGES}"
+        ));
+        return Ok(false);
+    }
+    install_packages(Installer::Root, DEPLOYMENT_PACKAGES.split(' '))?;
+    Ok(true)
+}
+
+fn install_packages<'a>(
+    installer: Installer,
+    packages: impl Iterator<Item = &'a str>,
+) -> Result<()> {
     let apt_get = || installer.apt_get().context("apt-get cannot be run any more");
     let mut update = apt_get()?;
     update.args(["update", "-q"]);
@@ -141,9 +172,13 @@ fn install(installer: Installer, missing: &[Need]) -> Result<()> {
     }
     let mut install = apt_get()?;
     install.args(["install", "-q", "-y", "--no-install-recommends"]);
-    install.args(missing.iter().map(|need| need.debian));
+    install.args(packages);
     console::command(&process::shown(&install));
-    process::run(&mut install).context("cannot install the system packages")?;
+    process::run(&mut install).context("cannot install the system packages")
+}
+
+fn install(installer: Installer, missing: &[Need]) -> Result<()> {
+    install_packages(installer, missing.iter().map(|need| need.debian))?;
     let still: Vec<&str> =
         missing.iter().filter(|need| !(need.found)()).map(|need| need.what).collect();
     if !still.is_empty() {

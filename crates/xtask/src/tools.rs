@@ -1,5 +1,5 @@
-//! Tools from package registries that some checks need: `buf` for the protobuf schema, and Python
-//! packages for the examples of `docs/api.md`. They are installed below the target directory.
+//! Tools from package registries that some checks need: `buf` for the protobuf schema, Python
+//! packages, and Kubernetes. They are installed below the target directory.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -7,10 +7,20 @@ use std::process::Command;
 use anyhow::Result;
 
 use crate::workspace::Workspace;
-use crate::{console, process};
+use crate::{console, process, setup};
 
 const BUF: &str = "@bufbuild/buf@1.76.0";
-const PYTHON_PACKAGES: [&str; 4] = ["grpcio", "grpcio-tools", "grpcio-status", "blake3"];
+const PYTHON_PACKAGES: [&str; 7] = [
+    "grpcio",
+    "grpcio-tools",
+    "grpcio-status",
+    "blake3",
+    "cryptography",
+    "kubernetes-validate",
+    "opentelemetry-proto",
+];
+const KUBERNETES_PACKAGES: [&str; 4] =
+    ["kubernetes-server=1.34.3", "kubernetes-node=1.34.3", "kubernetes-client=1.34.3", "etcd"];
 
 /// Returns the directory of `buf`, or `None` if it cannot be installed.
 ///
@@ -38,7 +48,7 @@ pub(crate) fn python(workspace: &Workspace) -> Result<Option<PathBuf>> {
     let directory = workspace.tools().join("python");
     let complete = directory.join("complete");
     let programs = directory.join("bin");
-    if !complete.exists() {
+    if std::fs::read_to_string(&complete).ok() != Some(PYTHON_PACKAGES.join(" ")) {
         std::fs::create_dir_all(workspace.tools())?;
         let mut create = Command::new("python3");
         let mut install = Command::new(programs.join("pip"));
@@ -48,9 +58,31 @@ pub(crate) fn python(workspace: &Workspace) -> Result<Option<PathBuf>> {
         {
             return Ok(None);
         }
-        std::fs::write(complete, "")?;
+        std::fs::write(complete, PYTHON_PACKAGES.join(" "))?;
     }
     Ok(Some(programs))
+}
+
+/// Returns the directory of the programs of Kubernetes, or `None` if they or the system packages of
+/// the deployment tests cannot be installed.
+///
+/// # Errors
+/// In CI, if an installation fails.
+pub(crate) fn kubernetes(workspace: &Workspace) -> Result<Option<PathBuf>> {
+    if !setup::for_deployment_tests()? {
+        return Ok(None);
+    }
+    let directory = workspace.tools().join("kubernetes");
+    let complete = directory.join("complete");
+    if std::fs::read_to_string(&complete).ok() != Some(KUBERNETES_PACKAGES.join(" ")) {
+        let mut create = Command::new("micromamba");
+        create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
+        if !installed("Kubernetes", create.arg(&directory).args(KUBERNETES_PACKAGES))? {
+            return Ok(None);
+        }
+        std::fs::write(complete, KUBERNETES_PACKAGES.join(" "))?;
+    }
+    Ok(Some(directory.join("bin")))
 }
 
 /// Runs an installation. Returns false if it fails, except in CI, where no check may be skipped.

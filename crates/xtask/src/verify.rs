@@ -92,6 +92,8 @@ pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Res
     show_and_run(cargo(workspace).args(["build", "--release", "--workspace", "--bins"]))?;
     let mut tests = cargo(workspace);
     tests.args(["test", "--workspace", "--test", "cluster_repair", "--test", "cluster_chaos"]);
+    tests.args(["--test", "deployment"]);
+    with_environment(&mut tests, workspace, &footage::ready(workspace)?)?;
     tests.args(["--", "--nocapture", "--test-threads=1"]).args(filters);
     tests.env(BINARIES_VARIABLE, workspace.binaries.with_file_name("release"));
     show_and_run(tests.env("CUSTOS_TEST_LONG", "1"))
@@ -132,6 +134,9 @@ fn with_environment<'a>(
     // The test of `docs/api.md` is skipped without these tools.
     if let (Some(python), Some(buf)) = (tools::python(workspace)?, tools::buf(workspace)?) {
         command.env("CUSTOS_PYTHON_DIR", python).env("CUSTOS_BUF_DIR", buf);
+    }
+    if let Some(kubernetes) = tools::kubernetes(workspace)? {
+        command.env("CUSTOS_KUBERNETES_DIR", kubernetes);
     }
     Ok(command)
 }

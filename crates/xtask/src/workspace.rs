@@ -44,7 +44,8 @@ impl Workspace {
         self.target().join("ccache-links")
     }
 
-    fn target(&self) -> &Path {
+    /// Returns the directory of all build output.
+    pub(crate) fn target(&self) -> &Path {
         self.binaries.parent().unwrap_or(&self.binaries)
     }
 

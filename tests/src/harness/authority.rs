@@ -30,6 +30,7 @@ pub struct TlsFiles {
 impl Authority {
     pub fn new(dir: &Path) -> Self {
         let key = KeyPair::generate().expect("a new key");
+        write(&dir.join("ca.key.pem"), key.serialize_pem());
         let mut params = params("Custos test CA");
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];

@@ -120,6 +120,8 @@ impl Cli {
         for name in inherited.into_iter().chain(xdg) {
             command.env_remove(name);
         }
+        // Tests must see each failed connection.
+        command.env("CUSTOS_CONNECT_FOR", "0s");
         command.env("HOME", &self.home).envs(self.environment.iter().cloned());
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let words: Vec<_> = args.iter().map(|arg| arg.to_string_lossy()).collect();

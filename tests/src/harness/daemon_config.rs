@@ -68,8 +68,8 @@ impl Role {
 #[derive(Debug, Clone)]
 pub struct RaftMember {
     pub listen: SocketAddr,
-    /// A member of the group to join; `None` to create the group.
-    pub join: Option<SocketAddr>,
+    /// Empty to create the group alone.
+    pub members: Vec<SocketAddr>,
 }
 
 /// A process with its configuration.
@@ -137,9 +137,10 @@ impl DaemonConfig {
                     "expect_nodes": expect_nodes,
                     "profile": if *expect_nodes == 1 { SMALL_PROFILE } else { PROFILE },
                 });
-                if let Some(RaftMember { listen, join }) = raft {
-                    let join = urls(join.as_slice());
-                    config["raft"] = json!({ "name": self.name, "listen": listen, "join": join });
+                if let Some(RaftMember { listen, members }) = raft {
+                    let members = urls(members);
+                    config["raft"] =
+                        json!({ "name": self.name, "listen": listen, "members": members });
                 }
                 config
             }

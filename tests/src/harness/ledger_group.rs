@@ -71,6 +71,7 @@ impl LedgerGroup {
         let authority = Authority::new(&scratch.folder("group/tls"));
         let mut running: Vec<Running> = Vec::new();
         for number in 0..members {
+            // One at a time, so that the IDs are in the order of the members.
             let join = running.first().map(raft_address);
             running.push(member_config(&dir, &authority, number, locate(number), join).start());
         }
@@ -175,7 +176,10 @@ fn member_config(
         metrics,
         namespace,
         tls: authority.issue_node(&name, &["ledger"], ip),
-        role: Role::Ledger { expect_nodes: 1, raft: Some(RaftMember { listen: raft, join }) },
+        role: Role::Ledger {
+            expect_nodes: 1,
+            raft: Some(RaftMember { listen: raft, members: join.into_iter().collect() }),
+        },
         name,
     }
 }

@@ -37,3 +37,14 @@ pub fn program(name: &str) -> PathBuf {
     );
     path
 }
+
+/// Returns the directory of a tool that `cargo xtask test` installs and names in `variable`. Without
+/// it, the test is skipped, except in CI.
+pub fn tool_dir(variable: &str) -> Option<PathBuf> {
+    let dir = env::var_os(variable);
+    if dir.is_none() {
+        assert!(env::var_os("CI").is_none(), "{variable} is set in CI");
+        println!("skipped: {variable} is not set; run it with `cargo xtask test` as root");
+    }
+    dir.map(Into::into)
+}

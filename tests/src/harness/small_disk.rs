@@ -54,6 +54,15 @@ impl SmallDisk {
         file
     }
 
+    /// Like [`fill`](Self::fill), until this share of the space is used.
+    pub fn fill_to(&self, percent: u64) -> File {
+        let file = tempfile::tempfile_in(&self.0).expect("a file");
+        let space = rustix::fs::fstatvfs(&file).expect("the size");
+        let blocks = space.f_bavail - space.f_blocks * (100 - percent) / 100;
+        fallocate(&file, FallocateFlags::empty(), 0, blocks * space.f_frsize).expect("space");
+        file
+    }
+
     pub fn path(&self) -> &Path {
         &self.0
     }

@@ -19,7 +19,7 @@ it. Shards and key files are not included.
 The ledger encrypts backups with its backup key. Keep a copy of that key file at another
 site, apart from the backups. Only a restore needs it.
 
-`custosd restore` restores a ledger from a backup (deploy/README.md).
+`custosd restore` restores a ledger from a backup (docs/operations.md).
 
 LOCATION is a directory or s3://BUCKET/PREFIX, configured by AWS_ENDPOINT_URL, AWS_REGION,
 AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Each location has the backups of one

@@ -9,7 +9,7 @@ The ledger has 1, 3 or 5 nodes. It works while more than half of them respond: 3
 survive 1 failure, 5 nodes survive 2. BEHIND is the number of entries that a node has
 not applied yet. Names are unknown while there is no leader.
 
-A node joins through its configuration (`[raft]` with `join`), not through a command.
+A node joins through its configuration (`[raft]` with `members`), not through a command.
 
 JSON, one line per node: id, name, endpoint, vote (voter, learner, or none outside the
 Raft group), state (admitted or retired), unreachable (why it does not respond, or
@@ -26,8 +26,8 @@ The node can be unreachable. Its ID is never used again; its name and endpoint a
 Rejected if the remaining nodes would have no quorum, and for the last node. A leader
 hands over first, which takes a second or two.
 
-The command can be repeated; it completes an interrupted removal. To replace a failed
-node, remove it, then start another with an empty directory and `join`. Stop the
+The command can be repeated; it completes an interrupted removal. A node that has only
+lost its data needs no removal: it replaces itself when it starts again. Stop the
 process of the removed node. Its certificates are revoked, for all of their roles: issue
 a new one after the removal.
 

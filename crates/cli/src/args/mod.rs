@@ -94,6 +94,10 @@ pub(crate) struct GlobalArgs {
     /// Client configuration [default: $CUSTOS_CONFIG, else that of the user]
     #[arg(long, global = true, help_heading = GLOBAL, value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
+    /// Retry for this long while no connection can be opened
+    #[arg(long, global = true, help_heading = GLOBAL, value_name = "TIME", default_value = "10s")]
+    #[arg(env = "CUSTOS_CONNECT_FOR", value_parser = amounts::time_span)]
+    pub(crate) connect_for: std::time::Duration,
     /// Print one JSON object per line; errors go to standard error
     #[arg(long, global = true, help_heading = GLOBAL)]
     pub(crate) json: bool,

@@ -39,7 +39,7 @@ pub(super) async fn run(session: &Session<'_>, command: LedgerCommand) -> Result
             let unconfirmed = session.change(request).await?.unconfirmed_nodes;
             let lines = [
                 format!("ledger node {id} is removed permanently: stop its process"),
-                "its replacement needs a new certificate, an empty directory and `join`".to_owned(),
+                "its replacement needs a new certificate and an empty directory".to_owned(),
             ];
             let lines = lines.into_iter().chain(unconfirmed_lines(&unconfirmed));
             session.console.print(&json!({"id": id, "unconfirmed_nodes": unconfirmed}), lines)

@@ -31,7 +31,7 @@ use crate::{
 ///
 /// If it is dropped early, it leaves no incomplete output file.
 pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
-    let connect = || Session::connect(cli.global.config.as_deref(), console);
+    let connect = || Session::connect(&cli.global, console);
     match cli.command {
         // These commands check their input before they connect.
         Command::Put(args) => put::run(&args, console, connect).await,

@@ -1,4 +1,4 @@
-use std::{ops::Range, path::Path, pin::pin};
+use std::{ops::Range, pin::pin};
 
 use custos_client::{Client, ClientConfig, ClientError};
 use custos_core::{ErrorKind, EvidenceId, EvidenceSummary, limits, records::Revision};
@@ -7,7 +7,7 @@ use futures::{Stream, TryStreamExt};
 use serde::Serialize;
 
 use crate::{
-    args::ByteRange,
+    args::{ByteRange, GlobalArgs},
     error::{CliError, Result},
     output::{Console, OutputFormat},
     table::{Row, Table},
@@ -20,9 +20,9 @@ pub(super) struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    pub(super) fn connect(config: Option<&Path>, console: &'a Console) -> Result<Self> {
-        let config = ClientConfig::load(&ClientConfig::locate(config))?;
-        Ok(Self { client: Client::connect(&config)?, console })
+    pub(super) fn connect(args: &GlobalArgs, console: &'a Console) -> Result<Self> {
+        let config = ClientConfig::load(&ClientConfig::locate(args.config.as_deref()))?;
+        Ok(Self { client: Client::connect(&config)?.connect_for(args.connect_for), console })
     }
 
     /// Calls a method that changes the cluster.

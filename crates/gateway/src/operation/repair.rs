@@ -1,6 +1,6 @@
 //! Runs the repair controller, and administers repair.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use custos_core::{
     Actor, ClusterMap, DiskId, DiskState, NodeId, Rejection, RejectionCode, Rule, Timestamp,
@@ -32,6 +32,7 @@ impl Gateway {
             actor: Actor::system(),
         });
         let mut last = RepairStatus::default();
+        let mut serving = BTreeSet::new();
         loop {
             let is_busy = last.remaining_moves > 0 && !last.settings.paused;
             sleep(if is_busy { BUSY_PAUSE } else { IDLE_PAUSE }).await;
@@ -40,6 +41,10 @@ impl Gateway {
                 self.metrics().repair.set_unknown();
                 continue;
             };
+            for returned in seen.serving.keys().filter(|disk| !serving.contains(*disk)) {
+                self.inner.stores.access(&*deps.cluster, *returned).probe_now();
+            }
+            serving = seen.serving.keys().copied().collect();
             match controller.step(&map, &seen, deps.clock.now()).await {
                 Ok(status) => {
                     for alarm in &status.alarms {

@@ -7,7 +7,7 @@ use tokio::{
     task::JoinSet,
     time::{Instant, timeout_at},
 };
-use tracing::warn;
+use tracing::{Instrument, warn};
 
 use super::{rebuild::EncodedShard, source::ChunkSource};
 use crate::{
@@ -94,12 +94,13 @@ impl<'a> ShardReads<'a> {
         let Some((slot, store)) = self.next_location() else { return };
         let key = self.source.key(slot);
         let gateway = self.gateway.clone();
-        self.running.spawn(async move {
+        let read = async move {
             let started = Instant::now();
             let read = store.read(&key, None).await;
             gateway.inner.hedging.record(started.elapsed());
             (slot, store, read)
-        });
+        };
+        self.running.spawn(read.in_current_span());
     }
 
     /// Returns the next location of a slot without a good shard.

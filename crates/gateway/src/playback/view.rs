@@ -11,6 +11,7 @@ use custos_core::{
 use custos_ledger::{Command, GetEvidenceSummary, ViewRequest};
 use custos_wire::WireError;
 use tokio::task::JoinHandle;
+use tracing::Instrument;
 
 use super::{ChunkSource, fetch::OpenedChunk, grant_watch::GrantWatch};
 use crate::{Gateway, GatewayError, metrics::RunningGuard};
@@ -250,7 +251,9 @@ impl View {
         let entry =
             self.manifest.entry(ChunkIndex(index)).expect("the range is within the evidence");
         let source = ChunkSource::of_evidence(&self.record, ChunkIndex(index), entry);
-        tokio::spawn(async move { gateway.fetch_chunk(&key, source, frames).await })
+        tokio::spawn(
+            async move { gateway.fetch_chunk(&key, source, frames).await }.in_current_span(),
+        )
     }
 }
 

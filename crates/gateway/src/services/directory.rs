@@ -96,7 +96,7 @@ impl DirectoryService for Api {
     ) -> Reply<IssueCertificateResponse> {
         let actor = actor_of(&request)?;
         let IssueCertificateRequest { name, request_pem } = request.into_inner();
-        let span = info_span!("DirectoryService.IssueCertificate", actor = %actor.name, name);
+        let span = info_span!("issue_certificate", actor = %actor.name, name);
         let issued = self.gateway.issue_certificate(&actor, &name, &request_pem).instrument(span);
         let issued = issued.await?;
         Ok(Response::new(IssueCertificateResponse {

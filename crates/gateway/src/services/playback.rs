@@ -65,7 +65,7 @@ impl PlaybackService for Api {
             request_id: request_id.map_err(WireError::from)?,
             resume_offset: request.resume_offset,
         };
-        let span = info_span!("PlaybackService.StreamEvidence", actor = %actor.name, %evidence);
+        let span = info_span!("playback", actor = %actor.name, %evidence);
         let gateway = self.gateway.for_client(&actor);
         let view = gateway.open_view(&actor, stream_request).instrument(span.clone()).await?;
         let (messages, queued) = mpsc::channel(MESSAGES_QUEUED_MAX);

@@ -35,7 +35,7 @@ impl UploadService for Api {
         request: Request<Streaming<UploadEvidenceRequest>>,
     ) -> Reply<Self::UploadEvidenceStream> {
         let actor = actor_of(&request)?;
-        let span = info_span!("UploadService.UploadEvidence", actor = %actor.name);
+        let span = info_span!("upload", actor = %actor.name);
         let (responses, receiver) = mpsc::channel(RESPONSES_QUEUED_MAX);
         let upload = RunningUpload {
             gateway: self.gateway.for_client(&actor),

@@ -1,4 +1,4 @@
-use std::{future::Future, ops::Range, sync::Arc, time::Duration};
+use std::{future::Future, ops::Range, pin::pin, sync::Arc, time::Duration};
 
 use custos_core::{ChunkIndex, DiskId, EvidenceId, PlacementGroupId};
 use custos_ports::{
@@ -16,22 +16,31 @@ use super::{
     Shared,
     health::{Cause, Operation, Outcome, StoreHealth},
 };
-use crate::buffers::with_guard;
+use crate::{
+    buffers::with_guard,
+    metrics::{DiskWrites, WriteMetrics, WriteTimer},
+};
 
 /// Concurrent writes to one store. A store that hangs keeps the buffers of its writes.
 const WRITES_PER_STORE_MAX: usize = 4;
 
+/// A write that takes this long is logged with its evidence and its disk.
+const SLOW_WRITE: Duration = Duration::from_secs(1);
+
 /// The state of one store.
 pub(super) struct StoreState {
     disk: DiskId,
+    /// `NODE/DISK` at its first use, so that new names cannot add metrics (invariant I10).
+    name: String,
+    writes: DiskWrites,
     write_slots: Arc<Semaphore>,
     health: Mutex<StoreHealth>,
 }
 
 impl StoreState {
-    pub(super) fn new(disk: DiskId) -> Self {
+    pub(super) fn new(disk: DiskId, name: String, metrics: &WriteMetrics) -> Self {
         let write_slots = Arc::new(Semaphore::new(WRITES_PER_STORE_MAX));
-        Self { disk, write_slots, health: Mutex::default() }
+        Self { disk, writes: metrics.of(&name), name, write_slots, health: Mutex::default() }
     }
 
     pub(super) fn is_suspect(&self) -> bool {
@@ -74,6 +83,11 @@ impl StoreAccess {
         self.state.health.lock().take_probe(Instant::now())
     }
 
+    /// See [`StoreHealth::probe_now`].
+    pub(crate) fn probe_now(&self) {
+        self.state.health.lock().probe_now(Instant::now());
+    }
+
     /// Returns why the store is suspect, if it is.
     pub(crate) fn suspicion(&self) -> Option<Cause> {
         self.state.health.lock().suspicion().map(|suspicion| suspicion.cause)
@@ -90,10 +104,18 @@ impl StoreAccess {
             return Err(self.io_error("write", "earlier writes are not complete"));
         };
         let slot = slot.expect("the semaphore is never closed");
-        let span = info_span!("shard_write", store = self.name(), slot = %shard.key.slot);
+        let (evidence, disk) = (shard.key.evidence_id, &self.state.name);
+        let span = info_span!("shard_write", %evidence, disk, slot = %shard.key.slot);
+        let _timer = WriteTimer(&self.state.writes, Instant::now());
         let payload = with_guard(shard.payload, slot);
         let write = self.store.write(ShardWrite { payload, ..shard }).instrument(span);
-        self.call(Operation::Write, "write", deadlines.write, write).await
+        let mut write = pin!(self.call(Operation::Write, "write", deadlines.write, write));
+        if let Ok(written) = timeout(SLOW_WRITE, &mut write).await {
+            return written;
+        }
+        // The write may hang until its deadline.
+        warn!(%evidence, disk, "slow shard write");
+        write.await
     }
 
     /// Records that a write is late, although it can still succeed.
@@ -106,7 +128,7 @@ impl StoreAccess {
         key: &ShardKey,
         range: Option<Range<u64>>,
     ) -> Result<ShardRead, ShardError> {
-        let span = info_span!("shard_read", store = self.name(), slot = %key.slot);
+        let span = info_span!("shard_read", disk = self.state.name, slot = %key.slot);
         self.call_read("read", self.store.read(key, range).instrument(span)).await
     }
 

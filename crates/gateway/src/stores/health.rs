@@ -177,7 +177,9 @@ impl StoreHealth {
     fn suspect(&mut self, limits: &HealthLimits, now: Instant, cause: Cause, reason: String) {
         let first = limits.probe_after_min;
         let (since, pause) = match &self.suspicion {
-            Some(before) => (before.since, (before.pause * 2).min(first * PROBE_PAUSE_SPAN)),
+            Some(before) => {
+                (before.since, (before.pause * 2).clamp(first, first * PROBE_PAUSE_SPAN))
+            }
             None => (now, first),
         };
         self.suspicion = Some(Suspicion { since, cause, reason, probe_at: now + pause, pause });
@@ -192,6 +194,13 @@ impl StoreHealth {
         self.suspicion
             .as_ref()
             .is_none_or(|suspicion| suspicion.cause == Cause::Full && operation == Operation::Read)
+    }
+
+    /// Ends the pause before the next probe, because the node of the store has returned.
+    pub(crate) fn probe_now(&mut self, now: Instant) {
+        if let Some(suspicion) = &mut self.suspicion {
+            (suspicion.probe_at, suspicion.pause) = (now, Duration::ZERO);
+        }
     }
 
     /// Takes the probe of a suspect store if it is due. The caller must then use the store, because

@@ -20,7 +20,7 @@ pub(crate) use self::{
     access::StoreAccess,
     health::{Cause, HealthLimits, Operation},
 };
-use crate::recent_durations::RecentDurations;
+use crate::{GatewayMetrics, metrics::WriteMetrics, recent_durations::RecentDurations};
 
 /// Calls from which the typical duration follows.
 const TYPICAL_CALLS: usize = 128;
@@ -48,12 +48,18 @@ pub(crate) struct Shared {
     writes: RecentDurations<TYPICAL_CALLS>,
     reads: RecentDurations<TYPICAL_CALLS>,
     suspects: Gauge,
+    write_metrics: WriteMetrics,
 }
 
 impl Stores {
-    pub(crate) fn new(deadlines: StoreDeadlines, limits: HealthLimits, suspects: Gauge) -> Self {
+    pub(crate) fn new(
+        deadlines: StoreDeadlines,
+        limits: HealthLimits,
+        metrics: &GatewayMetrics,
+    ) -> Self {
+        let (suspects, write_metrics) = (metrics.suspect_stores.clone(), metrics.writes.clone());
         let (writes, reads) = Default::default();
-        let shared = Shared { deadlines, limits, writes, reads, suspects };
+        let shared = Shared { deadlines, limits, writes, reads, suspects, write_metrics };
         Self { shared: Arc::new(shared), states: Mutex::default() }
     }
 
@@ -71,7 +77,9 @@ impl Stores {
                 is_known
             });
         }
-        let state = states.entry(disk).or_insert_with(|| Arc::new(StoreState::new(disk))).clone();
+        let new =
+            || StoreState::new(disk, cluster.map().disk_name(disk), &self.shared.write_metrics);
+        let state = states.entry(disk).or_insert_with(|| Arc::new(new())).clone();
         drop(states);
         StoreAccess::new(store, state, self.shared.clone())
     }

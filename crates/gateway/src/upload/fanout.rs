@@ -14,7 +14,7 @@ use tokio::{
     task::{JoinError, JoinSet},
     time::{Instant, timeout_at},
 };
-use tracing::{debug, warn};
+use tracing::{Instrument, debug, warn};
 
 use super::reachability::Reachability;
 use crate::{
@@ -248,9 +248,9 @@ impl FanOut<'_> {
         let awaited = Awaited { store: store.clone(), started, until: started + wait };
         self.awaited.insert(slot, awaited);
         let store = store.clone();
-        self.attempts.spawn(async move {
-            Attempt { slot, disk: store.disk(), outcome: store.write(write).await }
-        });
+        let attempt =
+            async move { Attempt { slot, disk: store.disk(), outcome: store.write(write).await } };
+        self.attempts.spawn(attempt.in_current_span());
     }
 
     /// Writes the shard of a slot to a fallback disk, if there is a healthy one.

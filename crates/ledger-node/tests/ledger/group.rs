@@ -7,14 +7,14 @@ use custos_core::{
     Actor, LedgerMember, LedgerMemberId, LedgerMemberStatus, NodeRole, Role, records::RecordsPolicy,
 };
 use custos_ledger::{Command, Envelope, Query, QueryResponse};
-use custos_ledger_node::{LedgerHandler, RaftAdmin, RaftHandler};
+use custos_ledger_node::{Admission, LedgerHandler, RaftAdmin, RaftHandler, RaftPhase};
 use custos_ports::{
     Ledger, RaftPeer,
     fakes::{CountingEntropy, FixedClock},
 };
 use custos_raftstore::{Beginning, Options, RaftOptions, RaftStore, RaftStoreHandle};
 use custos_remote::{
-    Channels, Joined, RaftTransport, RemoteLedger, RemoteLedgerOptions,
+    Channels, JoinReply, Joined, RaftTransport, RemoteLedger, RemoteLedgerOptions,
     fakes::{TestAuthority, TestServer},
 };
 use tempfile::TempDir;
@@ -67,7 +67,9 @@ impl Group {
         let founder = self.members[&1].for_members.endpoint();
         let name = format!("ledger-{id}");
         let joined = self.transport(id.into()).join(&founder, [id; 16], &name, &endpoint).await;
-        let Joined { id: joined, members, .. } = joined.expect("admitted");
+        let Ok(JoinReply::Joined(Joined { id: joined, members, .. })) = joined else {
+            panic!("not admitted: {joined:?}")
+        };
         assert_eq!(joined, LedgerMemberId(u64::from(id)));
         self.open(id.into(), &endpoint, Beginning::Joining, members).await;
         self.store(id.into()).promote(LedgerMemberId(id.into())).await.expect("a vote");
@@ -92,12 +94,13 @@ impl Group {
         let store = RaftStore::open(options).await.expect("it opens");
         let address = endpoint.trim_start_matches("https://").parse().expect("an address");
         let origin = || ORIGIN.to_owned();
-        let service = RaftHandler::new(
-            store.clone(),
-            origin(),
-            self.entropy.clone(),
-            crate::world::backup_key(),
-        );
+        let service = RaftHandler::default();
+        service.enter(RaftPhase::Admitting(Admission {
+            store: store.clone(),
+            origin: origin(),
+            entropy: self.entropy.clone(),
+            backup_key: crate::world::backup_key(),
+        }));
         let for_members = TestServer::start_at(address, self.authority.server(), |mut server| {
             server.add_service(service.into_server())
         });

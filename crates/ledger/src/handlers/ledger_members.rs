@@ -19,6 +19,9 @@ use crate::{
 
 /// Admits a ledger node with a new ID, or updates the member with this token. Repeating the command
 /// changes nothing.
+///
+/// A member that has lost its data replaces itself: it is the actor, and has the name and endpoint of
+/// a member with another token. Its certificate stays valid.
 pub(super) fn admit(
     kv: &mut impl Kv,
     envelope: &Envelope,
@@ -41,6 +44,9 @@ pub(super) fn admit(
     }
     let mut others = members.clone();
     others.retain(|it| it.state == LedgerMemberState::Admitted && it.token != token);
+    let may_replace = known.is_none() && envelope.actor.name == name;
+    let is_replaced = |it: &LedgerMember| may_replace && it.name == name && it.endpoint == endpoint;
+    let replaced = others.iter().position(is_replaced).map(|at| others.remove(at));
     check_others(&others, name, endpoint)?;
 
     let (name, endpoint) = (name.to_owned(), endpoint.to_owned());
@@ -61,9 +67,13 @@ pub(super) fn admit(
         let parameters = Parameters::default()
             .with(ParameterKey::Member, member.id)
             .with(ParameterKey::Name, &member.name)
-            .with(ParameterKey::Endpoint, &member.endpoint);
+            .with(ParameterKey::Endpoint, &member.endpoint)
+            .with_all(ParameterKey::RemovedMember, replaced.as_ref().map(|it| it.id));
         enter_change(kv, envelope, now, "admit_ledger_member", parameters);
         ledger_member::save(kv, &member);
+    }
+    if let Some(replaced) = replaced {
+        ledger_member::save(kv, &LedgerMember { state: LedgerMemberState::Retired, ..replaced });
     }
     Ok(Outcome::LedgerMemberAdmitted(member))
 }

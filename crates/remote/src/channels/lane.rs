@@ -1,16 +1,20 @@
 use custos_core::with_causes;
 use parking_lot::RwLock;
-use tokio::{sync::Mutex, time::Instant};
-use tonic::transport::{Channel, Endpoint};
+use tokio::{
+    sync::{Mutex, watch},
+    time::Instant,
+};
+use tonic::transport::Channel;
 
-use super::backoff::Backoff;
+use super::{PeerTls, TlsVersion, backoff::Backoff};
 
 /// A connection that is opened on first use. Tonic reconnects by itself, but then each waiting call
 /// makes a separate attempt. Therefore the connection is dropped after a failed attempt, and opened
 /// again here once for all waiting calls.
 pub(super) struct Lane {
-    endpoint: Endpoint,
-    link: RwLock<Option<Link>>,
+    endpoint: String,
+    tls: watch::Receiver<PeerTls>,
+    link: RwLock<Option<(Link, TlsVersion)>>,
     connecting: Mutex<Backoff>,
 }
 
@@ -22,27 +26,33 @@ pub(super) struct Link {
 }
 
 impl Lane {
-    pub(super) fn new(endpoint: Endpoint) -> Self {
-        Self { endpoint, link: RwLock::new(None), connecting: Mutex::default() }
+    pub(super) fn new(endpoint: String, tls: watch::Receiver<PeerTls>) -> Self {
+        Self { endpoint, tls, link: RwLock::new(None), connecting: Mutex::default() }
+    }
+
+    fn open_link(&self) -> Option<Link> {
+        self.link.read().as_ref().filter(|(_, tls)| tls.is_current()).map(|(link, _)| link.clone())
     }
 
     /// Returns the connection, and opens it if necessary.
     pub(super) async fn link(&self) -> Result<Link, String> {
-        if let Some(link) = self.link.read().clone() {
+        if let Some(link) = self.open_link() {
             return Ok(link);
         }
         let mut backoff = self.connecting.lock().await;
-        if let Some(link) = self.link.read().clone() {
+        if let Some(link) = self.open_link() {
             return Ok(link);
         }
         if let Some(reason) = backoff.blocked(Instant::now()) {
             return Err(reason.to_owned());
         }
-        match self.endpoint.connect().await {
+        let version = TlsVersion::of(&self.tls);
+        let endpoint = self.tls.borrow().endpoint(&self.endpoint).map_err(|it| it.to_string())?;
+        match endpoint.connect().await {
             Ok(channel) => {
                 backoff.succeeded();
                 let link = Link { channel, opened_at: Instant::now() };
-                *self.link.write() = Some(link.clone());
+                *self.link.write() = Some((link.clone(), version));
                 Ok(link)
             }
             Err(error) => {
@@ -56,7 +66,7 @@ impl Lane {
     /// Drops a connection that could not reconnect.
     pub(super) fn discard(&self, link: &Link) {
         let mut current = self.link.write();
-        if current.as_ref().is_some_and(|current| current.opened_at == link.opened_at) {
+        if current.as_ref().is_some_and(|(current, _)| current.opened_at == link.opened_at) {
             *current = None;
         }
     }

@@ -5,13 +5,18 @@ mod backoff;
 mod lane;
 mod peer;
 mod tls;
+mod traced;
 
 pub(crate) use peer::{Call, CallError, Peer, RpcError};
 pub use tls::PeerTls;
+pub(crate) use tls::TlsVersion;
+pub(crate) use traced::Channel;
+pub use traced::code_name;
 
 use std::{collections::HashMap, sync::Arc};
 
 use parking_lot::RwLock;
+use tokio::sync::watch;
 
 use crate::PeerError;
 
@@ -22,13 +27,19 @@ pub struct Channels {
 }
 
 struct Inner {
-    tls: PeerTls,
+    tls: watch::Receiver<PeerTls>,
     peers: RwLock<HashMap<String, Arc<Peer>>>,
 }
 
 impl Channels {
     #[must_use]
     pub fn new(tls: PeerTls) -> Self {
+        Self::renewing(watch::channel(tls).1)
+    }
+
+    /// Opens new connections whenever the certificates change. Calls in progress continue.
+    #[must_use]
+    pub fn renewing(tls: watch::Receiver<PeerTls>) -> Self {
         Self { inner: Arc::new(Inner { tls, peers: RwLock::default() }) }
     }
 

@@ -6,13 +6,20 @@ use std::{
 
 use custos_core::with_causes;
 use custos_wire::FieldError;
+use opentelemetry::trace;
 use tokio::{
-    sync::Semaphore,
+    sync::{Semaphore, watch},
     time::{Instant, timeout_at},
 };
-use tonic::{ConnectError, Status, TimeoutExpired, transport::Channel};
+use tonic::{Code, ConnectError, Status, TimeoutExpired};
+use tracing::Span;
+use tracing_opentelemetry::OpenTelemetrySpanExt;
 
-use super::{PeerTls, lane::Lane};
+use super::{
+    Channel, PeerTls, TlsVersion,
+    lane::Lane,
+    traced::{client_span, code_name},
+};
 use crate::{
     PeerError,
     limits::{BULK_CONNECTIONS, CALLS_PER_ENDPOINT_MAX},
@@ -21,6 +28,7 @@ use crate::{
 /// The connections to one endpoint.
 pub(crate) struct Peer {
     endpoint: String,
+    tls: watch::Receiver<PeerTls>,
     control: Lane,
     control_calls: Semaphore,
     bulk: [Lane; BULK_CONNECTIONS],
@@ -79,13 +87,15 @@ impl From<FieldError> for RpcError {
 }
 
 impl Peer {
-    pub(super) fn new(endpoint: &str, tls: &PeerTls) -> Result<Self, PeerError> {
-        let lane = tls.endpoint(endpoint)?;
+    pub(super) fn new(endpoint: &str, tls: &watch::Receiver<PeerTls>) -> Result<Self, PeerError> {
+        tls.borrow().endpoint(endpoint)?;
+        let lane = || Lane::new(endpoint.to_owned(), tls.clone());
         Ok(Self {
             endpoint: endpoint.to_owned(),
-            control: Lane::new(lane.clone()),
+            tls: tls.clone(),
+            control: lane(),
             control_calls: Semaphore::new(CALLS_PER_ENDPOINT_MAX),
-            bulk: std::array::from_fn(|_| Lane::new(lane.clone())),
+            bulk: std::array::from_fn(|_| lane()),
             bulk_calls: Semaphore::new(CALLS_PER_ENDPOINT_MAX),
             next_bulk: AtomicUsize::new(0),
         })
@@ -95,9 +105,40 @@ impl Peer {
         &self.endpoint
     }
 
+    pub(crate) fn tls_version(&self) -> TlsVersion {
+        TlsVersion::of(&self.tls)
+    }
+
     /// Executes a call and cancels it at its deadline.
     pub(crate) async fn call<T, F>(
         &self,
+        call: Call,
+        rpc: impl FnOnce(Channel) -> F + Send,
+    ) -> Result<T, CallError>
+    where
+        F: Future<Output = Result<T, RpcError>> + Send,
+    {
+        let span = client_span(&self.endpoint);
+        let result = self.call_in(&span, call, rpc).await;
+        if !span.is_none() {
+            let code = match &result {
+                Ok(_) => Code::Ok,
+                Err(CallError::Failed(status)) => status.code(),
+                Err(CallError::Late(_)) => Code::DeadlineExceeded,
+                Err(_) => Code::Unavailable,
+            };
+            span.set_attribute("rpc.response.status_code", code_name(code));
+            if code != Code::Ok {
+                span.set_attribute("error.type", code_name(code));
+                span.set_status(trace::Status::error(""));
+            }
+        }
+        result
+    }
+
+    async fn call_in<T, F>(
+        &self,
+        span: &Span,
         call: Call,
         rpc: impl FnOnce(Channel) -> F + Send,
     ) -> Result<T, CallError>
@@ -119,7 +160,8 @@ impl Peer {
             Ok(link) => link.map_err(CallError::Unreachable)?,
             Err(_) => return Err(CallError::Unreachable("timed out".to_owned())),
         };
-        let response = timeout_at(deadline, rpc(link.channel.clone())).await.map_err(late)?;
+        let channel = Channel { connection: link.channel.clone(), span: span.clone() };
+        let response = timeout_at(deadline, rpc(channel)).await.map_err(late)?;
         response.map_err(|error| match error {
             RpcError::UnexpectedResponse(reason) => CallError::UnexpectedResponse(reason),
             // Only local errors have a source.

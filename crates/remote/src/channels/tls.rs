@@ -1,6 +1,7 @@
 use std::fmt;
 
 use custos_core::with_causes;
+use tokio::sync::watch;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
 use crate::{
@@ -12,11 +13,11 @@ use crate::{
 };
 
 /// Certificates for connections to other nodes, in PEM encoding.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct PeerTls {
     /// Certificate authority of the cluster.
     pub ca_pem: String,
-    /// Certificate of this process, with the role `system`.
+    /// Certificate of this process.
     pub certificate_pem: String,
     pub key_pem: String,
 }
@@ -50,5 +51,20 @@ impl PeerTls {
             .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
             .keep_alive_timeout(KEEPALIVE_TIMEOUT)
             .keep_alive_while_idle(true))
+    }
+}
+
+/// The version of the certificates with which a connection was opened.
+pub(crate) struct TlsVersion(watch::Receiver<PeerTls>);
+
+impl TlsVersion {
+    pub(super) fn of(tls: &watch::Receiver<PeerTls>) -> Self {
+        let mut seen = tls.clone();
+        seen.mark_unchanged();
+        Self(seen)
+    }
+
+    pub(crate) fn is_current(&self) -> bool {
+        !self.0.has_changed().unwrap_or(false)
     }
 }

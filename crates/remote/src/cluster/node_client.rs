@@ -9,11 +9,11 @@ use custos_wire::{
     },
 };
 use tokio::time::Instant;
-use tonic::{Request, transport::Channel};
+use tonic::Request;
 
 use crate::{
     PeerError,
-    channels::{Call, CallError, Peer, RpcError},
+    channels::{Call, CallError, Channel, Peer, RpcError},
     limits::{ADMIN_DEADLINE, STATUS_DEADLINE},
 };
 

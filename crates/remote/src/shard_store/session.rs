@@ -6,10 +6,10 @@ use custos_wire::{
     internal_v1::{Responder, shard_service_client::ShardServiceClient},
 };
 use tokio::time::Instant;
-use tonic::{Request, transport::Channel};
+use tonic::Request;
 
 use crate::{
-    channels::RpcError,
+    channels::{Channel, RpcError},
     convert::{ShardResponder, ShardTarget},
 };
 

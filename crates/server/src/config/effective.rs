@@ -26,6 +26,7 @@ pub(crate) fn effective(process: &Process) -> String {
         data_dir: server.data_dir,
         listen: server.listen,
         metrics: server.metrics_listen,
+        shutdown_delay_seconds: server.shutdown_delay_seconds,
         ledger: ledger.is_none().then_some(server.ledger_endpoints),
         profile,
         cluster_name: ledger.as_ref().map(|it| it.cluster_name.clone()),
@@ -47,7 +48,7 @@ pub(crate) fn effective(process: &Process) -> String {
         log,
         telemetry,
     };
-    toml::to_string(&file).expect("plain values with the tables last")
+    toml::to_string(&file).expect("plain values with the tables last").replace("${", "$${")
 }
 
 fn node_table(storage: &StorageConfig) -> NodeTable {

@@ -9,7 +9,7 @@ use std::{
 use custos_core::ErasureProfile;
 use custos_core::records::IncompleteDescriptor;
 use custos_ledger::RETENTION_DAYS_MIN;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de::Error};
 
 use super::{BucketConfig, LogOptions, RaftConfig, ScrubConfig, TelemetryOptions, TlsFiles};
 
@@ -21,9 +21,12 @@ pub(super) struct ConfigFile {
     pub(super) data_dir: PathBuf,
     pub(super) listen: SocketAddr,
     pub(super) metrics: Option<SocketAddr>,
+    #[serde(default)]
+    pub(super) shutdown_delay_seconds: u32,
     pub(super) ledger: Option<Vec<String>>,
     pub(super) profile: Option<ErasureProfile>,
     pub(super) cluster_name: Option<String>,
+    #[serde(default, deserialize_with = "number_or_text")]
     pub(super) expect_nodes: Option<u32>,
     pub(super) chunk_size_mib: Option<u32>,
     pub(super) key_file: Option<PathBuf>,
@@ -39,6 +42,14 @@ pub(super) struct ConfigFile {
     pub(super) log: LogOptions,
     #[serde(default)]
     pub(super) telemetry: TelemetryOptions,
+}
+
+/// Only a string can come from the environment.
+fn number_or_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+    match toml::Value::deserialize(deserializer)? {
+        toml::Value::String(text) => text.parse().map(Some).map_err(D::Error::custom),
+        number => number.try_into().map_err(D::Error::custom),
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -2,6 +2,7 @@
 //! ([`ServerConfig`]), and printed with all defaults ([`effective()`]).
 
 mod effective;
+mod environment;
 mod file;
 mod resolve;
 mod resolved;
@@ -11,8 +12,11 @@ mod tests;
 use std::path::Path;
 
 use custos_core::ErrorKind;
+use serde::Deserialize;
+use toml::de::{DeTable, Deserializer};
 
 pub(crate) use effective::effective;
+pub(crate) use resolve::check_endpoint;
 pub(crate) use resolved::{
     BucketConfig, ColdConfig, DiskConfig, GatewayConfig, LedgerConfig, LogFormat, LogOptions,
     Process, RaftConfig, ScrubConfig, ServerConfig, StorageConfig, TelemetryOptions, TlsFiles,
@@ -27,10 +31,23 @@ pub(crate) fn load(path: &Path) -> Result<Process, ServerError> {
     };
     let text = durable_file::read_text(path).map_err(|error| invalid(error.to_string()))?;
     let text = text.ok_or_else(|| invalid("no such configuration file".to_owned()))?;
-    parse(&text, path.parent().unwrap_or(Path::new(""))).map_err(invalid)
+    parse(&text, path.parent().unwrap_or(Path::new("")), &|name| std::env::var(name).ok())
+        .map_err(invalid)
 }
 
 /// Parses the text of a configuration file in the directory `dir`. The error is the first problem.
-fn parse(text: &str, dir: &Path) -> Result<Process, String> {
-    resolve::resolve(toml::from_str(text).map_err(|error| error.to_string())?, dir)
+fn parse(
+    text: &str,
+    dir: &Path,
+    variables: environment::Environment<'_>,
+) -> Result<Process, String> {
+    let mut table = DeTable::parse(text).map_err(|error| error.to_string())?;
+    for (_, value) in table.get_mut().iter_mut() {
+        environment::expand_all(value, text, variables)?;
+    }
+    let file = file::ConfigFile::deserialize(Deserializer::from(table)).map_err(|mut error| {
+        error.set_input(Some(text));
+        error.to_string()
+    })?;
+    resolve::resolve(file, dir)
 }

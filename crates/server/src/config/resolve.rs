@@ -22,6 +22,7 @@ const LABEL_BYTES_MAX: usize = 64;
 /// Name of the storage node if the process has all roles.
 const NODE_NAME_DEFAULT: &str = "local";
 const CLUSTER_NAME_DEFAULT: &str = "custos.local";
+const SHUTDOWN_DELAY_SECONDS_MAX: u32 = 300;
 const COLD_DAYS_DEFAULT: u32 = 90;
 
 const LABEL: &str = "a name of 1 to 64 bytes on one line";
@@ -54,7 +55,10 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
         let expected = "the http:// address of an OTLP gRPC collector";
         ensure(is_http, "telemetry.otlp_endpoint", collector, expected)?;
     }
+    let delay = file.shutdown_delay_seconds;
+    ensure(delay <= SHUTDOWN_DELAY_SECONDS_MAX, "shutdown_delay_seconds", &delay, "at most 300")?;
     let server = ServerConfig {
+        shutdown_delay_seconds: delay,
         data_dir: path(dir, "data_dir", &file.data_dir)?,
         listen: file.listen,
         metrics_listen: file.metrics,
@@ -132,8 +136,10 @@ fn ledger(file: &ConfigFile, dir: &Path) -> Result<LedgerConfig, String> {
 
 fn raft(table: &RaftConfig) -> Result<RaftConfig, String> {
     ensure(is_node_name(&table.name), "raft.name", &table.name, NODE_NAME)?;
-    table.join.iter().try_for_each(|endpoint| check_endpoint("raft.join", endpoint))?;
+    table.members.iter().try_for_each(|endpoint| check_endpoint("raft.members", endpoint))?;
     let mut raft = table.clone();
+    raft.members.sort();
+    raft.members.dedup();
     if raft.endpoint.is_empty() && !raft.listen.ip().is_unspecified() && raft.listen.port() > 0 {
         raft.endpoint = format!("https://{}", raft.listen);
     }
@@ -168,7 +174,11 @@ fn storage(file: &ConfigFile, dir: &Path) -> Result<StorageConfig, String> {
     ensure(is_node_name(name), "node.name", name, NODE_NAME)?;
     check_label("node.host", host)?;
     for (key, label) in [("node.zone", &node.zone), ("node.rack", &node.rack)] {
-        label.iter().try_for_each(|label| check_label(key, label))?;
+        // Kubernetes passes an empty text for a missing label.
+        label
+            .iter()
+            .filter(|label| !label.is_empty())
+            .try_for_each(|label| check_label(key, label))?;
     }
     if file.listen.ip().is_unspecified() && !is_complete {
         required(node.endpoint.as_ref(), "node.endpoint", ENDPOINT)?;
@@ -237,7 +247,7 @@ fn check_label(key: &str, label: &str) -> Result<(), String> {
 }
 
 /// Accepts `https://`, a host and a port.
-fn check_endpoint(key: &str, endpoint: &str) -> Result<(), String> {
+pub(crate) fn check_endpoint(key: &str, endpoint: &str) -> Result<(), String> {
     let address = endpoint.strip_prefix("https://").and_then(|rest| rest.rsplit_once(':'));
     let is_endpoint = address.is_some_and(|(host, port)| {
         !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok()

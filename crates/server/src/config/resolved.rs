@@ -17,8 +17,10 @@ pub(crate) struct ServerConfig {
     pub(crate) data_dir: PathBuf,
     /// Address of the gRPC services. Port 0 takes a free port.
     pub(crate) listen: SocketAddr,
-    /// Address of the metrics page, which is served over HTTP without authentication.
+    /// Address of the metrics page and the probes, which are served over HTTP without authentication.
     pub(crate) metrics_listen: Option<SocketAddr>,
+    /// Time for which a stopping process still accepts connections, although it is not ready.
+    pub(crate) shutdown_delay_seconds: u32,
     pub(crate) tls: TlsFiles,
     /// Endpoints of the ledger; empty if it runs in this process.
     pub(crate) ledger_endpoints: Vec<String>,
@@ -76,9 +78,15 @@ pub(crate) struct RaftConfig {
     /// Address at which the other members reach `listen`. Cannot change later.
     #[serde(default)]
     pub(crate) endpoint: String,
-    /// Members to join; empty for the first member.
+    /// Endpoints of the members, sorted. Only a process without data uses them.
     #[serde(default)]
-    pub(crate) join: Vec<String>,
+    pub(crate) members: Vec<String>,
+}
+
+impl RaftConfig {
+    pub(crate) fn other_members(&self) -> impl Iterator<Item = &String> {
+        self.members.iter().filter(|member| **member != self.endpoint)
+    }
 }
 
 /// The role `storage`.
@@ -201,6 +209,6 @@ impl Default for LogOptions {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct TelemetryOptions {
-    /// OTLP gRPC collector for spans, such as `http://127.0.0.1:4317`.
+    /// OTLP gRPC collector for spans and metrics, such as `http://127.0.0.1:4317`.
     pub(crate) otlp_endpoint: Option<String>,
 }

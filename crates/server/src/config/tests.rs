@@ -40,6 +40,11 @@ certificate = "server.pem"
 key = "server.key.pem"
 "#;
 
+fn parse(text: &str, dir: &Path) -> Result<Process, String> {
+    let variables = [("CUSTOS_NAME", "custos-1"), ("EMPTY", ""), ("QUOTED", "a\" ${CUSTOS_NAME}")];
+    super::parse(text, dir, &|name| Some(variables.iter().find(|it| it.0 == name)?.1.to_owned()))
+}
+
 #[track_caller]
 fn check(valid: &str, from: &str, to: &str, expected: &[&str]) {
     assert!(valid.contains(from), "{from}");
@@ -85,7 +90,7 @@ chunk_size_mib = 16
 policy.retention_days_av = 1000
 policy.incomplete_descriptor = "reject"
 scrub.period_days = 7
-raft = { name = "m1", listen = "10.0.0.1:7402", join = ["https://10.0.0.2:7402"] }
+raft = { name = "m1", listen = "10.0.0.1:7402", members = ["https://10.0.0.2:7402"] }
 log.level = "debug"
 telemetry.otlp_endpoint = "http://127.0.0.1:4317"
 [tls]"#;
@@ -95,8 +100,7 @@ telemetry.otlp_endpoint = "http://127.0.0.1:4317"
         "custosd.toml",
         "cluster/gateway.toml",
         "cluster/ledger.toml",
-        "cluster/ledger-1.toml",
-        "cluster/ledger-2.toml",
+        "cluster/all-roles.toml",
         "cluster/storage.toml",
     ];
     let texts = examples.into_iter().map(deploy).chain([COMPLETE.replace("[tls]", options)]);
@@ -159,4 +163,23 @@ fn a_raft_member_needs_an_endpoint_that_other_members_can_reach() {
     assert_eq!(member.endpoint, "https://10.0.0.1:7402");
     let problem = raft("0.0.0.0:7402").expect_err("no endpoint").to_string();
     assert!(problem.contains("raft.endpoint"), "{problem}");
+}
+
+#[test]
+fn strings_can_have_environment_variables() {
+    for (written, expected) in [
+        ("${CUSTOS_NAME}.${CUSTOS_NAME:-x}", "custos-1.custos-1"),
+        ("${MISSING:-r1}${EMPTY:-r2}", "r1r2"),
+        ("${MISSING:-}", ""),
+        ("$5 $${CUSTOS_NAME}", "$5 ${CUSTOS_NAME}"),
+        ("${QUOTED}", "a\" ${CUSTOS_NAME}"),
+    ] {
+        let text = STORAGE.replace("r7", written) + "# ${MISSING}";
+        let process = parse(&text, Path::new("/etc")).expect(written);
+        assert_eq!(process.server.storage.as_ref().expect("has the role").labels.rack, expected);
+        assert_eq!(parse(&effective(&process), Path::new("/")), Ok(process));
+    }
+    check(COMPLETE, "/c", "${MISSING}", &["line 6:", "\"MISSING\" is not set"]);
+    check(COMPLETE, "/c", "${EMPTY}", &["line 6:", "\"EMPTY\" is not set or empty"]);
+    check(COMPLETE, "/c", "${CUSTOS_NAME", &["line 6:", "has no `}`"]);
 }

@@ -53,13 +53,16 @@ impl Identity {
             return Ok(Self { manifest: Some(manifest), kek, stage: Stage::Initialized });
         }
         let stage = Stage::FirstStart;
-        // A ledger that joins a Raft group belongs to an existing cluster.
-        let starts_cluster =
-            |ledger: &&LedgerConfig| ledger.raft.as_ref().is_none_or(|raft| raft.join.is_empty());
+        // With other members, `raft_start` decides whether this process founds the cluster.
+        let draft = Manifest::load_draft(dir)?;
+        let starts_cluster = |ledger: &&LedgerConfig| {
+            draft.is_some()
+                || ledger.raft.as_ref().is_none_or(|raft| raft.other_members().count() == 0)
+        };
         let Some(ledger) = config.ledger.as_ref().filter(starts_cluster) else {
             return Ok(Self { manifest: None, kek: load_key()?, stage });
         };
-        let manifest = match Manifest::load_draft(dir)? {
+        let manifest = match draft {
             Some(draft) => {
                 tracing::info!(dir = %dir.display(), "continuing an interrupted first start");
                 check_profile(&draft, dir, config)?;

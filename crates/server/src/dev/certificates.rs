@@ -1,20 +1,14 @@
-use std::{
-    net::IpAddr,
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::{net::IpAddr, path::Path, sync::Arc};
 
-use custos_core::{ErrorKind, Role, Timestamp};
+use custos_core::{ErrorKind, NodeRole, Role, Timestamp};
 use custos_ports::Clock;
 use rcgen::KeyPair;
 use x509_parser::prelude::{FromDer, GeneralName, Pem, X509Certificate};
 
-use super::{
-    NODE_NAME,
-    authority::{Authority, Issued},
-};
+use super::NODE_NAME;
 use crate::{
     ServerError,
+    authority::{Authority, CA, certificate_path, key_path},
     durable_file::{self, Readers},
 };
 
@@ -23,7 +17,6 @@ const RENEW_BEFORE_SECONDS: i64 = 30 * 86_400;
 /// Client certificates of development mode: file name and common name, and role.
 const CLIENTS: [(&str, Role); 2] = [("dev-user", Role::Developer), ("dev-station", Role::Station)];
 const SERVER: &str = "server";
-const CA: &str = "ca";
 
 /// Creates the certificates in `dir` that are missing, expire soon or have another address. Writes
 /// no file otherwise, so that a full disk does not prevent a restart.
@@ -40,12 +33,15 @@ pub(super) fn prepare(
         Ok(has_key && check(&certificate_path(dir, name), |it| is_valid(it, now))?)
     };
     if !is_current(SERVER)? || !check(&certificate_path(dir, SERVER), |it| is_for(it, ip))? {
-        write(dir, SERVER, &authority.issue_node(NODE_NAME, ip).map_err(ServerError::internal)?)?;
+        let mut hosts = Vec::from(["localhost", "127.0.0.1", "::1"].map(String::from));
+        hosts.extend(Some(ip.to_string()).filter(|it| !ip.is_unspecified() && !hosts.contains(it)));
+        let issued = authority.issue_node(NODE_NAME, NodeRole::ALL, hosts);
+        issued.map_err(ServerError::internal)?.write(dir, SERVER)?;
     }
     for (name, role) in CLIENTS {
         if !is_current(name)? {
             let issued = authority.issue_client(name, role).map_err(ServerError::internal)?;
-            write(dir, name, &issued)?;
+            issued.write(dir, name)?;
         }
     }
     Ok(authority)
@@ -82,14 +78,6 @@ fn open_authority(dir: &Path, clock: Arc<dyn Clock>) -> Result<Authority, Server
     Ok(authority)
 }
 
-/// Writes the certificate last, so that a certificate always has its key.
-fn write(dir: &Path, name: &str, issued: &Issued) -> Result<(), ServerError> {
-    let certificate = certificate_path(dir, name);
-    durable_file::remove(&certificate)?;
-    durable_file::replace(&key_path(dir, name), issued.key.as_bytes(), Readers::OwnerOnly)?;
-    durable_file::replace(&certificate, issued.certificate.as_bytes(), Readers::Everyone)
-}
-
 fn is_valid(certificate: &X509Certificate<'_>, now: Timestamp) -> bool {
     certificate.validity().not_after.timestamp() > now.as_millis() / 1000 + RENEW_BEFORE_SECONDS
 }
@@ -112,14 +100,6 @@ fn check(path: &Path, is_good: impl Fn(&X509Certificate<'_>) -> bool) -> Result<
     let Some(text) = durable_file::read_text(path)? else { return Ok(false) };
     let Some(Ok(pem)) = Pem::iter_from_buffer(text.as_bytes()).next() else { return Ok(false) };
     Ok(X509Certificate::from_der(&pem.contents).is_ok_and(|(_, certificate)| is_good(&certificate)))
-}
-
-fn certificate_path(dir: &Path, name: &str) -> PathBuf {
-    dir.join(format!("{name}.pem"))
-}
-
-fn key_path(dir: &Path, name: &str) -> PathBuf {
-    dir.join(format!("{name}.key.pem"))
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 //! Creates the configuration, the certificates and `client.toml`. Everything else is the same as in
 //! production.
 
-mod authority;
 mod certificates;
 mod client_config;
 
@@ -38,6 +37,7 @@ pub(crate) fn configuration(
         data_dir: dir.to_owned(),
         listen,
         metrics_listen,
+        shutdown_delay_seconds: 0,
         tls: TlsFiles {
             ca: dir.join("tls/ca.pem"),
             certificate: dir.join("tls/server.pem"),

@@ -7,7 +7,7 @@
 //! check (16 hexadecimal digits: the first 8 bytes of the SHA-256 of the three lines above)
 //! ```
 
-use std::{fmt, fs, os::unix::fs::PermissionsExt, path::Path};
+use std::{fmt, fs, os::unix::fs::MetadataExt, path::Path};
 
 use aws_lc_rs::digest;
 use custos_core::ErrorKind;
@@ -84,10 +84,11 @@ impl Kek {
             return Ok(None);
         };
         let metadata = fs::metadata(path).map_err(ServerError::file("read", path))?;
-        let mode = metadata.permissions().mode() & 0o777;
-        if mode & 0o077 != 0 {
+        let mode = metadata.mode() & 0o777;
+        if !is_private(mode, metadata.uid(), rustix::process::geteuid().as_raw()) {
             let message = format!(
-                "key file {} has mode {mode:03o}, so other users may have copied it; must be 600",
+                "key file {} has mode {mode:03o}, so other users may have copied it; must be 600, \
+                 or 440 if root owns it and custosd has another user",
                 path.display()
             );
             return Err(ServerError::new(ErrorKind::Invalid, message));
@@ -157,6 +158,12 @@ impl fmt::Debug for Kek {
     }
 }
 
+/// Kubernetes mounts a Secret as a file of root that the group of the pod can read.
+fn is_private(mode: u32, owner: u32, user: u32) -> bool {
+    let forbidden = if owner == 0 && user != 0 { 0o037 } else { 0o077 };
+    mode & forbidden == 0
+}
+
 fn check(body: &str) -> String {
     let digest = digest::digest(&digest::SHA256, body.as_bytes());
     HEXLOWER.encode(&digest.as_ref()[..8])
@@ -169,10 +176,20 @@ fn hex<const N: usize>(digits: &str) -> Option<[u8; N]> {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
     use super::*;
     use crate::entropy::SystemEntropy;
 
     const ID: KekId = KekId([0xab; 8]);
+
+    #[test]
+    fn a_group_may_read_only_a_key_file_that_root_provides() {
+        assert!(is_private(0o440, 0, 10001) && is_private(0o600, 7, 7));
+        for (mode, owner, user) in [(0o444, 0, 7), (0o460, 0, 7), (0o440, 7, 7), (0o440, 0, 0)] {
+            assert!(!is_private(mode, owner, user), "{mode:o} of {owner} for {user}");
+        }
+    }
 
     #[test]
     fn a_key_file_reads_back_and_must_be_private() {

@@ -69,7 +69,7 @@ impl DiskMetrics {
         self.scrub_progress.clear();
         for ConfiguredDisk { name, report, .. } in disks {
             let name = name.split(" (").next().unwrap_or_default();
-            let labels = vec![("disk", name.to_owned())];
+            let labels = vec![("disk", name.replace(['"', '\\'], "_"))];
             let shown = if report.offline.is_some() { 1 } else { METRICS.len() };
             for ((.., value), family) in METRICS.iter().zip(&self.families).take(shown) {
                 if let Some(value) = value(report) {

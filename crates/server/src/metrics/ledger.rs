@@ -1,3 +1,5 @@
+use std::path::Path;
+
 use custos_core::RaftRole;
 use custos_raftstore::RaftStoreStatus;
 use prometheus_client::{
@@ -16,6 +18,9 @@ pub(super) struct LedgerMetrics {
     applied_index: Gauge,
     snapshot_index: Gauge,
     voters: Gauge,
+    pub(super) available: Gauge,
+    free_bytes: Gauge,
+    total_bytes: Gauge,
 }
 
 impl LedgerMetrics {
@@ -34,6 +39,23 @@ impl LedgerMetrics {
         let help = "Last entry of the Raft log in a snapshot";
         registry.register("snapshot_index", help, self.snapshot_index.clone());
         registry.register("voters", "Members with a vote", self.voters.clone());
+        registry.register(
+            "available",
+            "1 if this member has a vote, a majority and the current state",
+            self.available.clone(),
+        );
+        registry.register("free_bytes", "Free bytes of the file system", self.free_bytes.clone());
+        registry.register("total_bytes", "Size of the file system", self.total_bytes.clone());
+    }
+
+    pub(super) fn set_space(&self, data_dir: &Path) {
+        if let Ok(space) = rustix::fs::statvfs(data_dir) {
+            let bytes = |blocks: u64| {
+                i64::try_from(blocks.saturating_mul(space.f_frsize)).unwrap_or(i64::MAX)
+            };
+            self.free_bytes.set(bytes(space.f_bavail));
+            self.total_bytes.set(bytes(space.f_blocks));
+        }
     }
 
     /// `None` means that the ledger has stopped.

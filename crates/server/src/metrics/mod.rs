@@ -1,8 +1,14 @@
-//! The metrics page: counters of the gateway, and the current state of disks, ledger and process.
+//! The metrics of a process, on its metrics page and for an OTLP collector, and its probes.
 
+mod calls;
+mod certificates;
 mod disks;
 mod ledger;
+mod otlp;
 mod page;
 mod process;
 
-pub(crate) use page::{MetricsPage, serve};
+pub(crate) use calls::CallMetrics;
+pub(crate) use certificates::CertificateMetrics;
+pub(crate) use otlp::export;
+pub(crate) use page::{MetricsPage, RoleMetrics, serve};

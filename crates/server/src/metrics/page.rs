@@ -1,4 +1,4 @@
-use std::{sync::Arc, time::Duration};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use axum::{
     Router,
@@ -13,11 +13,22 @@ use custos_raftstore::RaftStoreHandle;
 use custos_storage_node::LocalNode;
 use hyper::server::conn::http1;
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
-use prometheus_client::{encoding::text::encode, registry::Registry};
+use parking_lot::RwLock;
+use prometheus_client::{
+    encoding::text::{encode, encode_registry},
+    metrics::gauge::Gauge,
+    registry::Registry,
+};
 use tokio::{net::TcpListener, time::timeout};
 
-use super::{disks::DiskMetrics, ledger::LedgerMetrics, process::ProcessMetrics};
-use crate::strangers::Strangers;
+use super::{
+    CallMetrics, CertificateMetrics, disks::DiskMetrics, ledger::LedgerMetrics,
+    process::ProcessMetrics,
+};
+use crate::{
+    readiness::{Part, Readiness},
+    strangers::Strangers,
+};
 
 /// Longest wait for the status of the disks.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -25,20 +36,31 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 const BUFFER_BYTES_MAX: usize = 16 << 10;
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// The metrics of all roles of a process.
+/// The metrics and the readiness of a process, from its start to its end.
 pub(crate) struct MetricsPage {
+    registry: Registry,
+    process: ProcessMetrics,
+    ready: Gauge,
+    data_dir: PathBuf,
+    pub(crate) readiness: Readiness,
+    pub(crate) calls: CallMetrics,
+    pub(crate) certificates: CertificateMetrics,
+    roles: RwLock<Arc<RoleMetrics>>,
+}
+
+/// The metrics of the roles that are open.
+#[derive(Default)]
+pub(crate) struct RoleMetrics {
     registry: Registry,
     storage: Option<(LocalNode, DiskMetrics)>,
     ledger: Option<(RaftStoreHandle, LedgerMetrics)>,
-    process: ProcessMetrics,
 }
 
-impl MetricsPage {
+impl RoleMetrics {
     pub(crate) fn new(
         gateway: Option<&GatewayMetrics>,
         storage: Option<LocalNode>,
         ledger: Option<RaftStoreHandle>,
-        started: Timestamp,
     ) -> Self {
         let mut registry = Registry::default();
         if let Some(gateway) = gateway {
@@ -52,31 +74,57 @@ impl MetricsPage {
         if let Some((_, metrics)) = &ledger {
             metrics.register(&mut registry);
         }
-        let process = ProcessMetrics::default();
+        Self { registry, storage, ledger }
+    }
+}
+
+impl MetricsPage {
+    pub(crate) fn new(data_dir: PathBuf, started: Timestamp) -> Self {
+        let mut registry = Registry::default();
+        let (process, ready, certificates) =
+            (ProcessMetrics::default(), Gauge::default(), CertificateMetrics::default());
         process.register(&mut registry, started);
-        Self { registry, storage, ledger, process }
+        certificates.register(&mut registry);
+        registry.register("custos_ready", "1 if /readyz succeeds", ready.clone());
+        let calls = CallMetrics::register(&mut registry);
+        let (readiness, roles) = (Readiness::starting(), RwLock::default());
+        Self { registry, process, ready, data_dir, readiness, calls, certificates, roles }
     }
 
-    async fn text(&self) -> Result<String, std::fmt::Error> {
-        if let Some((node, metrics)) = &self.storage {
+    pub(crate) fn set_roles(&self, roles: RoleMetrics) {
+        *self.roles.write() = Arc::new(roles);
+    }
+
+    pub(super) async fn text(&self) -> String {
+        let roles = self.roles.read().clone();
+        if let Some((node, metrics)) = &roles.storage {
             // Without a response, the disks keep their previous values.
             if let Ok(status) = timeout(STATUS_TIMEOUT, node.status()).await {
                 metrics.set(&status.disks);
             }
         }
-        if let Some((ledger, metrics)) = &self.ledger {
+        if let Some((ledger, metrics)) = &roles.ledger {
+            metrics.available.set(self.readiness.is_ready(Part::Ledger).into());
+            metrics.set_space(&self.data_dir);
             metrics.set(ledger.status().as_ref());
         }
         self.process.refresh();
+        self.ready.set(self.readiness.check().is_ok().into());
         let mut text = String::new();
-        encode(&mut text, &self.registry)?;
-        Ok(text)
+        encode_registry(&mut text, &roles.registry)
+            .and_then(|()| encode(&mut text, &self.registry))
+            .expect("writing to a string succeeds");
+        text
     }
 }
 
-/// Serves the page as `GET /metrics`, once for each connection. Never ends.
-pub(crate) async fn serve(listener: TcpListener, page: MetricsPage) {
-    let app = Router::new().route("/metrics", get(show)).with_state(Arc::new(page));
+/// Serves `/metrics`, `/livez` and `/readyz`, once for each connection. Never ends.
+pub(crate) async fn serve(listener: TcpListener, page: Arc<MetricsPage>) {
+    let app = Router::new()
+        .route("/metrics", get(show))
+        .route("/livez", get("ok\n"))
+        .route("/readyz", get(ready))
+        .with_state(page);
     let mut http = http1::Builder::new();
     http.keep_alive(false).max_buf_size(BUFFER_BYTES_MAX);
     let respond =
@@ -90,8 +138,12 @@ pub(crate) async fn serve(listener: TcpListener, page: MetricsPage) {
 }
 
 async fn show(State(page): State<Arc<MetricsPage>>) -> Response {
-    match page.text().await {
-        Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
-        Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+    ([(CONTENT_TYPE, OPEN_METRICS)], page.text().await).into_response()
+}
+
+async fn ready(State(page): State<Arc<MetricsPage>>) -> (StatusCode, String) {
+    match page.readiness.check() {
+        Ok(()) => (StatusCode::OK, "ok\n".to_owned()),
+        Err(reason) => (StatusCode::SERVICE_UNAVAILABLE, reason + "\n"),
     }
 }

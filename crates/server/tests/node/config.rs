@@ -8,7 +8,9 @@ const DEPLOY: &str = "../../deploy";
 fn all_example_configurations_are_valid_and_the_printed_defaults_change_nothing() {
     let dir = tempfile::tempdir().expect("tempdir");
     let check = |path: &Path| {
-        let output = custosd(["config", "check", path.to_str().expect("UTF-8")]).output();
+        let output = custosd(["config", "check", path.to_str().expect("UTF-8")])
+            .env("CUSTOS_NAME", "custos-1")
+            .output();
         let output = output.expect("starts");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         output.stdout

@@ -6,4 +6,5 @@ mod first_start;
 mod lifecycle;
 mod node;
 mod observability;
+mod provisioning;
 mod tls;

@@ -89,10 +89,15 @@ impl Node {
         fs::read_to_string(&self.log).expect("log file")
     }
 
-    /// Sends SIGTERM and checks that the process exits with code 0. Returns the log.
-    pub(crate) fn stop(mut self) -> String {
+    /// Sends SIGTERM.
+    pub(crate) fn terminate(&self) {
         let pid = i32::try_from(self.child.id()).ok().and_then(Pid::from_raw).expect("a pid");
         kill_process(pid, Signal::TERM).expect("it runs");
+    }
+
+    /// Sends SIGTERM and checks that the process exits with code 0. Returns the log.
+    pub(crate) fn stop(mut self) -> String {
+        self.terminate();
         // The process closes its output when it exits.
         loop {
             match self.stdout.recv_timeout(DEADLINE) {

@@ -10,7 +10,7 @@ use tonic::{service::Routes, transport::Server};
 
 use crate::node::{DEADLINE, Node, check_rejected, dev, free_address};
 
-fn get(address: &str, path: &str) -> String {
+pub(crate) fn get(address: &str, path: &str) -> String {
     let mut stream = TcpStream::connect(address).expect("connects");
     write!(stream, "GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n").expect("sent");
     let mut response = String::new();
@@ -116,10 +116,11 @@ async fn spans_are_exported_before_the_process_exits() {
     let node = Node::spawn(command, &dir.path().join("log"));
     crate::tls::health_of(node.ready(), &data, "").await;
     tokio::task::block_in_place(|| node.stop());
-    let (path, body) = exports.recv_timeout(DEADLINE).expect("an export");
-    assert_eq!(path, "/opentelemetry.proto.collector.trace.v1.TraceService/Export");
+    let traces = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
+    let mut exports = std::iter::from_fn(|| exports.recv_timeout(DEADLINE).ok());
+    let (_, body) = exports.find(|(path, _)| path == traces).expect("an export");
     let body = String::from_utf8_lossy(&body);
-    assert!(body.contains("custosd") && body.contains("/grpc.health.v1.Health/Check"), "{body}");
+    assert!(body.contains("custosd") && body.contains("grpc.health.v1.Health/Check"), "{body}");
 }
 
 #[test]

@@ -1,4 +1,9 @@
-use std::{net::IpAddr, sync::Arc, time::Duration};
+use std::{
+    net::IpAddr,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
 
 use custos_core::{NodeIdentity, NodeRole, Role, Timestamp};
 use custos_gateway::{CertificateAuthority, SignedCertificate};
@@ -8,28 +13,57 @@ use rcgen::{
     DnType, Error, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, PublicKeyData,
     SanType, string::Ia5String,
 };
+use x509_parser::prelude::{GeneralName, Pem};
 
-/// Certificates are valid from this long before they are issued, because clocks differ.
+use crate::{
+    ServerError,
+    durable_file::{self, Readers},
+};
+
+/// Name of the files of the authority.
+pub(crate) const CA: &str = "ca";
+/// Certificates are valid from this long before they are issued, because clocks differ. Those of
+/// nodes are not, because a revocation applies to all certificates that were valid before it.
 const BACKDATE: Duration = Duration::from_hours(24);
 const CA_VALID_DAYS: u32 = 3650;
-const LEAF_VALID_DAYS: u32 = 825;
+pub(crate) const LEAF_VALID_DAYS: u32 = 825;
 
-/// The certificate authority of a development cluster.
-pub(super) struct Authority {
+/// The certificate authority of `custosd dev` and `custosd certificate`.
+pub(crate) struct Authority {
     issuer: Issuer<'static, KeyPair>,
     ca_pem: String,
     clock: Arc<dyn Clock>,
+    /// Validity of the certificates that it issues.
+    pub(crate) valid_days: u32,
 }
 
 /// A certificate and its private key in PEM.
-pub(super) struct Issued {
-    pub(super) certificate: String,
-    pub(super) key: String,
+pub(crate) struct Issued {
+    pub(crate) certificate: String,
+    pub(crate) key: String,
+}
+
+impl Issued {
+    /// Writes the certificate last, so that a certificate always has its key.
+    pub(crate) fn write(&self, dir: &Path, name: &str) -> Result<(), ServerError> {
+        let certificate = certificate_path(dir, name);
+        durable_file::remove(&certificate)?;
+        durable_file::replace(&key_path(dir, name), self.key.as_bytes(), Readers::OwnerOnly)?;
+        durable_file::replace(&certificate, self.certificate.as_bytes(), Readers::Everyone)
+    }
+}
+
+pub(crate) fn certificate_path(dir: &Path, name: &str) -> PathBuf {
+    dir.join(format!("{name}.pem"))
+}
+
+pub(crate) fn key_path(dir: &Path, name: &str) -> PathBuf {
+    dir.join(format!("{name}.key.pem"))
 }
 
 impl Authority {
     /// Uses the certificate `ca_pem`, or creates one for the key.
-    pub(super) fn new(
+    pub(crate) fn new(
         key: KeyPair,
         ca_pem: Option<String>,
         clock: Arc<dyn Clock>,
@@ -42,23 +76,24 @@ impl Authority {
                 params.self_signed(&key)?.pem()
             }
         };
-        Ok(Self { issuer: Issuer::new(params, key), ca_pem, clock })
+        Ok(Self { issuer: issuer(&ca_pem, key)?, ca_pem, clock, valid_days: LEAF_VALID_DAYS })
     }
 
-    pub(super) fn ca_pem(&self) -> &str {
+    pub(crate) fn ca_pem(&self) -> &str {
         &self.ca_pem
     }
 
-    /// Issues the certificate of node `name` at `ip`, with all roles.
-    pub(super) fn issue_node(&self, name: &str, ip: IpAddr) -> Result<Issued, Error> {
-        let mut ips = vec![IpAddr::from([127, 0, 0, 1]), IpAddr::from([0, 0, 0, 0, 0, 0, 0, 1])];
-        if !ip.is_unspecified() && !ips.contains(&ip) {
-            ips.push(ip);
-        }
+    /// Issues the certificate of node `name`. `hosts` are its DNS names and IP addresses.
+    pub(crate) fn issue_node(
+        &self,
+        name: &str,
+        roles: &[NodeRole],
+        hosts: Vec<String>,
+    ) -> Result<Issued, Error> {
         let mut params = self.client_params(name);
-        params.subject_alt_names = vec![SanType::DnsName(Ia5String::try_from("localhost")?)];
-        params.subject_alt_names.extend(ips.into_iter().map(SanType::IpAddress));
-        for role in NodeRole::ALL {
+        params.not_before += BACKDATE;
+        params.subject_alt_names = CertificateParams::new(hosts)?.subject_alt_names;
+        for role in roles {
             let identity = NodeIdentity { role: *role, name: name.to_owned() };
             let uri = Ia5String::try_from(identity.to_string())?;
             params.subject_alt_names.push(SanType::URI(uri));
@@ -67,7 +102,7 @@ impl Authority {
         self.issue(&params)
     }
 
-    pub(super) fn issue_client(&self, name: &str, role: Role) -> Result<Issued, Error> {
+    pub(crate) fn issue_client(&self, name: &str, role: Role) -> Result<Issued, Error> {
         self.issue(&self.actor_params(name, role))
     }
 
@@ -90,7 +125,7 @@ impl Authority {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
         params.insert_extended_key_usage(ExtendedKeyUsagePurpose::ClientAuth);
-        set_validity(&mut params, self.clock.now(), LEAF_VALID_DAYS);
+        set_validity(&mut params, self.clock.now(), self.valid_days);
         params
     }
 }
@@ -106,12 +141,39 @@ impl CertificateAuthority for Authority {
     }
 }
 
+/// During a change of the authority, `ca_pem` also has a certificate of another key.
+fn issuer(ca_pem: &str, key: KeyPair) -> Result<Issuer<'static, KeyPair>, Error> {
+    let is_own = |pem: &Pem| {
+        pem.parse_x509().is_ok_and(|it| it.public_key().subject_public_key.data == key.der_bytes())
+    };
+    let own = Pem::iter_from_buffer(ca_pem.as_bytes()).map_while(Result::ok).find(is_own);
+    let own =
+        own.ok_or_else(|| Error::X509("ca.pem has no certificate for ca.key.pem".to_owned()))?;
+    Issuer::from_ca_cert_der(&own.contents.into(), key)
+}
+
+/// Returns the DNS names and IP addresses in a certificate.
+pub(crate) fn hosts_of(pem: &str) -> Option<Vec<String>> {
+    let pem = Pem::iter_from_buffer(pem.as_bytes()).next()?.ok()?;
+    let certificate = pem.parse_x509().ok()?;
+    let names = &certificate.subject_alternative_name().ok()??.value.general_names;
+    let host = |name: &GeneralName<'_>| match *name {
+        GeneralName::DNSName(name) => Some(name.to_owned()),
+        GeneralName::IPAddress(&[a, b, c, d]) => Some(IpAddr::from([a, b, c, d]).to_string()),
+        GeneralName::IPAddress(bytes) => {
+            Some(IpAddr::from(<[u8; 16]>::try_from(bytes).ok()?).to_string())
+        }
+        _ => None,
+    };
+    Some(names.iter().filter_map(host).collect())
+}
+
 /// The name depends on the key only, so that the authority can be restored from its key.
 fn ca_params(key: &KeyPair) -> CertificateParams {
     let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, key.der_bytes());
     let tag = data_encoding::HEXLOWER.encode(&digest.as_ref()[..4]);
     let mut params = CertificateParams::default();
-    params.distinguished_name = named(&format!("Custos development CA {tag}"));
+    params.distinguished_name = named(&format!("Custos CA {tag}"));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params

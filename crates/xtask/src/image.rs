@@ -1,0 +1,186 @@
+//! Writes the container image as an OCI archive, without a container engine.
+//!
+//! The archive depends only on the sources, the compilers and the libraries of the system: it has no
+//! time, user name or path of the build.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, bail};
+use serde_json::{Value, json};
+
+use crate::workspace::Workspace;
+use crate::{build, console, process};
+
+const PROGRAMS: [&str; 2] = ["custosd", "custos"];
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// User and group. Kubernetes verifies `runAsNonRoot` only for a number.
+const USER: u32 = 10001;
+/// Belongs to [`USER`], so that a new volume at this path is writable.
+const DATA_DIR: &str = "var/lib/custos";
+/// Public certificate authorities, for S3 services.
+const AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
+const OCI: &str = "application/vnd.oci.image";
+
+/// Builds the programs and writes the archive.
+///
+/// # Errors
+/// An argument is invalid, or the build or one of `strip`, `ldd`, `tar` and `gzip` fails.
+pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
+    let mut name = format!("localhost/custos:{VERSION}");
+    let (mut output, mut binaries) = (workspace.target().join("custos-image.tar"), None);
+    for pair in arguments.chunks(2) {
+        match (pair[0].to_str(), pair.get(1)) {
+            (Some("--name"), Some(value)) => name = value.to_string_lossy().into_owned(),
+            (Some("--output"), Some(value)) => output = value.into(),
+            (Some("--binaries"), Some(value)) => binaries = Some(PathBuf::from(value)),
+            _ => bail!("`image` takes --name NAME:TAG, --output FILE and --binaries DIR"),
+        }
+    }
+    if !name.rsplit_once('/').is_some_and(|(_, last)| last.contains(':')) {
+        bail!("--name is {name:?}; must have the form registry.example/custos:{VERSION}");
+    }
+    let binaries = binaries.map_or_else(|| compile(workspace), Ok)?;
+    let staging = output.with_added_extension(format!("{}.tmp", std::process::id()));
+    let digest = write_archive(workspace, &binaries, &name, &staging).and_then(|digest| {
+        fs::rename(staging.join("image.tar"), &output)?;
+        Ok(digest)
+    });
+    // It does not exist if it could not be created.
+    let _ = fs::remove_dir_all(&staging);
+    let digest = digest.with_context(|| format!("cannot write {}", output.display()))?;
+    let mib = fs::metadata(&output)?.len() >> 20;
+    console::say(&format!("{}: {name}, {mib} MiB, {digest}", output.display()));
+    Ok(())
+}
+
+/// Returns the directory of the programs.
+fn compile(workspace: &Workspace) -> Result<PathBuf> {
+    let cargo_home = std::env::var_os("CARGO_HOME").context("CARGO_HOME is not set")?;
+    // Sources must be present, because the name of their directory depends on the registry.
+    process::run(build::cargo(workspace).args(["fetch", "--locked", "--target", "host-tuple"]))?;
+    let registries = fs::read_dir(Path::new(&cargo_home).join("registry/src")).into_iter();
+    let registries = registries.flatten().flatten().map(|entry| (entry.path(), "crates"));
+    let own = [(workspace.root.clone(), "custos"), (workspace.target().to_owned(), "target")];
+    let paths: Vec<_> = own.into_iter().chain(registries).collect();
+    let flags = |flag: &str| -> Vec<String> {
+        paths.iter().map(|(path, name)| format!("{flag}={}=/{name}", path.display())).collect()
+    };
+    let mut cargo = build::cargo(workspace);
+    cargo.args(["build", "--locked", "--profile", "image"]);
+    cargo.args(["--package", "custos-server", "--package", "custos-cli"]);
+    cargo.env("CARGO_ENCODED_RUSTFLAGS", flags("--remap-path-prefix").join("\x1f"));
+    cargo.env("CFLAGS", format!("'{}'", flags("-ffile-prefix-map").join("' '")));
+    cargo.env("CC_SHELL_ESCAPED_FLAGS", "1").env("SOURCE_DATE_EPOCH", "0");
+    // The RocksDB in the cache of the user can have other flags.
+    cargo.env_remove("CXXFLAGS").env("XDG_CACHE_HOME", workspace.target().join("image/cache"));
+    build::show_and_run(cargo.env("CARGO_INCREMENTAL", "0"))?;
+    Ok(workspace.target().join("image"))
+}
+
+/// Writes `image.tar` in `staging`. Returns the digest of the image.
+fn write_archive(
+    workspace: &Workspace,
+    binaries: &Path,
+    name: &str,
+    staging: &Path,
+) -> Result<String> {
+    let (root, layout) = (staging.join("root"), staging.join("layout"));
+    write_root(workspace, binaries, &root)?;
+    let layer = staging.join("layer");
+    tar("--create", &layer, &root, 0, ".")?;
+    fs::create_dir(root.join(DATA_DIR))?;
+    tar("--append", &layer, &root, USER, &format!("./{DATA_DIR}"))?;
+    let content = format!("sha256:{}", sha256(&layer)?);
+    process::run(Command::new("gzip").arg("--no-name").arg(&layer))?;
+
+    let blobs = layout.join("blobs/sha256");
+    fs::create_dir_all(&blobs)?;
+    let blob = |kind: &str, file: &Path| -> Result<Value> {
+        let (hash, size) = (sha256(file)?, fs::metadata(file)?.len());
+        fs::rename(file, blobs.join(&hash))?;
+        let (kind, digest) = (format!("{OCI}.{kind}"), format!("sha256:{hash}"));
+        Ok(json!({ "mediaType": kind, "digest": digest, "size": size }))
+    };
+    let json_blob = |kind: &str, value: Value| {
+        let file = staging.join(kind);
+        fs::write(&file, value.to_string())?;
+        blob(&format!("{kind}.v1+json"), &file)
+    };
+    let manifest = json!({
+        "schemaVersion": 2,
+        "mediaType": format!("{OCI}.manifest.v1+json"),
+        "config": json_blob("config", configuration(&content))?,
+        "layers": [blob("layer.v1.tar+gzip", &layer.with_extension("gz"))?],
+    });
+    let mut manifest = json_blob("manifest", manifest)?;
+    manifest["annotations"] =
+        json!({ "io.containerd.image.name": name, "org.opencontainers.image.ref.name": name });
+    let index = json!({ "schemaVersion": 2, "manifests": [&manifest] });
+    fs::write(layout.join("index.json"), index.to_string())?;
+    fs::write(layout.join("oci-layout"), r#"{"imageLayoutVersion":"1.0.0"}"#)?;
+    tar("--create", &staging.join("image.tar"), &layout, 0, ".")?;
+    Ok(manifest["digest"].as_str().unwrap_or_default().to_owned())
+}
+
+/// Collects the programs and the libraries that they load. The image has no shell.
+fn write_root(workspace: &Workspace, binaries: &Path, root: &Path) -> Result<()> {
+    for dir in ["usr/bin", "etc", "var/lib"] {
+        fs::create_dir_all(root.join(dir))?;
+    }
+    let mut files = BTreeSet::from([AUTHORITIES.to_owned()]);
+    for program in PROGRAMS {
+        let (from, to) = (binaries.join(program), root.join("usr/bin").join(program));
+        process::stdout_of(Command::new("strip").arg(&from).arg("-o").arg(to))?;
+        let libraries = process::stdout_of(Command::new("ldd").arg(&from))?;
+        files.extend(libraries.split_whitespace().filter(|it| it.starts_with('/')).map(Into::into));
+    }
+    for file in files {
+        let to = root.join(&file[1..]);
+        to.parent().map(fs::create_dir_all).transpose()?;
+        fs::copy(&file, to).with_context(|| format!("cannot copy {file}"))?;
+    }
+    fs::copy(workspace.root.join("LICENSE"), root.join("LICENSE"))?;
+    fs::write(root.join("etc/passwd"), format!("custos:x:{USER}:{USER}::/{DATA_DIR}:\n"))?;
+    fs::write(root.join("etc/group"), format!("custos:x:{USER}:\n"))?;
+    Ok(fs::write(root.join("etc/nsswitch.conf"), "hosts: files dns\n")?)
+}
+
+/// `content` is the digest of the uncompressed layer.
+fn configuration(content: &str) -> Value {
+    let created = "1970-01-01T00:00:00Z";
+    json!({
+        "architecture": if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" },
+        "os": "linux",
+        "created": created,
+        "config": {
+            "User": format!("{USER}:{USER}"),
+            "Env": ["PATH=/usr/bin"],
+            "Entrypoint": ["custosd"],
+            "Cmd": ["--help"],
+            "ExposedPorts": { "7400/tcp": {} },
+            "Labels": {
+                "org.opencontainers.image.title": "Custos",
+                "org.opencontainers.image.version": VERSION,
+            },
+        },
+        "rootfs": { "type": "layers", "diff_ids": [content] },
+        "history": [{ "created": created, "created_by": "cargo xtask image" }],
+    })
+}
+
+fn tar(operation: &str, archive: &Path, dir: &Path, owner: u32, path: &str) -> Result<()> {
+    let mut tar = Command::new("tar");
+    tar.args([operation, "--format=ustar", "--sort=name", "--mtime=@0", "--numeric-owner"]);
+    tar.args([format!("--owner={owner}"), format!("--group={owner}")]);
+    tar.args(["--mode=a=rX,u+w,a-s", "--file"]).arg(archive).arg("--directory").arg(dir);
+    process::run(tar.arg(path))
+}
+
+fn sha256(file: &Path) -> Result<String> {
+    let line = process::stdout_of(Command::new("sha256sum").stdin(fs::File::open(file)?))?;
+    Ok(line.get(..64).context("sha256sum printed no hash")?.to_owned())
+}
