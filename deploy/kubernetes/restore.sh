@@ -49,6 +49,8 @@ k get statefulset custos-ledger -o json |
     jq '.spec | .volumeClaimTemplates[0] * {metadata: {name: "data-custos-ledger-0", labels: .selector.matchLabels}}' |
     k create -f -
 restore .
-k delete pod --selector "$role in (storage,gateway)"
+# kubectl can wait forever for the deletion of a pod that is created again with the same name.
+k delete pod --selector "$role=storage" --wait=false
+k delete pod --selector "$role=gateway"
 k scale statefulset custos-ledger --replicas 3
 echo "restored; evidence cannot be viewed until two people confirm the restore (docs/operations.md)"
