@@ -293,11 +293,12 @@ fn i8_a_member_of_the_ledger_cannot_replace_the_log_or_the_state_of_the_others()
         "data": group.members[2].config.data_dir(),
         "certificates": { "2": group.members[1].config.tls, "3": group.members[2].config.tls },
     });
-    let attacks = "attacks_ledger:displaced_members,forwarded_restore,foreign_votes,\
-                   forged_entries,forged_snapshots";
+    let attacks = "attacks_ledger:forwarded_restore,foreign_votes,forged_entries,forged_snapshots";
     run(&python, &scratch, attacks, &cluster);
     // These need both remaining members.
     assert_eq!(group.cli.run(["log", "checkpoint", "--json"]).json(), checkpoint);
+    // Last, because it changes the state from which the snapshots are forged.
+    run(&python, &scratch, "attacks_ledger:displaced_members", &cluster);
     group.cli.expect_same(&file.path, &id);
 }
 

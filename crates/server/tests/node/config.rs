@@ -28,7 +28,7 @@ fn all_example_configurations_are_valid_and_the_printed_defaults_change_nothing(
             }
         }
     }
-    assert_eq!(checked, 1 + 3 + 2, "all roles, each role, and two Raft members");
+    assert_eq!(checked, 1 + 3 + 1, "one server, each role, and a cluster with all roles");
 }
 
 #[test]
