@@ -235,7 +235,7 @@ pub(crate) enum CertificateCommand {
         /// Role of the person or service
         #[arg(long, value_parser = client_role())]
         role: Role,
-        /// Address of the gateways, such as https://evidence.example:7400
+        /// Address of the gateways, such as `https://evidence.example:7400`
         #[arg(long, value_name = "URL")]
         endpoint: String,
     },
