@@ -25,7 +25,7 @@ pub struct GatewayOptions {
     /// Plaintext bytes of a chunk.
     pub chunk_size: ChunkSize,
     /// Transfer buffers of the uploads of one client; all clients together have twice as much. The
-    /// minimum is three chunks of the largest allowed size.
+    /// minimum is three chunks of the configured size, and one of the largest allowed size.
     pub ingest_buffer_bytes_max: usize,
     /// Transfer buffers of the streams of one client; all clients together have twice as much. The
     /// minimum is one degraded read of a chunk of the largest allowed size.
@@ -71,25 +71,26 @@ impl Default for GatewayOptions {
     }
 }
 
-/// Chunks of the largest allowed size that the ingest buffers always hold.
+/// Chunks of the configured size that the ingest buffers always hold.
 const INGEST_CHUNKS_MIN: usize = 3;
 
-/// Returns the largest result for a chunk of the largest allowed size, over all erasure profiles.
-/// Stored chunks can have any allowed size, whatever the configuration says now. With fewer
-/// buffers, a request could wait forever.
-fn largest_chunk_needs(bytes: impl Fn(ChunkLayout) -> usize) -> usize {
-    let layouts = ErasureProfile::ALL.map(|it| ChunkLayout::new(it, ChunkSize::MAX.bytes()));
+/// Returns the largest result for a chunk of this size, over all erasure profiles.
+fn chunk_needs(size: ChunkSize, bytes: impl Fn(ChunkLayout) -> usize) -> usize {
+    let layouts = ErasureProfile::ALL.map(|it| ChunkLayout::new(it, size.bytes()));
     layouts.into_iter().map(bytes).max().expect("there are profiles")
 }
 
-fn ingest_bytes_min() -> usize {
-    largest_chunk_needs(|chunk| BufferPool::limit_for(INGEST_CHUNKS_MIN, chunk.total_len()))
+/// A resumed upload can have chunks of any allowed size, whatever the configuration says now.
+fn ingest_bytes(options: &GatewayOptions) -> usize {
+    let needs = |count, size| chunk_needs(size, |it| BufferPool::limit_for(count, it.total_len()));
+    let min = needs(INGEST_CHUNKS_MIN, options.chunk_size).max(needs(1, ChunkSize::MAX));
+    options.ingest_buffer_bytes_max.max(min)
 }
 
 /// A degraded read or a resumed upload needs k shards, the chunk that is rebuilt from them, and up to n
-/// shards that are encoded again.
+/// shards that are encoded again. Stored chunks can have any allowed size.
 fn playback_bytes_min() -> usize {
-    largest_chunk_needs(|chunk| {
+    chunk_needs(ChunkSize::MAX, |chunk| {
         let data_bytes = chunk.shard_len() * chunk.profile().data();
         BufferPool::limit_for(1, 2 * data_bytes + chunk.total_len())
     })
@@ -150,7 +151,7 @@ impl Gateway {
             slow_min: options.slow_store_min,
             probe_after_min: options.probe_after_min,
         };
-        let ingest_buffers = pool(options.ingest_buffer_bytes_max.max(ingest_bytes_min()));
+        let ingest_buffers = pool(ingest_bytes(&options));
         let playback_buffers = pool(options.playback_buffer_bytes_max.max(playback_bytes_min()));
         let inner = Inner {
             stores: Stores::new(deadlines, limits, &deps.metrics),
@@ -218,5 +219,18 @@ impl Gateway {
         query: Q,
     ) -> Result<Q::Response, GatewayError> {
         self.read(ReadAs { reader: reader.clone(), query }).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn i10_only_large_chunks_raise_the_default_limit_of_upload_buffers() {
+        let default = GatewayOptions::default();
+        assert_eq!(ingest_bytes(&default), default.ingest_buffer_bytes_max);
+        let large = GatewayOptions { chunk_size: ChunkSize::MAX, ..default };
+        assert!(ingest_bytes(&large) > 288 << 20);
     }
 }
