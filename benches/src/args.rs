@@ -69,6 +69,10 @@ pub(crate) enum Command {
     Ledger(LedgerArgs),
     /// Fill a ledger with millions of records, and measure memory, start, snapshots and new members
     LedgerLarge(LedgerLargeArgs),
+    /// Fill a ledger, rebuild its search index, and search while evidence and permissions change
+    ///
+    /// Fails if a result differs from that of a scan of all generated records.
+    Search(SearchArgs),
     /// Serve the raw gRPC streams of `limit`, which starts this command
     #[command(hide = true)]
     RawGrpcServer(RawGrpcServerArgs),
@@ -270,6 +274,19 @@ pub struct LedgerLargeArgs {
     /// Duration of each load in seconds
     #[arg(long = "seconds", default_value = "20", value_parser = seconds::<SECONDS_MAX>)]
     pub(crate) each: Duration,
+}
+
+#[derive(Debug, Args)]
+pub struct SearchArgs {
+    /// Directory on the disk to measure; 1,000,000 records take about 3 GiB
+    #[arg(long, value_name = "DIR", default_value_os_t = std::env::temp_dir())]
+    pub(crate) dir: PathBuf,
+    /// Number of sealed evidence items; ten of them form a case
+    #[arg(long, default_value_t = 1_000_000, value_parser = count(LEDGER_RECORDS_MAX))]
+    pub(crate) records: u64,
+    /// Number of searches, one at a time
+    #[arg(long, default_value_t = 2000, value_parser = count(OPERATIONS_MAX))]
+    pub(crate) searches: u64,
 }
 
 #[derive(Debug, Args)]

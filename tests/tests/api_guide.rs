@@ -1,6 +1,6 @@
 //! The examples of `docs/api.md` run as printed: the shell blocks, then the Python blocks as one
 //! program, with a client that is generated from `proto/` alone. `api_errors.py` then checks how
-//! invalid requests are rejected.
+//! invalid requests are rejected. `api_watch.py` continues the program, and kills its consumer.
 
 use std::{
     env, fs,
@@ -27,7 +27,7 @@ fn the_examples_of_the_api_guide_run_as_printed() {
     let port = address.rsplit(':').next().expect("an address has a port");
     // The page names the default port, which may be in use here.
     let on_port = |code: String| code.replace("7400", port);
-    let python = code_blocks(&page, "python");
+    let python = code_blocks(&page, "python") + include_str!("api_watch.py");
     assert!(python.contains("LEGAL_HOLD_ACTIVE"), "the page has lost its end");
 
     let scratch = Scratch::new("api-guide");
@@ -57,5 +57,6 @@ fn the_examples_of_the_api_guide_run_as_printed() {
         .output()
         .expect("bash starts");
     let (out, err) = (String::from_utf8_lossy(&run.stdout), String::from_utf8_lossy(&run.stderr));
-    assert!(run.status.success(), "{}\n{out}\n{err}", run.status);
+    println!("{out}");
+    assert!(run.status.success(), "{}\n{err}", run.status);
 }

@@ -7,7 +7,7 @@ use std::{
 };
 
 /// Rules without a test.
-const NOT_COVERED: [&str; 7] = ["r15", "r16", "r21", "r22", "r24", "r25", "i7"];
+const NOT_COVERED: [&str; 5] = ["r16", "r21", "r22", "r25", "i7"];
 
 #[test]
 fn every_rule_has_a_test() {

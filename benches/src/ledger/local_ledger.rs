@@ -14,11 +14,11 @@ use crate::{
 };
 
 /// Concurrent commands while the ledger is filled. They make a full batch.
-const FILLERS: usize = 512;
+pub(crate) const FILLERS: usize = 512;
 
 /// The ledger of a single member, opened in this process.
-pub(super) struct LocalLedger {
-    handle: RaftStoreHandle,
+pub(crate) struct LocalLedger {
+    pub(crate) handle: RaftStoreHandle,
 }
 
 /// A clock that starts at the time of the first commands.
@@ -33,7 +33,7 @@ impl Clock for LoadClock {
 
 impl LocalLedger {
     /// Opens the ledger in `dir`, with a snapshot after every `snapshot_entries` Raft entries.
-    pub(super) async fn open(dir: &Path, snapshot_entries: u64) -> Result<Self> {
+    pub(crate) async fn open(dir: &Path, snapshot_entries: u64) -> Result<Self> {
         let options = Options {
             snapshot_entries,
             snapshot_tail_entries: snapshot_entries / 5,
@@ -70,7 +70,7 @@ impl LocalLedger {
         self.handle.status()?.report.snapshot
     }
 
-    pub(super) async fn close(self) {
+    pub(crate) async fn close(self) {
         self.handle.shutdown().await;
     }
 }

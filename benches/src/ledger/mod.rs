@@ -20,7 +20,9 @@ mod turn;
 
 pub(crate) use command::ledger;
 pub(crate) use large::ledger_large;
+pub(crate) use local_ledger::{FILLERS, LocalLedger};
 pub(crate) use placement::Placement;
+pub(crate) use seal_worker::Commands;
 
 /// Messages and clients of etcd.
 #[allow(unreachable_pub, dead_code, clippy::all, clippy::pedantic)]

@@ -71,14 +71,14 @@ impl Worker for SealWorker {
 }
 
 /// Creates valid commands of one station. Each upload has a random ID.
-pub(super) struct Commands {
+pub(crate) struct Commands {
     actor: Actor,
     random: Content,
     start: Instant,
 }
 
 impl Commands {
-    pub(super) fn new(station: usize, mut random: Content) -> Self {
+    pub(crate) fn new(station: usize, mut random: Content) -> Self {
         let (name, fingerprint) = (format!("bench-{station}"), random.array());
         let actor = Actor { name, role: Role::Station, fingerprint };
         Self { actor, random, start: Instant::now() }
@@ -87,10 +87,19 @@ impl Commands {
     pub(super) fn open(&mut self) -> Envelope {
         let elapsed_ms = i64::try_from(self.start.elapsed().as_millis()).unwrap_or(0);
         let time = Timestamp::from_millis(BEGIN_MS + elapsed_ms);
+        let evidence_id = EvidenceId::from_parts(time, self.random.array());
+        self.open_with(evidence_id, descriptor())
+    }
+
+    pub(crate) fn open_with(
+        &mut self,
+        evidence_id: EvidenceId,
+        descriptor: Descriptor,
+    ) -> Envelope {
         let command = Command::OpenUpload {
             upload_key: UploadKey(self.random.array()),
-            evidence_id: EvidenceId::from_parts(time, self.random.array()),
-            descriptor: descriptor(),
+            evidence_id,
+            descriptor,
             profile: ErasureProfile::P4_2,
             chunk_size: ChunkSize::DEFAULT,
             placement_group: PlacementGroupId(0),
@@ -99,19 +108,20 @@ impl Commands {
         self.envelope(command)
     }
 
-    pub(super) fn seal(&mut self, evidence_id: EvidenceId) -> Envelope {
+    pub(crate) fn seal(&mut self, evidence_id: EvidenceId) -> Envelope {
         let parts = SealedParts {
             size: 64 << 20,
             blake3: Blake3Hash(self.random.array()),
             sha256: Sha256Hash(self.random.array()),
             head_salt: Some(Salt(self.random.array())),
             manifest_root: Blake3Hash(self.random.array()),
+            media: None,
             missing_shards: 0,
         };
         self.envelope(Command::Seal { evidence_id, parts, written: Default::default() })
     }
 
-    fn envelope(&mut self, command: Command) -> Envelope {
+    pub(crate) fn envelope(&mut self, command: Command) -> Envelope {
         Envelope {
             request_id: self.random.array(),
             actor: self.actor.clone(),

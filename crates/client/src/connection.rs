@@ -39,7 +39,7 @@ const FRAME_BYTES_MAX: u32 = 1 << 20;
 /// A connection to a cluster. Cheap to clone; connects at the first call and after a failure.
 #[derive(Debug, Clone)]
 pub struct Client {
-    channel: Channel,
+    pub(crate) channel: Channel,
     endpoint: String,
     connect_for: Duration,
 }

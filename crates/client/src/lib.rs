@@ -15,6 +15,7 @@ mod pages;
 mod put;
 mod reads;
 mod records;
+mod search;
 mod source_file;
 mod stream;
 

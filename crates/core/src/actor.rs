@@ -25,11 +25,13 @@ named_enum!(
         Auditor = "auditor",
         /// Operates the cluster and the directory; has no access to evidence.
         Administrator = "administrator",
+        /// Another system that reads and watches records (rule R24). It is registered like a person.
+        Integration = "integration",
     }
 );
 
 impl Role {
-    /// Whether the actor is a natural person, who must be registered.
+    /// Whether the actor must be registered as a person.
     #[must_use]
     pub fn is_person(self) -> bool {
         !matches!(self, Self::Developer | Self::Station | Self::Playback | Self::System)

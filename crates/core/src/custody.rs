@@ -57,6 +57,8 @@ named_enum!(
         DispositionExecuted = "disposition-executed",
         /// Evidence was destroyed.
         Destroyed = "destroyed",
+        /// A stream of changes was opened.
+        WatchOpened = "watch-opened",
     }
 );
 

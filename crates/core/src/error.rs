@@ -71,7 +71,7 @@ pub fn with_causes(error: &dyn Error) -> String {
 }
 
 named_enum!(
-    /// A rule of the domain (R1 … R27) or an invariant of the store (I1 …) that rejects requests.
+    /// A rule of the domain (R1 …) or an invariant of the store (I1 …) that rejects requests.
     Rule {
         /// Every stage of a case is recorded.
         R1 = "R1",
@@ -101,6 +101,8 @@ named_enum!(
         R13 = "R13",
         /// Storage is safe and maintained.
         R14 = "R14",
+        /// Recordings can be searched.
+        R15 = "R15",
         /// Copies require the approval of the unit head.
         R18 = "R18",
         /// Secrets and private data have additional access rules.
@@ -109,10 +111,14 @@ named_enum!(
         R20 = "R20",
         /// Every action requires a permission.
         R23 = "R23",
+        /// Records are shared with connected systems.
+        R24 = "R24",
         /// A named person is responsible for every action.
         R26 = "R26",
         /// A party can apply to view records and gets a response in time.
         R27 = "R27",
+        /// Copied and conflicting records are detected.
+        R32 = "R32",
         /// Acknowledged data is durable on enough distinct disks.
         I1 = "I1",
         /// Sealed evidence never changes and is destroyed only by a disposition.
@@ -219,6 +225,8 @@ named_enum!(
         InsufficientDisks = "INSUFFICIENT_DISKS",
         /// The Raft group would lose its quorum.
         QuorumRequired = "QUORUM_REQUIRED",
+        /// The search index is being rebuilt. Retryable.
+        IndexRebuilding = "INDEX_REBUILDING",
     }
 );
 
@@ -240,6 +248,7 @@ impl RejectionCode {
             | Self::ActorInactive
             | Self::NotOwner => ErrorKind::PermissionDenied,
             Self::RevisionMismatch => ErrorKind::Aborted,
+            Self::IndexRebuilding => ErrorKind::Unavailable,
             _ => ErrorKind::FailedPrecondition,
         }
     }
@@ -261,7 +270,7 @@ impl fmt::Display for Rejection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { rule, field, reason, .. } = self;
         match self.kind() {
-            ErrorKind::NotFound => write!(f, "{field}: {reason}"),
+            ErrorKind::NotFound | ErrorKind::Unavailable => write!(f, "{field}: {reason}"),
             ErrorKind::Invalid => write!(f, "{field}: {reason} (rule {rule})"),
             _ => write!(f, "rejected by rule {rule}: {field}: {reason}"),
         }

@@ -3,6 +3,7 @@ use serde::Serialize;
 use crate::{
     Actor, Blake3Hash, ChunkSize, Descriptor, ErasureProfile, EvidenceId, LogIndex,
     PlacementGroupId, Salt, Sha256Hash, Timestamp,
+    media::MediaInfo,
     records::{Record, Revision},
 };
 
@@ -35,6 +36,8 @@ pub struct SealedParts {
     pub manifest_root: Blake3Hash,
     /// Shards of all chunks that were not yet written when their chunk was acknowledged.
     pub missing_shards: u32,
+    /// `None` if the content has no known media format.
+    pub media: Option<Box<MediaInfo>>,
 }
 
 /// The part of a seal with which the manifest is found and verified.
@@ -136,6 +139,8 @@ pub struct EvidenceSummary {
     pub missing_fields: Vec<String>,
     /// Shards that were not yet written when their chunk was acknowledged.
     pub missing_shards: u32,
+    /// `None` if the content has no known media format.
+    pub media: Option<Box<MediaInfo>>,
     /// Current revision of the mutable metadata.
     pub metadata: Option<Revision>,
 }
@@ -178,6 +183,7 @@ impl From<EvidenceRecord> for EvidenceSummary {
             retain_until: record.retain_until,
             missing_fields,
             missing_shards: record.parts.missing_shards,
+            media: record.parts.media,
             metadata: None,
         }
     }

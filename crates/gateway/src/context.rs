@@ -14,7 +14,8 @@ use crate::{
     buffers::BufferPool,
     playback::{DamageReports, Hedging},
     stores::{HealthLimits, StoreAccess, StoreDeadlines, Stores},
-    upload::ActiveUploads,
+    upload::{ActiveUploads, PARSER_BYTES, PARSERS_PER_CLIENT_MAX},
+    watch::Watches,
 };
 
 /// Options of a gateway. The defaults suit most clusters.
@@ -124,6 +125,9 @@ pub struct Gateway {
     pub(crate) inner: Arc<Inner>,
     pub(crate) ingest_buffers: BufferPool,
     pub(crate) playback_buffers: BufferPool,
+    /// For reading media files back. Viewers must not be able to delay a seal.
+    pub(crate) media_buffers: BufferPool,
+    pub(crate) parser_memory: BufferPool,
 }
 
 pub(crate) struct Inner {
@@ -135,6 +139,7 @@ pub(crate) struct Inner {
     pub(crate) hedging: Hedging,
     pub(crate) damage_reports: DamageReports,
     pub(crate) active_uploads: ActiveUploads,
+    pub(crate) watches: Watches,
 }
 
 impl Gateway {
@@ -153,16 +158,25 @@ impl Gateway {
         };
         let ingest_buffers = pool(ingest_bytes(&options));
         let playback_buffers = pool(options.playback_buffer_bytes_max.max(playback_bytes_min()));
+        let (media_buffers, parser_memory) =
+            (pool(playback_bytes_min()), pool(PARSERS_PER_CLIENT_MAX * PARSER_BYTES));
         let inner = Inner {
             stores: Stores::new(deadlines, limits, &deps.metrics),
             placement_group_turn: AtomicU64::new(0),
             hedging: Hedging::new(options.hedge_after_min),
             damage_reports: DamageReports::default(),
             active_uploads: ActiveUploads::default(),
+            watches: Watches::default(),
             options,
             deps,
         };
-        Self { inner: Arc::new(inner), ingest_buffers, playback_buffers }
+        Self {
+            inner: Arc::new(inner),
+            ingest_buffers,
+            playback_buffers,
+            media_buffers,
+            parser_memory,
+        }
     }
 
     /// Returns a clone whose transfer buffers count for the share of `client`.
@@ -171,6 +185,8 @@ impl Gateway {
             inner: self.inner.clone(),
             ingest_buffers: self.ingest_buffers.share_of(&client.name),
             playback_buffers: self.playback_buffers.share_of(&client.name),
+            media_buffers: self.media_buffers.share_of(&client.name),
+            parser_memory: self.parser_memory.share_of(&client.name),
         }
     }
 

@@ -27,6 +27,7 @@ mod repair_metrics;
 pub mod services;
 mod stores;
 pub mod upload;
+mod watch;
 
 pub use context::{Gateway, GatewayDeps, GatewayOptions};
 pub use error::GatewayError;

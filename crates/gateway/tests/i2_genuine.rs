@@ -91,3 +91,24 @@ async fn a_range_past_the_end_is_invalid() {
     assert_eq!(error.kind(), ErrorKind::Invalid);
     assert!(error.to_string().contains("range"), "{error}");
 }
+
+#[tokio::test]
+async fn r6_media_properties_are_read_from_any_chunk_of_a_resumed_upload() {
+    let clip = include_bytes!("../../media/tests/files/clip.mp4");
+    let moov = clip.windows(4).rposition(|it| it == b"moov").expect("a box") - 4;
+    // The box then spans the end of the second chunk.
+    let padding = 2 * CHUNK - 100 - moov;
+    let size = u32::try_from(padding).expect("small").to_be_bytes();
+    let intact = [&clip[..moov], &size, b"free", &vec![0; padding - 8], &clip[moov..]].concat();
+    let mut oversized = intact.clone();
+    oversized[moov + padding..][..4].fill(0xff);
+    let rig = Rig::new(ErasureProfile::P4_2);
+    rig.fail(&[0], Fault::Offline);
+    for (key, bytes, sent) in [(1, &intact, 1), (2, &intact, CHUNK), (3, &oversized, 1)] {
+        drop(rig.start_put(key, &bytes[..sent]).await.expect("uploaded"));
+        let id = rig.put(key, bytes).await.expect("sealed").evidence_id;
+        let sealed = rig.gateway.evidence(&custos_core::Actor::system(), id).await.expect("read");
+        let media = sealed.media.expect("recognized");
+        assert_eq!((media.duration_ms, media.incomplete), (Some(2000), key == 3));
+    }
+}

@@ -2,18 +2,20 @@
 //! placement groups.
 //!
 //! Owns the services `LedgerService` and `RaftService` of `custos.internal.v1`, the removal of
-//! ledger members ([`RaftAdmin`]), and [`Bootstrap`]. Must not know openraft, nor what the
-//! forwarded commands mean. Start at [`LedgerHandler`].
+//! ledger members ([`RaftAdmin`]), [`Bootstrap`] and [`IndexedLedger`]. Must not know openraft, nor
+//! what the forwarded commands mean. Start at [`LedgerHandler`].
 
 mod backup;
 mod backup_key;
 mod bootstrap;
+mod indexed_ledger;
 mod raft_admin;
 mod raft_service;
 mod service;
 
 pub use backup_key::{BackupKey, BackupSignature};
 pub use bootstrap::Bootstrap;
+pub use indexed_ledger::IndexedLedger;
 pub use raft_admin::RaftAdmin;
 pub use raft_service::{Admission, RaftHandler, RaftPhase};
 pub use service::LedgerHandler;

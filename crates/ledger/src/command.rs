@@ -3,6 +3,7 @@ use custos_core::{
     EvidenceRecord, FailureDomain, Labels, LedgerMember, LedgerMemberId, LogIndex, NodeId,
     NodeIdentity, PlacementGroupId, RunId, SealedParts, ShardDamage, ShardKey, UploadKey,
     UploadSession, ViewSession,
+    feed::Feed,
     records::{GrantScope, RecordsCommand, RecordsPolicy, Revision},
     repair::WrittenSlots,
 };
@@ -113,6 +114,13 @@ pub enum Command {
     /// Enters a view in the custody log, before its first byte is sent, and releases the data key.
     /// A retry releases it again for the same view if the actor may still have it.
     RecordView(ViewRequest),
+    /// Enters a stream of changes in the custody log, before the first change is sent.
+    RecordWatch {
+        /// The watched records.
+        feed: Feed,
+        /// The first requested entry; `None` if the stream starts with a list.
+        from: Option<LogIndex>,
+    },
     /// Registers a storage node at each start.
     RegisterNode {
         /// Identity.

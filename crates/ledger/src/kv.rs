@@ -7,6 +7,16 @@ pub trait KvRead {
     fn scan(&self, start: &[u8], end: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)>;
 }
 
+impl KvRead for &dyn KvRead {
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        (**self).get(key)
+    }
+
+    fn scan(&self, start: &[u8], end: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+        (**self).scan(start, end, limit)
+    }
+}
+
 /// Write access to the store. Reads see earlier writes. The implementation must commit all writes
 /// of one [`apply`](crate::apply) atomically.
 pub trait Kv: KvRead {

@@ -5,11 +5,13 @@
 //! bytes (`docs/formats/ledger.md`). Must not use I/O, clocks, randomness or async code: the state
 //! is an ordered [`Kv`], and commands carry their time and their salts. Start at [`apply`].
 
+pub mod catalogue;
 mod command;
 mod convert;
 mod custody;
 mod decode_error;
 mod envelope;
+pub mod feed;
 mod handlers;
 mod kv;
 pub mod merkle;
@@ -37,7 +39,7 @@ pub use queries::{
     ClusterInfo, ConsistencyProof, DamagePage, DamageRecord, EntryPage, EvidencePage,
     GetCheckpoint, GetCluster, GetClusterMap, GetDestructionRecord, GetEvidence,
     GetEvidenceSummary, GetRepairCounts, GetRetentionStatus, GetShardPolicy, GetUpload, GroupItem,
-    GroupPage, LedgerQuery, ListDamage, ListEntries, ListEvidence, ListGroupItems,
+    GroupPage, LedgerQuery, ListChanges, ListDamage, ListEntries, ListEvidence, ListGroupItems,
     ListLedgerMembers, ProveConsistency, ProveInclusion, Query, QueryResponse, ReadAs, ShardPolicy,
 };
 pub use query::query;

@@ -4,12 +4,16 @@ use custos_core::{
     Actor, Checkpoint, ClusterMap, CustodyEntry, DeletionAuthorization, DiskId, Epoch, EvidenceId,
     EvidenceRecord, EvidenceSummary, InclusionProof, LedgerMember, LogIndex, ManifestRoot,
     PlacementGroupId, PlacementGroupRecord, ShardDamage, ShardKey, Timestamp, UploadSession,
+    feed::{ChangeBatch, Feed},
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         ListPage, RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, Revision,
     },
     repair::{RepairCounts, SlotSet},
+    search::{Search, SearchPage},
 };
+
+use crate::feed::Position;
 
 /// A query with the type of its response.
 pub trait LedgerQuery {
@@ -64,6 +68,8 @@ ledger_queries! {
     ListDamage => Damage(DamagePage) = Query::ListDamage;
     ListLedgerMembers => LedgerMembers(Vec<LedgerMember>) =
         |ListLedgerMembers| Query::LedgerMembers;
+    ListChanges => Changes(ChangeBatch) = Query::Changes;
+    Search => Search(SearchPage) = |it| Query::Search(Box::new(it));
     RecordsQuery => Records(Box<RecordsResponse>) = Query::Records;
 }
 
@@ -251,6 +257,15 @@ pub struct ListEvidence {
     pub recording: Option<String>,
 }
 
+/// Requests the next batch of a change feed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ListChanges {
+    /// The watched records.
+    pub feed: Feed,
+    /// `None` starts with a list.
+    pub position: Option<Position>,
+}
+
 /// A page of sealed evidence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EvidencePage {
@@ -357,6 +372,10 @@ pub enum Query {
     ListDamage(ListDamage),
     /// See [`ListLedgerMembers`].
     LedgerMembers,
+    /// See [`ListChanges`].
+    Changes(ListChanges),
+    /// A search. The index of a member answers it, not the state machine.
+    Search(Box<Search>),
     /// A query on records.
     Records(RecordsQuery),
     /// See [`ReadAs`]. Data that the reader may not read is rejected, or left out of pages and
@@ -402,6 +421,10 @@ pub enum QueryResponse {
     Damage(DamagePage),
     /// For [`Query::LedgerMembers`].
     LedgerMembers(Vec<LedgerMember>),
+    /// For [`Query::Changes`].
+    Changes(ChangeBatch),
+    /// For [`Query::Search`].
+    Search(SearchPage),
     /// For [`Query::Records`]. The response for a nonexistent record is an empty page.
     Records(Box<RecordsResponse>),
 }

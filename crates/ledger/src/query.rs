@@ -8,7 +8,7 @@ use custos_core::{
 
 use crate::{
     ClusterInfo, DamagePage, EntryPage, EvidencePage, GroupItem, GroupPage, KvRead, ListDamage,
-    ListEntries, ListEvidence, Query, QueryResponse, ShardPolicy, custody,
+    ListEntries, ListEvidence, Query, QueryResponse, ShardPolicy, custody, feed,
     handlers::{context::metadata_of, moves::known_group, reading::Reader, reject},
     records_query::{self, READ_MAX},
     stored::{
@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Bytes after which a page ends early, so that it fits into one gRPC message: 1 MiB.
-const PAGE_BYTES_MAX: usize = 1 << 20;
+pub const PAGE_BYTES_MAX: usize = 1 << 20;
 
 /// Answers a query from the state. Items and bytes of every response are limited, and at most
 /// 10,000 records are read for a page.
@@ -94,6 +94,15 @@ fn respond(
             }
             QueryResponse::List(list_evidence(kv, page, reader))
         }
+        Query::Changes(page) => match reader {
+            Some(reader) => QueryResponse::Changes(feed::batch(kv, reader, page)?),
+            None => {
+                return reject(RejectionCode::FieldRequired, Rule::R26, "reader", "is required");
+            }
+        },
+        Query::Search(_) => {
+            return reject(RejectionCode::InvalidState, Rule::R15, "query", "needs a search index");
+        }
         Query::Checkpoint => QueryResponse::Checkpoint(custody::checkpoint(kv)),
         Query::Entries(page) => {
             // Zeros after an ID would match the keys of another record.
@@ -134,11 +143,12 @@ fn respond(
 }
 
 /// Returns the number of items of a page; 0 requests the default.
-pub(crate) fn page_items(limit: usize) -> usize {
+#[must_use]
+pub fn page_items(limit: usize) -> usize {
     if limit == 0 { PAGE_ITEMS_DEFAULT } else { limit.min(PAGE_ITEMS_MAX) }
 }
 
-fn sealed(kv: &impl KvRead, id: EvidenceId) -> Option<Box<EvidenceRecord>> {
+pub(crate) fn sealed(kv: &impl KvRead, id: EvidenceId) -> Option<Box<EvidenceRecord>> {
     match evidence::load(kv, id)? {
         EvidenceLifecycle::Sealed(record) => Some(record),
         _ => None,
@@ -222,7 +232,7 @@ fn list_evidence(
     }
 }
 
-fn summary_of(
+pub(crate) fn summary_of(
     kv: &impl KvRead,
     record: EvidenceRecord,
     reader: Option<&Reader<'_>>,
@@ -235,7 +245,8 @@ fn summary_of(
 }
 
 /// Estimates the encoded size of evidence from its variable texts.
-fn approximate_bytes(evidence: &EvidenceSummary) -> usize {
+#[must_use]
+pub fn approximate_bytes(evidence: &EvidenceSummary) -> usize {
     let corrected = match evidence.metadata.as_ref().map(|it| &it.record) {
         Some(Record::Evidence(it)) => it.descriptor.as_ref(),
         _ => None,

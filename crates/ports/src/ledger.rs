@@ -1,6 +1,8 @@
 use async_trait::async_trait;
 use custos_core::{ErrorKind, Rejection};
-use custos_ledger::{Envelope, LedgerQuery, Outcome, Query, QueryResponse, UnexpectedOutcome};
+use custos_ledger::{
+    Envelope, KvRead, LedgerQuery, Outcome, Query, QueryResponse, UnexpectedOutcome,
+};
 use serde::{Deserialize, Serialize};
 
 /// The replicated ledger. Commands and reads are linearizable (invariant I6).
@@ -27,6 +29,15 @@ pub trait Ledger: Send + Sync {
     async fn query_majority(&self, query: Query) -> Result<QueryResponse, LedgerError> {
         self.query(query).await
     }
+}
+
+/// The state of a ledger member in this process. It can be behind that of the leader.
+pub trait LedgerState {
+    /// Calls `read` with a snapshot. Blocks the thread.
+    ///
+    /// # Errors
+    /// The member has stopped, or its disk has failed. Then `read` may have missed keys.
+    fn with_snapshot<T>(&self, read: impl FnOnce(&dyn KvRead) -> T) -> Result<T, LedgerError>;
 }
 
 /// Reads with typed responses.

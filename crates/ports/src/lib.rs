@@ -21,7 +21,7 @@ pub use clock::Clock;
 pub use cluster::Cluster;
 pub use disk_identity::{DiskIdentity, DiskIdentityError, DiskOpening};
 pub use entropy::Entropy;
-pub use ledger::{Ledger, LedgerError, LedgerExt};
+pub use ledger::{Ledger, LedgerError, LedgerExt, LedgerState};
 pub use offline::OfflineStore;
 pub use peer_transport::{PeerFault, PeerInbox, PeerLane, PeerTransport, RaftPeer};
 pub use shard_store::{ShardError, ShardStore, possession_proof};

@@ -3,8 +3,8 @@ use std::{sync::Arc, time::Duration};
 use async_trait::async_trait;
 use bytes::Bytes;
 use custos_core::{ClusterMap, LedgerMemberId, LedgerMemberStatus, RaftVote};
-use custos_ledger::{Envelope, Outcome, Query, QueryResponse};
-use custos_ports::{Ledger, LedgerError, PeerFault, PeerInbox, RaftPeer};
+use custos_ledger::{Envelope, KvRead, Outcome, Query, QueryResponse};
+use custos_ports::{Ledger, LedgerError, LedgerState, PeerFault, PeerInbox, RaftPeer};
 use parking_lot::RwLock;
 use tokio::{sync::Mutex, time};
 
@@ -219,6 +219,13 @@ impl Ledger for RaftStoreHandle {
         drop(running);
         router.wait_until_current().await?;
         reader.query(query).await
+    }
+}
+
+impl LedgerState for RaftStoreHandle {
+    fn with_snapshot<T>(&self, read: impl FnOnce(&dyn KvRead) -> T) -> Result<T, LedgerError> {
+        let reader = self.running()?.reader.clone();
+        reader.with_snapshot(read)
     }
 }
 

@@ -66,6 +66,7 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         | Command::Seal { .. }
         | Command::AbortUpload { .. }
         | Command::RecordView { .. }
+        | Command::RecordWatch { .. }
         | Command::RemoveDisk { .. }
         | Command::ReleaseDisk { .. }
         | Command::RevokeNode { .. }
@@ -119,6 +120,8 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::ProveConsistency { .. }
         | Query::LedgerMembers
         | Query::Records(_)
+        | Query::Changes(_)
+        | Query::Search(_)
         | Query::By { .. } => &[Gateway],
     }
 }

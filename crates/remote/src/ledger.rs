@@ -10,7 +10,8 @@ use std::{
 use async_trait::async_trait;
 use backon::BackoffBuilder;
 use custos_core::{
-    LedgerMemberId, LedgerMemberStatus, limits::LISTING_MESSAGE_BYTES_MAX, with_causes,
+    LedgerMemberId, LedgerMemberStatus, RejectionCode, limits::LISTING_MESSAGE_BYTES_MAX,
+    with_causes,
 };
 use custos_ledger::{DecodeError, Envelope, Outcome, Query, QueryResponse};
 use custos_ports::{Entropy, Ledger, LedgerError};
@@ -224,7 +225,7 @@ impl RemoteLedger {
         let mut maybe_executed = None;
         let mut pauses = LEDGER_PAUSES.build();
         loop {
-            let (mut unavailable, mut foreign) = (Vec::new(), 0);
+            let (mut unavailable, mut foreign, mut rebuilding) = (Vec::new(), 0, None);
             let first = match deadlines.first {
                 First::Preferred => self.preferred.load(Ordering::Relaxed),
                 First::Configured => 0,
@@ -259,11 +260,18 @@ impl RemoteLedger {
                         foreign += 1;
                         unavailable.push(format!("{}: {it}", peer.endpoint()));
                     }
+                    // Each member has its own index.
+                    LedgerError::Rejected(it) if it.code == RejectionCode::IndexRebuilding => {
+                        rebuilding = Some(it);
+                    }
                     decided => return Err(decided),
                 }
                 if Instant::now() >= deadline {
                     break;
                 }
+            }
+            if let Some(rejection) = rebuilding {
+                return Err(rejection.into());
             }
             let pause = pauses.next().map(|pause| jitter::spread(&*self.entropy, pause));
             let next = pause.map(|pause| Instant::now() + pause).filter(|next| *next < deadline);

@@ -1,5 +1,7 @@
 use std::future::pending;
 
+use custos_gateway::Gateway;
+use custos_ledger_node::IndexedLedger;
 use custos_raftstore::RaftStoreHandle;
 use custos_storage_node::StorageNodeHandle;
 use tokio::task::JoinSet;
@@ -10,6 +12,8 @@ use crate::ServerError;
 #[derive(Default)]
 pub(crate) struct Roles {
     pub(crate) ledger: Option<RaftStoreHandle>,
+    pub(crate) search: Option<IndexedLedger>,
+    pub(crate) gateway: Option<Gateway>,
     pub(crate) storage: Option<StorageNodeHandle>,
     /// Tasks that can be aborted at any time.
     pub(crate) tasks: JoinSet<()>,

@@ -93,6 +93,9 @@ impl Server {
         }
         roles.leave_lead().await;
         draining.send_replace(true);
+        if let Some(gateway) = &roles.gateway {
+            gateway.end_watches();
+        }
         if !serving.is_finished() && timeout(DRAIN_TIMEOUT, &mut serving).await.is_err() {
             tracing::warn!(seconds = DRAIN_TIMEOUT.as_secs(), "aborting requests in progress");
             serving.abort();

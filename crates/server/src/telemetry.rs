@@ -27,7 +27,8 @@ use crate::{
 /// Environment variable with a `tracing` filter that overrides the configured level.
 const FILTER_VARIABLE: &str = "CUSTOS_LOG";
 /// openraft logs each step at level `info`.
-const QUIET_LIBRARIES: &str = "openraft=warn";
+const QUIET_LIBRARIES: &str =
+    "openraft=warn,tantivy=warn,mpeg2ts_reader=off,h264_reader=off,mp4_atom=off";
 /// Longest wait for the export of the last spans.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 

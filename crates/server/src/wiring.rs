@@ -5,7 +5,9 @@ use std::{sync::Arc, time::Duration};
 use custos_gateway::{
     CertificateAuthority, Gateway, GatewayDeps, GatewayMetrics, GatewayOptions, LedgerAdmin,
 };
-use custos_ledger_node::{Admission, Bootstrap, LedgerHandler, RaftAdmin, RaftHandler, RaftPhase};
+use custos_ledger_node::{
+    Admission, Bootstrap, IndexedLedger, LedgerHandler, RaftAdmin, RaftHandler, RaftPhase,
+};
 use custos_ports::{Clock, Cluster, Entropy, Ledger};
 use custos_raftstore::{Beginning, Options, RaftStore};
 use custos_remote::{Channels, ClusterOptions, ClusterPeers, Joined, access::RejectionLog};
@@ -15,7 +17,7 @@ use tokio::net::TcpListener;
 use crate::{
     ServerError,
     config::{GatewayConfig, LedgerConfig, ServerConfig, StorageConfig},
-    data_dir::{DataDir, Identity, LEDGER_DIR, Manifest, Stage},
+    data_dir::{DataDir, Identity, LEDGER_DIR, Manifest, SEARCH_DIR, Stage},
     first_placement_group, gateway_key,
     grpc::Services,
     joining,
@@ -151,12 +153,14 @@ impl Wiring<'_> {
             let gateway = self.gateway(config, kek, access, peers, metrics, roles).await;
             roles.tasks.spawn(gateway.clone().run_disposition_controller());
             roles.tasks.spawn(gateway.clone().run_repair_controller());
+            roles.gateway = Some(gateway.clone());
             services = services.add_gateway(gateway).await;
         }
         self.deps.page.set_roles(RoleMetrics::new(
             metrics.as_ref(),
             roles.storage.as_ref().map(|storage| storage.local()),
             roles.ledger.clone(),
+            roles.search.clone(),
         ));
         let ServerConfig { data_dir, ledger, storage, gateway, .. } = self.config;
         tracing::info!(
@@ -239,6 +243,9 @@ impl Wiring<'_> {
         }));
         let local = RaftAdmin::new(ledger.clone(), key);
         let admin = Arc::new(LocalRaftAdmin(local.clone()));
+        let ledger =
+            IndexedLedger::start(ledger, data_dir.join(SEARCH_DIR), &mut roles.tasks).await;
+        roles.search = Some(ledger.clone());
         Ok((LedgerAccess { ledger: Arc::new(ledger), admin, local: Some(local) }, manifest))
     }
 

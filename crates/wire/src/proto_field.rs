@@ -8,8 +8,10 @@ use custos_core::{
     ErasureProfile, EvidenceId, LedgerMemberId, LogIndex, NodeId, NodeIdentity, PlacementGroupId,
     RejectionCode, RemovalReason, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp,
     UploadKey,
+    feed::Feed,
     records::{Classification, RecordKind, RecordList},
     repair::SlotSet,
+    search::SortKey,
 };
 use prost::bytes::Bytes;
 use prost_types::Timestamp as ProtoTimestamp;
@@ -82,7 +84,7 @@ macro_rules! same_in_proto {
     )+};
 }
 
-same_in_proto!(String, Bytes, bool, u8, u32, u64, i64);
+same_in_proto!(String, Bytes, bool, u8, u32, u64, i32, i64);
 
 impl<M, T: ProtoField<M>> ProtoField<Option<M>> for Option<T> {
     fn to_proto(&self) -> Option<M> {
@@ -232,6 +234,8 @@ text_in_proto!(
     CustodyAction,
     NodeIdentity,
     RemovalReason,
+    Feed,
+    SortKey,
 );
 
 macro_rules! bytes_in_proto {

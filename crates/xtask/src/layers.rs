@@ -10,7 +10,7 @@ use toml::{Table, Value};
 /// Packages of each layer, lowest first, as in `ARCHITECTURE.md`.
 const LAYERS: &[&[&str]] = &[
     &["custos-core", "custos-fsutil", "custos-rocksdb"],
-    &["custos-codec", "custos-wire"],
+    &["custos-codec", "custos-media", "custos-wire"],
     &["custos-ledger"],
     &["custos-ports"],
     &[
@@ -19,6 +19,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-objectstore",
         "custos-remote",
         "custos-repair",
+        "custos-search",
     ],
     &[
         "custos-ledger-node",

@@ -92,7 +92,16 @@ pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Res
     show_and_run(cargo(workspace).args(["build", "--release", "--workspace", "--bins"]))?;
     let mut tests = cargo(workspace);
     tests.args(["test", "--workspace", "--test", "cluster_repair", "--test", "cluster_chaos"]);
-    tests.args(["--test", "deployment"]);
+    tests.args([
+        "--test",
+        "deployment",
+        "--test",
+        "api_guide",
+        "--test",
+        "search",
+        "--test",
+        "media",
+    ]);
     with_environment(&mut tests, workspace, &footage::ready(workspace)?)?;
     tests.args(["--", "--nocapture", "--test-threads=1"]).args(filters);
     tests.env(BINARIES_VARIABLE, workspace.binaries.with_file_name("release"));

@@ -7,6 +7,7 @@ mod cluster;
 mod damage;
 mod disk;
 mod disk_name;
+mod find;
 mod get;
 mod import;
 mod ledger;
@@ -17,6 +18,7 @@ mod put;
 mod records;
 mod repair;
 mod scrub;
+mod when;
 
 use std::path::PathBuf;
 
@@ -30,6 +32,7 @@ pub(crate) use cluster::{ClockCommand, ClusterCommand, PlacementGroupsCommand};
 pub(crate) use damage::DamageCommand;
 pub(crate) use disk::DiskCommand;
 pub(crate) use disk_name::{DiskName, ID_DIGITS_MIN};
+pub(crate) use find::{FindArgs, WatchArgs};
 pub(crate) use get::GetArgs;
 pub(crate) use import::ImportArgs;
 pub(crate) use ledger::LedgerCommand;
@@ -51,6 +54,7 @@ Examples:
   custos put clip.mp4 --case C-2026-17 --stage investigation
   custos case open C-2026-17 --case-type penalty --unit traffic --custodian li.na
   custos case show C-2026-17
+  custos find \"South Gate\" --officer 110421 --since yesterday
   custos tasks
   custos get 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 -o copy.mp4
   custos log show 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20
@@ -70,7 +74,8 @@ Examples:
   custos show 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --json
 
 `descriptor` in the JSON object is the sealed one; `custos put --descriptor` accepts it.
-`metadata` has the current assignment, classification and descriptor.";
+`metadata` has the current assignment, classification and descriptor. `media` is what the
+file says about itself. `findings` is null if the search index is not available.";
 
 const COMPLETIONS_HELP: &str = "\
 Examples:
@@ -118,6 +123,10 @@ pub(crate) enum Command {
     Get(GetArgs),
     /// List evidence in order of upload
     Ls(LsArgs),
+    /// Search evidence by words, time, officer, place and more
+    Find(Box<FindArgs>),
+    /// Print changes of evidence or cases as they happen
+    Watch(WatchArgs),
     /// Show one evidence item
     #[command(after_help = SHOW_HELP)]
     Show {

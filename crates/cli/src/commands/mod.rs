@@ -3,6 +3,7 @@
 mod backup;
 mod cluster;
 mod disk;
+mod find;
 mod get;
 mod import;
 mod ledger;
@@ -16,6 +17,7 @@ mod repair;
 mod scrub;
 mod session;
 mod show;
+mod watch;
 
 use clap::CommandFactory;
 
@@ -42,6 +44,8 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         }
         Command::Get(args) => get::run(&connect()?, &args).await,
         Command::Ls(args) => ls::run(&connect()?, args).await,
+        Command::Find(args) => find::run(&connect()?, *args).await,
+        Command::Watch(args) => watch::run(&connect()?, args).await,
         Command::Show { evidence_id } => show::run(&connect()?, evidence_id).await,
         Command::Log(command) => log::run(&connect()?, command).await,
         Command::Records(command) => records::run(&connect()?, command).await,

@@ -1,6 +1,14 @@
-use custos_core::{Descriptor, EvidenceId, EvidenceSummary, records::Classification};
+use custos_core::{
+    Descriptor, EvidenceId, EvidenceSummary,
+    continuity::{Finding, Length},
+    media::MediaInfo,
+    records::Classification,
+    search::SearchFilter,
+};
+use futures::TryStreamExt;
+use serde::Serialize;
 
-use super::Session;
+use super::{Session, find};
 use crate::{
     error::Result,
     json::EvidenceObject,
@@ -9,11 +17,60 @@ use crate::{
     units,
 };
 
+#[derive(Serialize)]
+struct ShownObject {
+    #[serde(flatten)]
+    evidence: EvidenceObject,
+    findings: Option<Vec<Finding>>,
+}
+
 /// Shows an evidence item.
 pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Result<()> {
     let evidence = session.evidence(evidence_id).await?;
-    let lines = table::fields(&fields(&evidence));
-    session.console.print(&EvidenceObject::from(evidence), lines)
+    let filter = SearchFilter { evidence: Some(evidence_id), ..SearchFilter::default() };
+    let findings = find::findings(&session.client, &filter, 1).try_concat().await;
+    let mut fields = fields(&evidence);
+    fields.extend(evidence.media.as_deref().map(|it| ("the file says", media(it))));
+    fields.push((
+        "findings",
+        match &findings {
+            Ok(findings) => joined(findings.iter().map(finding), "\n"),
+            Err(error) => format!("unknown: {error}"),
+        },
+    ));
+    let object = ShownObject { evidence: evidence.into(), findings: findings.ok() };
+    session.console.print(&object, table::fields(&fields))
+}
+
+fn finding(Finding { kind, text, previous, .. }: &Finding) -> String {
+    let other = previous.map(|it| format!("; see {it}")).unwrap_or_default();
+    format!("{kind} ({}): {text}{other}", kind.rule())
+}
+
+fn media(media: &MediaInfo) -> String {
+    let degrees = |e7| f64::from(e7) / 1e7;
+    let tracks = [
+        Some(media.container.to_string()),
+        media.duration_ms.and_then(|ms| Some(Length(ms.try_into().ok()?).to_string())),
+        media.video_codec.clone(),
+        media.width.zip(media.height).map(|(width, height)| format!("{width}x{height}")),
+        media
+            .audio_codec
+            .as_ref()
+            .map(|it| format!("sound ({it})"))
+            .or_else(|| (!media.incomplete).then(|| "no sound".to_owned())),
+    ];
+    let lines = [
+        Some(joined(tracks.into_iter().flatten(), ", ")),
+        media.captured_at.map(|it| format!("created at {it}")),
+        media.area.map(|it| {
+            let [south, north, west, east] =
+                [it.south_e7, it.north_e7, it.west_e7, it.east_e7].map(degrees);
+            format!("latitude {south:.5} to {north:.5}, longitude {west:.5} to {east:.5}")
+        }),
+        media.incomplete.then(|| "a part of the file is damaged or was not read".to_owned()),
+    ];
+    joined(lines.into_iter().flatten(), "\n")
 }
 
 fn fields(evidence: &EvidenceSummary) -> Fields {

@@ -1,11 +1,11 @@
 use std::fmt;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{EvidenceId, Rule, named::named_enum};
 
 named_enum!(
-    /// Kind of fault; the [module](super) describes the conditions.
+    /// Kind of fault; the [module](super) describes those of continuity.
     FindingKind {
         Gap = "gap",
         Overlap = "overlap",
@@ -18,6 +18,14 @@ named_enum!(
         NoCaptureTime = "no-capture-time",
         NoNumber = "no-number",
         NoNotice = "no-notice",
+        /// Evidence of another case has the same content.
+        EqualContent = "equal-content",
+        /// Other evidence shows the same officer in another place at the same time.
+        TwoPlaces = "two-places",
+        /// The file contradicts its descriptor.
+        MediaMismatch = "media-mismatch",
+        /// The media file is truncated or malformed.
+        DamagedMedia = "damaged-media",
     }
 );
 
@@ -28,13 +36,15 @@ impl FindingKind {
         match self {
             Self::LateUpload | Self::ClockOffset => Rule::R3,
             Self::NoNotice => Rule::R8,
+            Self::EqualContent | Self::TwoPlaces => Rule::R32,
+            Self::MediaMismatch | Self::DamagedMedia => Rule::R6,
             _ => Rule::R5,
         }
     }
 }
 
 /// A fault of a recording.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Finding {
     pub kind: FindingKind,
     /// The affected segment.

@@ -46,12 +46,15 @@ mod finding;
 
 use serde::Serialize;
 
-use crate::{EvidenceId, Timestamp};
+use crate::{EvidenceId, EvidenceSummary, Timestamp, records::RecordsPolicy};
 
 pub use finding::{Finding, FindingKind, Length};
 
 /// Holes and overlaps between consecutive segments up to this length are ignored.
 pub const PAUSE_MS_MAX: i64 = 1_000;
+
+/// Segments that are checked: a month of continuous recording in segments of five minutes.
+pub const SEGMENTS_MAX: usize = 10_000;
 
 /// One segment of a recording.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,6 +76,29 @@ pub struct Segment {
     pub device_ahead_ms: Option<i64>,
     /// When the party was notified, relative to the start of the capture.
     pub notice_at_ms: Option<u64>,
+}
+
+/// Uses the sealed descriptor, so that a correction cannot hide a fault. Missing times are those of
+/// the file.
+impl From<EvidenceSummary> for Segment {
+    fn from(evidence: EvidenceSummary) -> Self {
+        let (descriptor, media) = (evidence.descriptor, evidence.media.as_ref());
+        let captured_at = descriptor.captured_at.or_else(|| media?.captured_at);
+        let end_ms = || Some(captured_at?.as_millis().saturating_add_unsigned(media?.duration_ms?));
+        Self {
+            sequence: descriptor.sequence,
+            captured_at,
+            evidence: evidence.evidence_id,
+            captured_until: descriptor
+                .captured_until
+                .or_else(|| end_ms().map(Timestamp::from_millis)),
+            opened_at: evidence.opened_at,
+            sealed_at: evidence.sealed_at,
+            station_at: descriptor.station_at,
+            device_ahead_ms: descriptor.device_ahead_ms,
+            notice_at_ms: descriptor.notice_at_ms,
+        }
+    }
 }
 
 impl Segment {
@@ -106,6 +132,13 @@ pub struct Limits {
     pub late_after_hours: u32,
     /// Largest difference between two clocks.
     pub clock_tolerance_seconds: u32,
+}
+
+impl From<&RecordsPolicy> for Limits {
+    fn from(policy: &RecordsPolicy) -> Self {
+        let RecordsPolicy { late_after_hours, clock_tolerance_seconds, .. } = *policy;
+        Self { late_after_hours, clock_tolerance_seconds }
+    }
 }
 
 impl Limits {

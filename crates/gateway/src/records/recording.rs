@@ -1,8 +1,8 @@
 use std::collections::HashSet;
 
 use custos_core::{
-    Actor, EvidenceId, EvidenceSummary, Rejection, RejectionCode, Rule,
-    continuity::{self, Limits, Report, Segment},
+    Actor, EvidenceId, Rejection, RejectionCode, Rule,
+    continuity::{self, Limits, Report, SEGMENTS_MAX, Segment},
     limits::PAGE_ITEMS_MAX,
     records::{Record, RecordKind, RecordsPolicy},
 };
@@ -10,8 +10,6 @@ use custos_ledger::{GetEvidenceSummary, ListEvidence};
 
 use crate::{Gateway, GatewayError};
 
-/// Segments that are checked: a month of continuous recording in segments of five minutes.
-const SEGMENTS_MAX: usize = 10_000;
 /// Pages that are read. Pages of long descriptors have few items.
 const PAGES_MAX: usize = 200;
 
@@ -72,7 +70,7 @@ impl Gateway {
                 recording: Some(recording.to_owned()),
             };
             let page = self.read_as(reader, query).await?;
-            segments.extend(page.items.into_iter().map(segment));
+            segments.extend(page.items.into_iter().map(Segment::from));
             after = page.resume_after;
             if after.is_none() || segments.len() >= SEGMENTS_MAX {
                 break;
@@ -83,26 +81,8 @@ impl Gateway {
 
     async fn time_limits(&self) -> Result<Limits, GatewayError> {
         match self.record(&Actor::system(), RecordKind::Policy, RecordsPolicy::ID).await?.record {
-            Record::Policy(policy) => Ok(Limits {
-                late_after_hours: policy.late_after_hours,
-                clock_tolerance_seconds: policy.clock_tolerance_seconds,
-            }),
+            Record::Policy(policy) => Ok(Limits::from(&policy)),
             _ => Err(GatewayError::unexpected("GetPolicy")),
         }
-    }
-}
-
-fn segment(evidence: EvidenceSummary) -> Segment {
-    let descriptor = evidence.descriptor;
-    Segment {
-        sequence: descriptor.sequence,
-        captured_at: descriptor.captured_at,
-        evidence: evidence.evidence_id,
-        captured_until: descriptor.captured_until,
-        opened_at: evidence.opened_at,
-        sealed_at: evidence.sealed_at,
-        station_at: descriptor.station_at,
-        device_ahead_ms: descriptor.device_ahead_ms,
-        notice_at_ms: descriptor.notice_at_ms,
     }
 }

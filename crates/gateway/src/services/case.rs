@@ -1,4 +1,4 @@
-use custos_core::records::CaseName;
+use custos_core::{feed::Feed, records::CaseName};
 use custos_remote::actor_of;
 use custos_wire::ProtoField;
 use custos_wire::v1::{
@@ -6,14 +6,24 @@ use custos_wire::v1::{
     ClassifyCaseRequest, ClassifyCaseResponse, CloseCaseRequest, CloseCaseResponse,
     CreateCaseRequest, CreateCaseResponse, GetCaseReportRequest, GetCaseReportResponse,
     GetCaseRequest, GetCaseResponse, ListCasesRequest, ListCasesResponse, ReopenCaseRequest,
-    ReopenCaseResponse, UpdateCaseRequest, UpdateCaseResponse, case_service_server::CaseService,
+    ReopenCaseResponse, UpdateCaseRequest, UpdateCaseResponse, WatchCasesRequest,
+    WatchCasesResponse, case_service_server::CaseService,
 };
 use tonic::{Request, Response};
 
-use super::{Api, Reply};
+use super::{Api, Replies, Reply};
 
 #[tonic::async_trait]
 impl CaseService for Api {
+    type WatchCasesStream = Replies<WatchCasesResponse>;
+
+    async fn watch_cases(
+        &self,
+        request: Request<WatchCasesRequest>,
+    ) -> Reply<Self::WatchCasesStream> {
+        self.watch(actor_of(&request)?, Feed::Cases, request.into_inner().position).await
+    }
+
     async fn create_case(&self, request: Request<CreateCaseRequest>) -> Reply<CreateCaseResponse> {
         self.execute(request).await
     }

@@ -1,6 +1,8 @@
 use custos_core::{
     Actor, EvidenceSummary,
+    feed::Feed,
     records::{ListPage, RecordKind, RecordList},
+    search::Search,
 };
 use custos_ledger::ListEvidence;
 use custos_remote::actor_of;
@@ -13,14 +15,15 @@ use custos_wire::{
         CreateRelationRequest, CreateRelationResponse, GetEvidenceRequest, GetEvidenceResponse,
         ListEvidenceRequest, ListEvidenceResponse, ListMediaCopiesRequest, ListMediaCopiesResponse,
         ListNotesRequest, ListNotesResponse, ListRelationsRequest, ListRelationsResponse,
-        RecordingReport, UpdateEvidenceRequest, UpdateEvidenceResponse,
+        RecordingReport, SearchEvidenceRequest, SearchEvidenceResponse, UpdateEvidenceRequest,
+        UpdateEvidenceResponse, WatchEvidenceRequest, WatchEvidenceResponse,
         evidence_service_server::EvidenceService,
     },
 };
 use futures::{StreamExt, TryStreamExt, stream};
 use tonic::{Request, Response};
 
-use super::{Api, Reply, exclusive, page_items, page_position, page_token, parse};
+use super::{Api, Replies, Reply, exclusive, page_items, page_position, page_token, parse};
 use crate::{GatewayError, records::CheckedRecording};
 
 /// Concurrent ledger reads for one page.
@@ -80,6 +83,36 @@ impl Api {
 
 #[tonic::async_trait]
 impl EvidenceService for Api {
+    type WatchEvidenceStream = Replies<WatchEvidenceResponse>;
+
+    async fn watch_evidence(
+        &self,
+        request: Request<WatchEvidenceRequest>,
+    ) -> Reply<Self::WatchEvidenceStream> {
+        self.watch(actor_of(&request)?, Feed::Evidence, request.into_inner().position).await
+    }
+
+    async fn search_evidence(
+        &self,
+        request: Request<SearchEvidenceRequest>,
+    ) -> Reply<SearchEvidenceResponse> {
+        let reader = actor_of(&request)?;
+        let SearchEvidenceRequest { filter, oldest_first, page_size, page_token: token } =
+            request.into_inner();
+        let filter = parse("filter", filter.unwrap_or_default())?;
+        let query = Search { filter, oldest_first, after: None, limit: 0 };
+        query.filter.check().map_err(WireError::from)?;
+        let after = page_position(&query, &token)?;
+        let page = Search { after, limit: page_items(page_size), ..query.clone() };
+        let page = self.gateway.read_as(&reader, page).await?;
+        Ok(Response::new(SearchEvidenceResponse {
+            results: page.results.to_proto(),
+            next_page_token: page_token(&query, page.next),
+            total_size: page.total_size,
+            log_size: page.log_size,
+        }))
+    }
+
     async fn get_evidence(
         &self,
         request: Request<GetEvidenceRequest>,

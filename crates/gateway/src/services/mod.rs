@@ -16,9 +16,12 @@ use std::{
 };
 
 use custos_core::{
+    Actor,
+    feed::{ChangeBatch, Feed},
     limits::{GRPC_MESSAGE_BYTES_MAX, PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
     records::ListPage,
 };
+use custos_ledger::ListChanges;
 use custos_remote::{
     access::{Authorized, RejectionLog},
     actor_of,
@@ -37,12 +40,16 @@ use custos_wire::{
         upload_service_server::UploadServiceServer,
     },
 };
+use futures::{StreamExt, stream::BoxStream};
 use tonic::{Request, Response, Status, server::NamedService, transport::server::Router};
 
 use crate::{Gateway, GatewayError};
 
 /// The response of an RPC.
 type Reply<T> = Result<Response<T>, Status>;
+
+/// The responses of a streaming RPC.
+type Replies<T> = BoxStream<'static, Result<T, Status>>;
 
 /// Implements all services.
 #[derive(Clone)]
@@ -113,6 +120,16 @@ impl Api {
         let item = R::Item::from_revision(&revision);
         let item = item.ok_or_else(|| Status::internal("the ledger returned another record"))?;
         Ok(Response::new(R::response(item)))
+    }
+
+    /// Streams the changes since a position.
+    async fn watch<M>(&self, reader: Actor, feed: Feed, position: String) -> Reply<Replies<M>>
+    where
+        ChangeBatch: ProtoField<M>,
+    {
+        let position = parse("position", Some(position).filter(|it| !it.is_empty()))?;
+        let batches = self.gateway.watch(reader, ListChanges { feed, position }).await?;
+        Ok(Response::new(batches.map(|batch| Ok(batch?.to_proto())).boxed()))
     }
 
     /// Reads a page of records.

@@ -46,6 +46,7 @@ impl Upload {
             head_salt: head.map(|head| head.salt),
             manifest_root: head.map_or(Blake3Hash([0; 32]), |head| head.digest),
             missing_shards: self.missing_shards,
+            media: self.read_media().await?.map(Box::new),
         };
         self.seal(parts).await
     }

@@ -6,6 +6,7 @@ mod cleanup;
 mod fanout;
 mod finish;
 mod listing;
+mod media;
 mod reachability;
 mod resume;
 
@@ -28,6 +29,7 @@ use tracing::{Instrument, info_span};
 pub(crate) use self::active::{ActiveUploads, Fenced};
 pub(crate) use self::cleanup::remove_from;
 use self::fanout::{ChunkTarget, WrittenChunk};
+pub(crate) use self::media::{PARSER_BYTES, PARSERS_PER_CLIENT_MAX};
 use crate::{Gateway, GatewayError, buffers::Buffer, playback::EncodedShard};
 
 /// A request to open or resume an upload.
@@ -57,6 +59,7 @@ pub struct Upload {
     /// All complete chunks in order, including those that are being written.
     manifest: Vec<(ManifestEntry, ChainingValue)>,
     sha256: EvidenceSha256,
+    outer_frames: media::OuterFrames,
     /// Plaintext bytes from the client.
     received: u64,
     /// Plaintext bytes of durable chunks.
@@ -120,6 +123,7 @@ impl Gateway {
             key,
             manifest: Vec::new(),
             sha256: EvidenceSha256::new(),
+            outer_frames: media::OuterFrames::default(),
             received: 0,
             durable: 0,
             current: None,
@@ -194,6 +198,7 @@ impl Upload {
             let reason = format!("exceeds the limit of {size_max} bytes");
             return Err(WireError::invalid("data", reason).into());
         }
+        self.outer_frames.push(received, data);
         let mut rest = data;
         while !rest.is_empty() {
             if self.current.is_none() {

@@ -144,6 +144,10 @@ impl ProtoField<Stored> for Command {
             Self::Repair(it) => {
                 Stored::Repair(proto::RepairCommand { command: Some(it.to_proto()) })
             }
+            Self::RecordWatch { feed, from } => Stored::RecordWatch(proto::RecordWatch {
+                feed: feed.to_proto(),
+                from: from.to_proto(),
+            }),
             Self::AdvanceClock => Stored::AdvanceClock(proto::AdvanceClock {}),
             Self::RecordBackup => Stored::RecordBackup(proto::RecordBackup {}),
             Self::RestoreLedger { token, source } => Stored::RestoreLedger(proto::RestoreLedger {
@@ -244,6 +248,9 @@ impl ProtoField<Stored> for Command {
                 command: required("command", it.command)?,
                 expected_revision: it.expected_revision,
             },
+            Stored::RecordWatch(it) => {
+                Self::RecordWatch { feed: field("feed", it.feed)?, from: field("from", it.from)? }
+            }
             Stored::Repair(it) => Self::Repair(required("command", it.command)?),
             Stored::AdvanceClock(proto::AdvanceClock {}) => Self::AdvanceClock,
             Stored::RecordBackup(proto::RecordBackup {}) => Self::RecordBackup,

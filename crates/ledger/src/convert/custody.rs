@@ -11,7 +11,7 @@ stored_enum!(CustodyAction => {
     CaseArchived, CaseReopened, Assigned, Noted, EvidenceUpdated, Related, Classified, RetentionExtended,
     CopyRegistered, HoldPlaced, HoldReleaseRequested, HoldReleased, GrantRequested, GrantApproved,
     GrantDenied, GrantRevoked, Copied, TakenOut, DispositionProposed, DispositionApproved,
-    DispositionCancelled, DispositionExecuted, Destroyed,
+    DispositionCancelled, DispositionExecuted, Destroyed, WatchOpened,
 });
 
 stored_enum!(ParameterKey => {

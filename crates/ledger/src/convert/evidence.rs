@@ -13,7 +13,7 @@ use crate::proto;
 
 proto_message!(Actor => proto::Actor { name, role, fingerprint });
 proto_message!(SealedParts => proto::SealedParts {
-    size, blake3, sha256, head_salt, manifest_root, missing_shards,
+    size, blake3, sha256, head_salt, manifest_root, missing_shards, media,
 });
 
 /// How the bytes of an evidence item are split, encoded and placed.

@@ -1,15 +1,16 @@
 //! Queries, as processes of the cluster send them to each other.
 
-use custos_core::{DiskId, ShardKey};
+use custos_core::{DiskId, ShardKey, search::Search};
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
 use super::{decode, field, required};
 use crate::{
-    DecodeError, ListDamage, ListEntries, ListEvidence, Query,
+    DecodeError, ListChanges, ListDamage, ListEntries, ListEvidence, Query,
+    feed::Position,
     proto::internal::{
-        DamageListing, DamagePosition, EntryListing, EvidenceListing, LedgerQuery, LedgerQueryBy,
-        Nothing, RecordsQuery, ledger_query::Query as Sent,
+        self, ChangeListing, DamageListing, DamagePosition, EntryListing, EvidenceListing,
+        LedgerQuery, LedgerQueryBy, Nothing, RecordsQuery, ledger_query::Query as Sent,
     },
 };
 
@@ -18,6 +19,20 @@ proto_message!(ListEvidence => EvidenceListing {
 } renamed { case as case_id });
 proto_message!(ListEntries => EntryListing { from, limit, evidence_id, record });
 proto_message!(ListDamage => DamageListing { after, limit });
+proto_message!(ListChanges => ChangeListing { feed, position });
+proto_message!(Search => internal::Search { oldest_first, after, limit } required { filter });
+
+impl ProtoField<String> for Position {
+    fn to_proto(&self) -> String {
+        self.to_string()
+    }
+
+    fn from_proto(sent: String) -> Result<Self, FieldError> {
+        Self::parse(&sent).ok_or_else(|| {
+            FieldError::new("is neither the position of a response nor the number of an entry")
+        })
+    }
+}
 
 impl ProtoField<DamagePosition> for (DiskId, ShardKey) {
     fn to_proto(&self) -> DamagePosition {
@@ -63,6 +78,8 @@ impl ProtoField<LedgerQuery> for Query {
             Self::ClusterMap { newer_than } => Sent::ClusterMap(newer_than.0),
             Self::ListDamage(it) => Sent::ListDamage(it.to_proto()),
             Self::LedgerMembers => Sent::LedgerMembers(Nothing {}),
+            Self::Changes(it) => Sent::Changes(it.to_proto()),
+            Self::Search(it) => Sent::Search(it.to_proto()),
             Self::Records(it) => Sent::Records(RecordsQuery { query: Some(it.to_proto()) }),
             Self::By { reader, query } => Sent::By(Box::new(LedgerQueryBy {
                 reader: Some(reader.to_proto()),
@@ -89,6 +106,8 @@ impl ProtoField<LedgerQuery> for Query {
             Sent::ClusterMap(it) => Self::ClusterMap { newer_than: field("cluster_map", it)? },
             Sent::ListDamage(it) => Self::ListDamage(field("list_damage", it)?),
             Sent::LedgerMembers(Nothing {}) => Self::LedgerMembers,
+            Sent::Changes(it) => Self::Changes(field("changes", it)?),
+            Sent::Search(it) => Self::Search(field("search", it)?),
             Sent::Records(it) => Self::Records(required("query", it.query)?),
             Sent::By(it) => {
                 // A nested `By` would let the sender choose between two readers.

@@ -1,6 +1,10 @@
 //! Query responses, as processes of the cluster send them to each other.
 
-use custos_core::{ClusterMap, DeletionAuthorization, InclusionProof, ManifestRoot};
+use custos_core::{
+    ClusterMap, DeletionAuthorization, InclusionProof, ManifestRoot,
+    feed::{Change, ChangeBatch},
+    search::SearchPage,
+};
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
@@ -20,6 +24,9 @@ proto_message!(DeletionAuthorization => internal::DeletionAuthorization { reason
 proto_message!(EvidencePage => internal::EvidencePage { items, resume_after });
 proto_message!(EntryPage => internal::EntryPage { items, next });
 proto_message!(DamagePage => internal::DamagePage { items, total, more });
+proto_message!(ChangeBatch => internal::ChangeBatch { reset, changes, position, current });
+proto_message!(Change => internal::Change { kind, log_index, id, evidence, case });
+proto_message!(SearchPage => internal::SearchPage { results, next, total_size, log_size });
 proto_message!(InclusionProof => internal::InclusionProof {
     index, leaf, path,
 } required { checkpoint });
@@ -73,6 +80,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::LedgerMembers(it) => {
                 Sent::LedgerMembers(internal::LedgerMembersResponse { members: it.to_proto() })
             }
+            Self::Changes(it) => Sent::Changes(it.to_proto()),
+            Self::Search(it) => Sent::Search(it.to_proto()),
             Self::Records(it) => {
                 Sent::Records(internal::RecordsResponse { response: Some(it.to_proto()) })
             }
@@ -101,6 +110,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             }
             Sent::Damage(it) => Self::Damage(field("damage", it)?),
             Sent::LedgerMembers(it) => Self::LedgerMembers(field("members", it.members)?),
+            Sent::Changes(it) => Self::Changes(field("changes", it)?),
+            Sent::Search(it) => Self::Search(field("search", it)?),
             Sent::Records(it) => Self::Records(required("response", it.response)?),
         })
     }

@@ -191,12 +191,12 @@ pub(crate) fn is_within(kv: &impl KvRead, org_unit: &str, above: &str) -> bool {
 }
 
 /// Returns the agency of a unit: the top of its tree.
-pub(super) fn agency_of(kv: &impl KvRead, org_unit: &str) -> String {
+pub fn agency_of(kv: &impl KvRead, org_unit: &str) -> String {
     ancestors_of(kv, org_unit).pop().expect("the list starts with the unit")
 }
 
 /// Returns a unit and the units above it, the top of the tree last.
-pub(super) fn ancestors_of(kv: &impl KvRead, org_unit: &str) -> Vec<String> {
+pub fn ancestors_of(kv: &impl KvRead, org_unit: &str) -> Vec<String> {
     let mut units = vec![org_unit.to_owned()];
     while units.len() <= UNIT_LEVELS_MAX {
         let last = units.last().expect("not empty");
@@ -284,7 +284,7 @@ pub(crate) fn metadata_of(kv: &impl KvRead, record: &EvidenceRecord) -> Evidence
 }
 
 /// Returns the metadata of evidence that was not changed since it was sealed and has no unit.
-pub(super) fn unassigned(record: &EvidenceRecord) -> EvidenceMetadata {
+pub(crate) fn unassigned(record: &EvidenceRecord) -> EvidenceMetadata {
     EvidenceMetadata {
         id: record.evidence_id.to_string(),
         org_unit: None,
@@ -311,7 +311,7 @@ pub(super) fn effective_classification(
 }
 
 /// Returns all revisions of the metadata of evidence, the current one last. There is at least one.
-pub(super) fn metadata_history_of(
+pub(crate) fn metadata_history_of(
     kv: &impl KvRead,
     record: &EvidenceRecord,
 ) -> Vec<EvidenceMetadata> {

@@ -14,7 +14,8 @@ use custos_core::{
 use super::{
     checks::{check_reason, reject},
     context::{
-        CommandContext, effective_classification, find_disposition, known, metadata_of, sealed,
+        CommandContext, effective_classification, find_disposition, known, metadata_history_of,
+        metadata_of, sealed,
     },
     permissions::Permission,
     retention_status,
@@ -307,6 +308,9 @@ fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &Evidence
     }
     if let Some(recording) = &record.descriptor.recording {
         listing::remove(kv, Listing::Recording(recording), id);
+    }
+    for case in metadata_history_of(kv, record).into_iter().filter_map(|it| it.case) {
+        listing::remove(kv, Listing::FormerCase(&case), id);
     }
     record_index::set_unassigned(kv, id, false);
     revisions::delete(kv, RecordKind::Evidence, &id.to_string());

@@ -97,6 +97,9 @@ pub(super) fn assign(
     if let Some(listed) = previous.as_deref().or(record.descriptor.case.as_deref()) {
         listing::remove(kv, Listing::Case(listed), evidence);
     }
+    if let Some(previous) = &previous {
+        listing::add(kv, Listing::FormerCase(previous), evidence);
+    }
     listing::add(kv, Listing::Case(&request.case), evidence);
     record_index::set_unassigned(kv, evidence, false);
     metadata.stage = Some(request.stage);

@@ -166,6 +166,9 @@ fn execute<K: Kv>(
         Command::RecordView(request) => {
             views::record(kv, &CommandContext::new(kv, envelope, clock)?, request)
         }
+        Command::RecordWatch { feed, from } => {
+            views::record_watch(kv, &CommandContext::new(kv, envelope, clock)?, *feed, *from)
+        }
         Command::Records { command, .. } => {
             let context = CommandContext::new(kv, envelope, clock)?;
             dispatch::execute(kv, &context, clock, command)
@@ -276,6 +279,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
             Some(("abort_upload", Some(*evidence_id), None))
         }
         Command::RecordView(view) => Some(("record_view", Some(view.evidence_id), None)),
+        Command::RecordWatch { .. } => Some(("record_watch", None, None)),
         Command::Records { command, .. } => Some(dispatch::attempted(command)),
     }
 }

@@ -69,7 +69,10 @@ permissions!(
     Release = "release holds": UnitHead Unit, Auditor Agency;
     /// All records, without the content of evidence.
     Read = "read records": Officer Agency, Auxiliary Unit, Custodian Agency, UnitHead Agency,
-        Reviewer Agency, Auditor Agency, Administrator Anywhere, Playback Anywhere, System Anywhere;
+        Reviewer Agency, Auditor Agency, Administrator Anywhere, Playback Anywhere, System Anywhere,
+        Integration Agency;
+    /// The change feeds. They rely on the same scope as for `Read`, and do not know own evidence.
+    Watch = "watch changes": Custodian Agency, UnitHead Agency, Auditor Agency, Integration Agency;
     /// The content of evidence.
     View = "view evidence": Custodian Unit, UnitHead Unit, Reviewer Unit, Auditor Agency;
     Apply = "apply for grants": Officer Agency, Custodian Agency, UnitHead Agency,

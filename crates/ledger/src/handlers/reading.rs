@@ -4,12 +4,14 @@
 use custos_core::{
     Actor, CustodyAction, CustodyEntry, EvidenceId, EvidenceRecord, Parameters, Rejection,
     RejectionCode, Role, Rule,
-    records::{EvidenceMetadata, Record, RecordKind},
+    records::{Classification, EvidenceMetadata, Person, Record, RecordKind},
 };
 
 use super::{
     checks::reject,
-    context::{effective_classification, find_case, find_person, find_station, metadata_of},
+    context::{
+        agency_of, effective_classification, find_case, find_person, find_station, metadata_of,
+    },
     permissions::{Permission, PermissionScope},
     principal::Principal,
 };
@@ -21,11 +23,24 @@ use crate::{
     },
 };
 
+/// What a reader may read, as plain data for the filters of a search.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReadScope {
+    /// Records of this unit, of the units below it and without a unit; all records if `None`.
+    pub org_unit: Option<String>,
+    /// The highest classification.
+    pub clearance: Classification,
+    /// The reader may also read own evidence in other units.
+    pub includes_own: bool,
+    /// Evidence is own if it or its case names this officer, or if the reader uploaded it.
+    pub certificate_no: Option<String>,
+}
+
 /// The actor of a query.
-pub(crate) struct Reader<'a> {
+pub struct Reader<'a> {
     principal: Principal<'a>,
     /// The name that the custody log has for the actor.
-    name: String,
+    pub(crate) name: String,
 }
 
 impl<'a> Reader<'a> {
@@ -33,8 +48,46 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// See [`Principal::new`].
-    pub(crate) fn new(kv: &impl KvRead, actor: &'a Actor) -> Result<Self, Rejection> {
+    pub fn new(kv: &impl KvRead, actor: &'a Actor) -> Result<Self, Rejection> {
         Ok(Self { principal: Principal::new(kv, actor)?, name: custody::actor_name(actor) })
+    }
+
+    /// Returns what the reader may read.
+    ///
+    /// # Errors
+    /// R23 without the permission to read records.
+    pub fn scope(&self, kv: &impl KvRead) -> Result<ReadScope, Rejection> {
+        self.check_reads(kv)?;
+        let Self { principal, .. } = self;
+        let org_unit = match Permission::Read.scope(principal.role()) {
+            PermissionScope::Anywhere => None,
+            PermissionScope::Agency => principal.org_unit.as_ref().map(|it| agency_of(kv, it)),
+            PermissionScope::Unit | PermissionScope::Nothing => principal.org_unit.clone(),
+        };
+        Ok(ReadScope {
+            org_unit,
+            clearance: principal.clearance(),
+            includes_own: has_own_evidence(principal.role()),
+            certificate_no: principal.person.as_ref().and_then(|it| it.certificate_no.clone()),
+        })
+    }
+
+    pub(crate) fn check_watches(&self, kv: &impl KvRead) -> Result<(), Rejection> {
+        self.principal.check(kv, Permission::Watch, None)
+    }
+
+    /// Whether the reader has had the same permissions since the log had `log_size` entries.
+    pub(crate) fn is_unchanged_since(&self, kv: &impl KvRead, log_size: u64) -> bool {
+        let Some(person) = &self.principal.person else { return true };
+        let Some(then) = revisions::at(kv, RecordKind::Person, &person.id, log_size) else {
+            return false;
+        };
+        let access = |it: &Person| (it.role, it.clearance, it.active, agency_of(kv, &it.org_unit));
+        let since =
+            revisions::history(kv, RecordKind::Person, &person.id, then.version - 1, usize::MAX);
+        since
+            .iter()
+            .all(|it| matches!(&it.record, Record::Person(it) if access(it) == access(person)))
     }
 
     /// Checks that the reader may read the catalogue entry of sealed evidence.
@@ -228,6 +281,10 @@ fn unit_of_named(kv: &impl KvRead, name: &str) -> Option<String> {
     unit_of(kv, &actor)
 }
 
+fn has_own_evidence(role: Role) -> bool {
+    matches!(role, Role::Officer | Role::Auxiliary | Role::Station)
+}
+
 /// Returns whether the actor uploaded the evidence, is shown in it as an officer, or is an officer
 /// of its case.
 pub(super) fn is_own(
@@ -237,7 +294,7 @@ pub(super) fn is_own(
     metadata: &EvidenceMetadata,
 ) -> bool {
     let uploader = &record.actor;
-    if !matches!(principal.role(), Role::Officer | Role::Auxiliary | Role::Station) {
+    if !has_own_evidence(principal.role()) {
         return false;
     }
     if uploader.name == principal.name() && uploader.role == principal.role() {

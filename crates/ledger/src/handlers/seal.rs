@@ -109,6 +109,9 @@ fn check_parts(parts: &SealedParts) -> Result<(), Rejection> {
         return reject(RejectionCode::OutOfRange, Rule::I10, "size", reason);
     }
     let invalid = |field, reason| reject(RejectionCode::InvalidValue, Rule::R6, field, reason);
+    if parts.media.as_ref().is_some_and(|media| !media.is_valid()) {
+        return invalid("media", "has an invalid codec name or area");
+    }
     match (parts.size, parts.head_salt) {
         (1.., Some(_)) => Ok(()),
         (1.., None) => {

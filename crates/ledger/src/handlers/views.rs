@@ -5,6 +5,7 @@ use std::ops::Range;
 use custos_core::{
     CustodyAction, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
     Role, Rule, ViewSession,
+    feed::Feed,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{
         EvidenceMetadata, Grant, GrantScope, GrantState, Record, RecordKind, RecordName, Revision,
@@ -75,6 +76,20 @@ pub(super) fn record(
     let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
     let log_index = context.enter(kv, action, Some(request.evidence_id), grant, parameters, 0);
     Ok(access.session(kv, log_index))
+}
+
+/// Enters a stream of changes in the custody log.
+pub(super) fn record_watch(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    feed: Feed,
+    from: Option<LogIndex>,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Watch, None)?;
+    let parameters =
+        Parameters::default().with(ParameterKey::Kind, feed).with_all(ParameterKey::LogIndex, from);
+    let log_index = context.enter(kv, CustodyAction::WatchOpened, None, None, parameters, 0);
+    Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 
 /// Continues a view that entry `log_index` records, such as after a restart of the gateway. It is

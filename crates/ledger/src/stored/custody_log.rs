@@ -45,6 +45,12 @@ pub(crate) fn leaf(kv: &impl KvRead, index: LogIndex) -> Option<Vec<u8>> {
     kv.get(&numbered(&[prefix::LOG_LEAF], index))
 }
 
+/// Returns the canonical bytes of up to `limit` entries, from `from` on.
+pub(crate) fn leaves(kv: &impl KvRead, from: LogIndex, limit: usize) -> Vec<Vec<u8>> {
+    let found = scan_from(kv, &[prefix::LOG_LEAF], &numbered(&[prefix::LOG_LEAF], from), limit);
+    found.into_iter().map(|(_, leaf)| leaf).collect()
+}
+
 /// Returns the private part of an entry, unless it was deleted.
 pub(crate) fn private(kv: &impl KvRead, index: LogIndex) -> Option<Vec<u8>> {
     kv.get(&numbered(&[prefix::LOG_PRIVATE], index))

@@ -3,6 +3,7 @@
 //! - `0x20 ‖ evidence ID`: all sealed evidence.
 //! - `0x21 ‖ length of case (u16) ‖ case ‖ evidence ID`: the evidence of one case.
 //! - `0x22 ‖ length of recording (u16) ‖ recording ‖ evidence ID`: the segments of one recording.
+//! - `0x23 ‖ length of case (u16) ‖ case ‖ evidence ID`: evidence that was reassigned from a case.
 
 use custos_core::EvidenceId;
 
@@ -15,6 +16,7 @@ pub(crate) enum Listing<'a> {
     All,
     Case(&'a str),
     Recording(&'a str),
+    FormerCase(&'a str),
 }
 
 impl Listing<'_> {
@@ -23,6 +25,7 @@ impl Listing<'_> {
             Self::All => return vec![prefix::LIST_BY_ID],
             Self::Case(name) => (prefix::LIST_BY_CASE, name),
             Self::Recording(name) => (prefix::LIST_BY_RECORDING, name),
+            Self::FormerCase(name) => (prefix::LIST_BY_FORMER_CASE, name),
         };
         // No stored name is longer than a u16 can say, so a longer one finds nothing.
         let len = u16::try_from(name.len()).unwrap_or(u16::MAX);

@@ -50,6 +50,7 @@ mod prefix {
     pub(super) const LIST_BY_ID: u8 = 0x20;
     pub(super) const LIST_BY_CASE: u8 = 0x21;
     pub(super) const LIST_BY_RECORDING: u8 = 0x22;
+    pub(super) const LIST_BY_FORMER_CASE: u8 = 0x23;
     pub(super) const LOG_LEAF: u8 = 0x30;
     pub(super) const LOG_PRIVATE: u8 = 0x31;
     pub(super) const LOG_NODE: u8 = 0x32;

@@ -46,6 +46,24 @@ pub(crate) fn version(
     earlier.or_else(|| load(kv, kind, id).filter(|now| now.version == version))
 }
 
+/// Returns a record as it was when the custody log had `log_size` entries.
+pub(crate) fn at(kv: &impl KvRead, kind: RecordKind, id: &str, log_size: u64) -> Option<Revision> {
+    let current = load(kv, kind, id)?;
+    if current.log_index.0 < log_size {
+        return Some(current);
+    }
+    // Binary search: revision `low` is early enough or 0, and revision `high` is too late.
+    let (mut found, mut low, mut high) = (None, 0u32, current.version);
+    while high - low > 1 {
+        let middle = version(kv, kind, id, low.midpoint(high))?;
+        match middle.log_index.0 < log_size {
+            true => (low, found) = (middle.version, Some(middle)),
+            false => high = middle.version,
+        }
+    }
+    found
+}
+
 /// Returns up to `limit` revisions after the number `after`, the oldest first.
 pub(crate) fn history(
     kv: &impl KvRead,

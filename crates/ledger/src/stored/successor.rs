@@ -81,7 +81,7 @@ impl<K: KvRead> States<'_, K> {
             prefix::REVISION => self.is_record_continued(revisions::decode(value)),
             _ if other == Some(value) => true,
             prefix::EARLIER_REVISION => self.is_deleted(&revisions::decode(value).record),
-            prefix::LIST_BY_ID | prefix::LIST_BY_RECORDING => {
+            prefix::LIST_BY_ID | prefix::LIST_BY_RECORDING | prefix::LIST_BY_FORMER_CASE => {
                 key.last_chunk().is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
             }
             prefix::CLOCK => {

@@ -7,6 +7,8 @@ use custos_core::{
     LedgerMemberState, LogIndex, NodeId, NodeIdentity, NodeRecord, NodeRole, ParameterKey,
     Parameters, PlacementGroupId, PlacementGroupRecord, RevokedNode, RunId, Salt, SealedParts,
     Sha256Hash, ShardDamage, ShardKey, ShardSlot, Timestamp, UploadKey, UploadSession, ViewSession,
+    feed::Feed,
+    media::{Area, Container, MediaInfo},
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         Hold, ListPage, Record, RecordKind, RecordList, RecordName, RecordPage, RecordsQuery,
@@ -73,6 +75,10 @@ generate_values!(
     FailureDomain => one_of(FailureDomain::ALL),
     DiskState => one_of(&[DiskState::InService, DiskState::Released, DiskState::Removed]),
     LedgerMemberState => one_of(&[LedgerMemberState::Admitted, LedgerMemberState::Retired]),
+    i32 => any::<i32>(),
+    Feed => one_of(Feed::ALL),
+    Container => one_of(Container::ALL),
+    Box<MediaInfo> => MediaInfo::generate(source).prop_map(Box::new),
     MoveReason => one_of(MoveReason::ALL),
     SlotCondition =>
         one_of(&[SlotCondition::Complete, SlotCondition::Incomplete, SlotCondition::Unreadable]),
@@ -90,7 +96,12 @@ generate_values!(
 generate_structs! {
     Actor { name, role, fingerprint }
     Labels { zone, rack, host }
-    SealedParts { size, blake3, sha256, head_salt, manifest_root, missing_shards }
+    SealedParts { size, blake3, sha256, head_salt, manifest_root, missing_shards, media }
+    Area { south_e7, west_e7, north_e7, east_e7 }
+    MediaInfo {
+        container, duration_ms, captured_at, video_codec, width, height, audio_codec, area,
+        incomplete,
+    }
     DiskClaim { disk_id, name, weight, generation, opening }
     NewPlacementGroup { profile, level, slots }
     ShardKey { placement_group, evidence_id, chunk, slot, salt }
@@ -248,6 +259,9 @@ impl Generate for Command {
         };
         let others = [
             Just(Self::RecordBackup).boxed(),
+            (Feed::generate(source), Generate::generate(source))
+                .prop_map(|(feed, from)| Self::RecordWatch { feed, from })
+                .boxed(),
             RepairCommand::generate(source).prop_map(Self::Repair).boxed(),
             ViewRequest::generate(source).prop_map(RecordView).boxed(),
             records_commands(source).prop_map(records).boxed(),

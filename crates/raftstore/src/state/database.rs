@@ -4,7 +4,7 @@ use std::{
 };
 
 use custos_core::{ClusterMap, Epoch, LedgerMemberId, Rejection};
-use custos_ledger::{GetClusterMap, LedgerQuery, Query, QueryResponse};
+use custos_ledger::{GetClusterMap, KvRead, LedgerQuery, Query, QueryResponse};
 use custos_rocksdb::{DB, IteratorMode, ReadOptions, WriteBatch, WriteOptions};
 use openraft::EntryPayload;
 
@@ -136,10 +136,17 @@ impl StateDb {
         &self,
         query: &Query,
     ) -> Result<Result<QueryResponse, Rejection>, StoreError> {
+        self.with_snapshot(|kv| custos_ledger::query(&kv, query))
+    }
+
+    pub(super) fn with_snapshot<T>(
+        &self,
+        read: impl FnOnce(&dyn KvRead) -> T,
+    ) -> Result<T, StoreError> {
         let view = StateView::new(&self.db);
-        let response = custos_ledger::query(&view, query);
+        let result = read(&view);
         view.finish()?;
-        Ok(response)
+        Ok(result)
     }
 
     pub(super) fn cluster_map(&self) -> Result<ClusterMap, StoreError> {

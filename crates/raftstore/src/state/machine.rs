@@ -1,7 +1,7 @@
 use std::{path::Path, sync::Arc};
 
 use custos_core::ClusterMap;
-use custos_ledger::{Outcome, Query, QueryResponse};
+use custos_ledger::{KvRead, Outcome, Query, QueryResponse};
 use custos_ports::LedgerError;
 use openraft::{LogState, OptionalSend, RaftSnapshotBuilder, storage::RaftStateMachine};
 use parking_lot::RwLock;
@@ -246,6 +246,15 @@ impl StateReader {
         checked
             .await
             .unwrap_or_else(|error| Err(StoreError::damaged("snapshot", error.to_string())))
+    }
+
+    pub(crate) fn with_snapshot<T>(
+        &self,
+        read: impl FnOnce(&dyn KvRead) -> T,
+    ) -> Result<T, LedgerError> {
+        let result = self.stores.generations.current().with_snapshot(read);
+        result
+            .map_err(|error| LedgerError::Fault { reason: self.fault.raised_by(error).to_string() })
     }
 
     /// Runs a query on the current local state, without a read barrier.

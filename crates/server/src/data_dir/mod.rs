@@ -17,5 +17,7 @@ pub(crate) use manifest::Manifest;
 
 /// Directory of the ledger in the data directory.
 pub(crate) const LEDGER_DIR: &str = "ledger";
+/// The search index. It is rebuilt from the ledger if it is missing.
+pub(crate) const SEARCH_DIR: &str = "search";
 /// Directory of the storage node in the data directory.
 pub(crate) const NODE_DIR: &str = "node";

@@ -7,6 +7,7 @@ mod ledger;
 mod otlp;
 mod page;
 mod process;
+mod search;
 
 pub(crate) use calls::CallMetrics;
 pub(crate) use certificates::CertificateMetrics;

@@ -9,6 +9,7 @@ use axum::{
 };
 use custos_core::Timestamp;
 use custos_gateway::GatewayMetrics;
+use custos_ledger_node::IndexedLedger;
 use custos_raftstore::RaftStoreHandle;
 use custos_storage_node::LocalNode;
 use hyper::server::conn::http1;
@@ -23,14 +24,14 @@ use tokio::{net::TcpListener, time::timeout};
 
 use super::{
     CallMetrics, CertificateMetrics, disks::DiskMetrics, ledger::LedgerMetrics,
-    process::ProcessMetrics,
+    process::ProcessMetrics, search::SearchMetrics,
 };
 use crate::{
     readiness::{Part, Readiness},
     strangers::Strangers,
 };
 
-/// Longest wait for the status of the disks.
+/// Longest wait for the status of the disks or the search index.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 /// Limits the headers of a request.
 const BUFFER_BYTES_MAX: usize = 16 << 10;
@@ -54,6 +55,7 @@ pub(crate) struct RoleMetrics {
     registry: Registry,
     storage: Option<(LocalNode, DiskMetrics)>,
     ledger: Option<(RaftStoreHandle, LedgerMetrics)>,
+    search: Option<SearchMetrics>,
 }
 
 impl RoleMetrics {
@@ -61,6 +63,7 @@ impl RoleMetrics {
         gateway: Option<&GatewayMetrics>,
         storage: Option<LocalNode>,
         ledger: Option<RaftStoreHandle>,
+        search: Option<IndexedLedger>,
     ) -> Self {
         let mut registry = Registry::default();
         if let Some(gateway) = gateway {
@@ -74,7 +77,8 @@ impl RoleMetrics {
         if let Some((_, metrics)) = &ledger {
             metrics.register(&mut registry);
         }
-        Self { registry, storage, ledger }
+        let search = search.map(|ledger| SearchMetrics::register(&mut registry, ledger));
+        Self { registry, storage, ledger, search }
     }
 }
 
@@ -107,6 +111,9 @@ impl MetricsPage {
             metrics.available.set(self.readiness.is_ready(Part::Ledger).into());
             metrics.set_space(&self.data_dir);
             metrics.set(ledger.status().as_ref());
+        }
+        if let Some(search) = &roles.search {
+            let _ = timeout(STATUS_TIMEOUT, search.refresh()).await;
         }
         self.process.refresh();
         self.ready.set(self.readiness.check().is_ok().into());

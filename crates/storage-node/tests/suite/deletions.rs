@@ -86,6 +86,7 @@ async fn seal_with(
         sha256: Sha256Hash([2; 32]),
         head_salt: Some(head.salt),
         manifest_root: head.digest,
+        media: None,
         missing_shards: 0,
     };
     submit(ledger, &developer(), Command::Seal { evidence_id, parts, written: Default::default() })

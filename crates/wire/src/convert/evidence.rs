@@ -3,24 +3,30 @@
 use custos_core::{
     Checkpoint, CustodyEntry, EvidenceSummary, ParameterKey, Parameters, Receipt,
     continuity::{Finding, FindingKind, Report},
+    media::{Area, Container, MediaInfo},
 };
 
 use crate::{FieldError, ProtoField, proto_enum, proto_message, v1};
 
 proto_message!(EvidenceSummary => v1::Evidence {
     uploaded_by, size, blake3, sha256, chunk_size, missing_fields, missing_shards,
-    log_index, metadata,
+    log_index, metadata, media,
 } required { descriptor, opened_at, sealed_at, retain_until } renamed { evidence_id as id, profile as erasure_profile });
 
+proto_enum!(Container => v1::Container { Mp4, Matroska, MpegTs, Avi });
+proto_message!(MediaInfo => v1::MediaInfo {
+    container, duration_ms, captured_at, video_codec, width, height, audio_codec, area, incomplete,
+});
+proto_message!(Area => v1::Area { south_e7, west_e7, north_e7, east_e7 });
 proto_message!(Receipt => v1::UploadReceipt {
     size, blake3, sha256, log_index, missing_fields, already_sealed,
 } required { sealed_at } renamed { evidence_id as evidence });
 
 proto_enum!(FindingKind => v1::FindingKind {
     Gap, Overlap, RepeatedNumber, MissingNumber, ClockJump, OutOfOrder, LateUpload, ClockOffset,
-    NoCaptureTime, NoNumber, NoNotice,
+    NoCaptureTime, NoNumber, NoNotice, EqualContent, TwoPlaces, MediaMismatch, DamagedMedia,
 });
-proto_message!(Finding => v1::RecordingFinding {
+proto_message!(Finding => v1::Finding {
     kind, evidence, duration_ms, first_number, last_number, text,
 } renamed { previous as previous_evidence });
 

@@ -4,6 +4,7 @@ mod commands;
 mod evidence;
 mod reads;
 mod records;
+mod search;
 mod shards;
 mod status;
 mod update_mask;

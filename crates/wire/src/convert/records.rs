@@ -7,7 +7,7 @@ use crate::{FieldError, ProtoField, proto_enum, proto_message, proto_oneof, v1};
 
 proto_enum!(Role => v1::Role {
     Developer, Station, Playback, System, Officer, Auxiliary, Custodian, UnitHead, Reviewer,
-    Auditor, Administrator,
+    Auditor, Administrator, Integration,
 });
 proto_enum!(Classification => v1::Classification { Ordinary, Privacy, TradeSecret, StateSecret });
 proto_enum!(Stage => v1::Stage { Initiation, Investigation, Review, Service, Archiving });

@@ -25,7 +25,7 @@ pub(crate) use policy::PolicyCommand;
 pub(crate) use register::{
     PersonCommand, PersonSetArgs, RecorderCommand, StationCommand, UnitCommand,
 };
-pub(crate) use tasks::{RecordingCommand, TasksArgs};
+pub(crate) use tasks::{RecordingCommand, TaskList, TasksArgs};
 
 /// Builds the help of commands on records from their examples.
 macro_rules! help {

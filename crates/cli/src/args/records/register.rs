@@ -144,6 +144,7 @@ const PERSON_ROLES: &[Role] = &[
     Role::Reviewer,
     Role::Auditor,
     Role::Administrator,
+    Role::Integration,
 ];
 
 const RECORDER_HELP: &str = help!(

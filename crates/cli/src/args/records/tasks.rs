@@ -12,14 +12,15 @@ Examples:
 Each list is in order of urgency. Empty lists are not shown.
 
 JSON, one line per record: list, and the record: version, changed_at, changed_by,
-log_index, kind, id and the other fields of its kind.";
+log_index, kind, id and the other fields of its kind. For the list `findings`, newest
+first: list, kind, evidence, previous, duration_ms, first_number, last_number, text.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(crate) struct TasksArgs {
     /// Only this list
-    #[arg(long, value_name = "NAME", value_parser = named(DAILY, RecordList::name))]
-    pub(crate) list: Option<RecordList>,
+    #[arg(long, value_name = "NAME", value_parser = named(DAILY, TaskList::name))]
+    pub(crate) list: Option<TaskList>,
     /// Only records of this unit and the units below it
     #[arg(long = "unit", value_name = "UNIT")]
     pub(crate) org_unit: Option<String>,
@@ -30,21 +31,37 @@ pub(crate) struct TasksArgs {
 
 impl TasksArgs {
     /// Returns the selected lists in the order in which they are shown.
-    pub(crate) fn lists(&self) -> Vec<RecordList> {
+    pub(crate) fn lists(&self) -> Vec<TaskList> {
         self.list.map_or_else(|| DAILY.to_vec(), |list| vec![list])
     }
 }
 
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum TaskList {
+    Records(RecordList),
+    Findings,
+}
+
+impl TaskList {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Records(list) => list.name(),
+            Self::Findings => "findings",
+        }
+    }
+}
+
 /// Lists of pending tasks, overdue ones first.
-const DAILY: &[RecordList] = &[
-    RecordList::ArchiveOverdue,
-    RecordList::ArchiveDue,
-    RecordList::GrantsPending,
-    RecordList::HoldsToReview,
-    RecordList::DispositionsPending,
-    RecordList::Unassigned,
-    RecordList::RecordersSilent,
-    RecordList::RetentionExpired,
+const DAILY: &[TaskList] = &[
+    TaskList::Records(RecordList::ArchiveOverdue),
+    TaskList::Records(RecordList::ArchiveDue),
+    TaskList::Records(RecordList::GrantsPending),
+    TaskList::Records(RecordList::HoldsToReview),
+    TaskList::Records(RecordList::DispositionsPending),
+    TaskList::Records(RecordList::Unassigned),
+    TaskList::Records(RecordList::RecordersSilent),
+    TaskList::Records(RecordList::RetentionExpired),
+    TaskList::Findings,
 ];
 
 const CHECK_HELP: &str = "\

@@ -8,10 +8,10 @@ use custos_wire::v1::{ListMediaCopiesRequest, ListNotesRequest};
 use super::Session;
 use crate::{
     args::{EvidenceCommand, EvidenceUpdateArgs, MediaCopyCommand, NoteCommand, RecordingCommand},
-    commands::session::page_size,
+    commands::{find::finding_row, session::page_size},
     descriptor::DescriptorFields,
     error::{CliError, Result},
-    table::{self, OrDash, left},
+    table::{self, OrDash},
     units,
 };
 
@@ -110,14 +110,7 @@ fn lines(RecordingReport { recording, report, truncated }: &RecordingReport) -> 
     }
     let mut lines = table::fields(&fields);
     lines.push(String::new());
-    let rows = report.findings.iter().map(|it| {
-        vec![
-            left("FINDING", it.kind),
-            left("RULE", it.kind.rule()),
-            left("EVIDENCE", it.evidence),
-            left("DETAIL", &it.text),
-        ]
-    });
+    let rows = report.findings.iter().map(finding_row);
     lines.extend(table::lines(rows.collect()));
     lines
 }

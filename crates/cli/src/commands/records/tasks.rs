@@ -1,7 +1,9 @@
-use custos_client::{Client, Pages};
+use custos_client::{Client, ClientError, Pages};
 use custos_core::{
-    EvidenceSummary,
+    EvidenceSummary, RejectionCode,
+    continuity::FindingKind,
     records::{RecordList, Revision},
+    search::SearchFilter,
 };
 use custos_wire::v1::{
     ArchiveFilter, ListCasesRequest, ListDispositionsRequest, ListEvidenceRequest,
@@ -12,8 +14,12 @@ use serde::Serialize;
 
 use super::Session;
 use crate::{
-    args::TasksArgs, commands::session::page_size, error::Result, output::OutputFormat, records,
-    table,
+    args::{TaskList, TasksArgs},
+    commands::{find, session::page_size},
+    error::Result,
+    output::{Console, OutputFormat},
+    records,
+    table::{self, Row},
 };
 
 /// Records of each list that `tasks` shows if it shows all lists.
@@ -21,10 +27,10 @@ const TASK_ITEMS: u64 = 20;
 
 /// A record and the list that has it.
 #[derive(Serialize)]
-struct ListedObject<'a> {
-    list: RecordList,
+struct ListedObject<'a, T> {
+    list: &'a str,
     #[serde(flatten)]
-    record: &'a Revision,
+    record: &'a T,
 }
 
 /// Shows the lists of pending tasks.
@@ -34,36 +40,87 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
         (None, Some(_)) => u64::MAX,
         (None, None) => TASK_ITEMS,
     };
-    let console = session.console;
-    let mut shown = false;
+    let Session { client, console } = session;
+    // One more than is shown, to know whether there are more.
+    let page_size = page_size(limit.checked_add(1));
+    let mut printer = Printer {
+        console,
+        limit: usize::try_from(limit).unwrap_or(usize::MAX),
+        has_printed: false,
+    };
     for list in args.lists() {
-        // One more than is shown, to know whether there are more.
-        let page_size = page_size(limit.checked_add(1));
-        let mut pages = pages_of(&session.client, list, args.org_unit.clone(), page_size);
+        let org_unit = args.org_unit.clone();
+        match list {
+            TaskList::Records(records) => {
+                let items = printer.read(pages_of(client, records, org_unit, page_size)).await?;
+                printer.print(list, heading(records), &items, |it| records::row(&it.record))?;
+            }
+            TaskList::Findings => {
+                let filter = SearchFilter {
+                    org_unit,
+                    findings: FindingKind::ALL.to_vec(),
+                    ..SearchFilter::default()
+                };
+                match printer.read(find::findings(client, &filter, page_size)).await {
+                    // The other lists do not need the index.
+                    Err(ClientError::Server(error))
+                        if args.list.is_none()
+                            && error.code == Some(RejectionCode::IndexRebuilding) =>
+                    {
+                        console.warn(&format!("findings are not listed: {error}"))
+                    }
+                    items => {
+                        printer.print(list, "Faults of recordings", &items?, find::finding_row)?
+                    }
+                }
+            }
+        }
+    }
+    if !printer.has_printed && console.format() == OutputFormat::Human {
+        console.progress().note("no tasks");
+    }
+    Ok(())
+}
+
+struct Printer<'a> {
+    console: &'a Console,
+    limit: usize,
+    has_printed: bool,
+}
+
+impl Printer<'_> {
+    /// Reads pages until they have more items than are shown.
+    async fn read<T>(&self, mut pages: Pages<'_, T>) -> Result<Vec<T>, ClientError> {
         let mut items = Vec::new();
-        while (items.len() as u64) <= limit
+        while items.len() <= self.limit
             && let Some(page) = pages.try_next().await?
         {
             items.extend(page);
         }
-        let more = items.len() as u64 > limit;
-        items.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
-        if console.format() == OutputFormat::Json {
-            items.iter().try_for_each(|record| console.object(&ListedObject { list, record }))?;
-        } else if !items.is_empty() {
-            let mut lines = vec![format!("{} ({list}):", heading(list))];
-            lines.extend(table::lines(items.iter().map(|it| records::row(&it.record)).collect()));
-            if more {
-                lines.push(format!("there are more: `custos tasks --list {list}`"));
-            }
-            console.lines(shown.then(String::new).into_iter().chain(lines))?;
+        Ok(items)
+    }
+
+    fn print<T: Serialize>(
+        &mut self,
+        list: TaskList,
+        heading: &str,
+        items: &[T],
+        row: impl Fn(&T) -> Row,
+    ) -> Result<()> {
+        let (list, mut shown) = (list.name(), items.iter().take(self.limit));
+        if self.console.format() == OutputFormat::Json || items.is_empty() {
+            return shown
+                .try_for_each(|record| self.console.object(&ListedObject { list, record }));
         }
-        shown |= !items.is_empty();
+        let mut lines = Vec::from_iter(self.has_printed.then(String::new));
+        lines.push(format!("{heading} ({list}):"));
+        lines.extend(table::lines(shown.map(row).collect()));
+        if items.len() > self.limit {
+            lines.push(format!("there are more: `custos tasks --list {list}`"));
+        }
+        self.has_printed = true;
+        self.console.lines(lines)
     }
-    if !shown && console.format() == OutputFormat::Human {
-        console.progress().note("no tasks");
-    }
-    Ok(())
 }
 
 /// Requests a list.

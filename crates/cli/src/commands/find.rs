@@ -1,0 +1,108 @@
+use std::{cell::Cell, collections::BTreeSet};
+
+use custos_client::{Client, Pages};
+use custos_core::{
+    Timestamp,
+    continuity::Finding,
+    records::Record,
+    search::{SearchFilter, SearchResult},
+};
+use custos_wire::{ProtoField, v1::SearchEvidenceRequest};
+use futures::{StreamExt, TryStreamExt};
+use jiff::tz::TimeZone;
+use serde::Serialize;
+
+use super::{Session, session::page_size};
+use crate::{
+    args::FindArgs,
+    error::Result,
+    json::EvidenceObject,
+    table::{OrDash, Row, joined, left},
+    units,
+};
+
+#[derive(Serialize)]
+struct ResultObject {
+    #[serde(flatten)]
+    evidence: EvidenceObject,
+    captured_at: Timestamp,
+    findings: Vec<Finding>,
+}
+
+/// Searches evidence.
+pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
+    let (limit, oldest_first) = ((!args.all).then_some(args.limit), args.oldest_first);
+    let filter = args.into_filter();
+    filter.check()?;
+    let if_empty = match filter.text.iter().any(|it| it.contains(' ') || !it.is_ascii()) {
+        true => "no evidence matches; to find words in any order, separate them and use no quotes",
+        false => "no evidence matches",
+    };
+    let request = SearchEvidenceRequest { oldest_first, ..request(&filter, page_size(limit)) };
+    let total = Cell::new(None);
+    let pages = session.client.search(request).map_ok(|page| {
+        page.into_iter()
+            .map(|(result, size)| {
+                total.set(size);
+                result
+            })
+            .collect()
+    });
+    let object = |SearchResult { evidence, captured_at, findings }| ResultObject {
+        evidence: evidence.into(),
+        captured_at,
+        findings,
+    };
+    let shown = session.list(pages, limit, if_empty, row, object).await?;
+    if limit == Some(shown) && total.get() != Some(shown) {
+        let more = total.get().map_or("there can be more".to_owned(), |it| {
+            format!("{} items match", units::grouped(it))
+        });
+        session.console.progress().note(&format!("{more}; add filters, --limit or --all"));
+    }
+    Ok(())
+}
+
+fn request(filter: &SearchFilter, page_size: u32) -> SearchEvidenceRequest {
+    SearchEvidenceRequest { filter: Some(filter.to_proto()), page_size, ..Default::default() }
+}
+
+/// Returns the findings of the evidence that matches a filter.
+pub(super) fn findings<'a>(
+    client: &'a Client,
+    filter: &SearchFilter,
+    page_size: u32,
+) -> Pages<'a, Finding> {
+    let pages = client.search(request(filter, page_size));
+    pages.map_ok(|page| page.into_iter().flat_map(|(it, _)| it.findings).collect()).boxed()
+}
+
+pub(super) fn finding_row(finding: &Finding) -> Row {
+    vec![
+        left("FINDING", finding.kind),
+        left("RULE", finding.kind.rule()),
+        left("EVIDENCE", finding.evidence),
+        left("COMPARED WITH", finding.previous.or_dash()),
+        left("DETAIL", &finding.text),
+    ]
+}
+
+fn row(SearchResult { evidence, captured_at, findings }: &SearchResult) -> Row {
+    let descriptor = evidence.current_descriptor();
+    let assigned = match evidence.metadata.as_ref().map(|it| &it.record) {
+        Some(Record::Evidence(it)) => it.case.as_ref(),
+        _ => None,
+    };
+    let time = jiff::Timestamp::from_millisecond(captured_at.as_millis());
+    let time = time.map(|it| it.to_zoned(TimeZone::system()).strftime("%F %T%:z").to_string());
+    vec![
+        left("EVIDENCE", evidence.evidence_id),
+        left("CAPTURED AT", time.unwrap_or_else(|_| captured_at.to_string())),
+        left("KIND", descriptor.kind),
+        left("CASE", assigned.or(descriptor.case.as_ref()).or_dash()),
+        left("OFFICERS", joined(&descriptor.officers, ",")),
+        left("LOCATION", descriptor.location.or_dash()),
+        left("FILE", descriptor.file_name.or_dash()),
+        left("FINDINGS", joined(findings.iter().map(|it| it.kind).collect::<BTreeSet<_>>(), ",")),
+    ]
+}

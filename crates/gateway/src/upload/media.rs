@@ -1,0 +1,115 @@
+//! Reads what a media file says about itself. The few frames that the parser asks for are read back
+//! from the shards, so the result is the same for a resumed upload.
+
+use std::collections::BTreeMap;
+
+use custos_core::{ChunkIndex, media::MediaInfo, units::FRAME_BYTES};
+use tokio::{
+    sync::{mpsc, oneshot},
+    task,
+};
+
+use super::Upload;
+use crate::{Gateway, GatewayError, playback::ChunkSource};
+
+/// Most memory that a parser needs.
+pub(crate) const PARSER_BYTES: usize = 32 << 20;
+/// Each has a thread. All clients together have twice as many.
+pub(crate) const PARSERS_PER_CLIENT_MAX: usize = 4;
+
+const _: () = assert!(custos_media::BLOCK_BYTES == FRAME_BYTES);
+
+/// The frames that parsers need most often, as far as this connection has received them.
+#[derive(Default)]
+pub(super) struct OuterFrames {
+    first: Vec<u8>,
+    /// The bytes after the last full frame.
+    last: Vec<u8>,
+}
+
+impl OuterFrames {
+    pub(super) fn push(&mut self, offset: u64, data: &[u8]) {
+        if offset < FRAME_BYTES as u64 {
+            self.first.extend_from_slice(&data[..data.len().min(FRAME_BYTES - self.first.len())]);
+        }
+        let last_len = (self.last.len() + data.len()) % FRAME_BYTES;
+        if last_len <= data.len() {
+            self.last.clear();
+        }
+        self.last.extend_from_slice(&data[data.len().saturating_sub(last_len)..]);
+    }
+}
+
+impl Upload {
+    /// Parses the received content, all of which must be durable.
+    ///
+    /// # Errors
+    /// A frame cannot be read back. The client can resume the upload. No content causes an error.
+    pub(super) async fn read_media(&mut self) -> Result<Option<MediaInfo>, GatewayError> {
+        let size = self.received;
+        let OuterFrames { mut first, last } = std::mem::take(&mut self.outer_frames);
+        if first.is_empty() && size > 0 {
+            first = self.read_frame(0).await?;
+        }
+        if custos_media::sniff(&first).is_none() {
+            return Ok(None);
+        }
+        let _memory = self.gateway.parser_memory.reserve(PARSER_BYTES).await?;
+        let mut kept = BTreeMap::from([(size / FRAME_BYTES as u64, last), (0, first)]);
+        let (sender, mut requests) = mpsc::channel(1);
+        let parser = task::spawn_blocking(move || {
+            custos_media::probe(size, &mut |number| {
+                kept.remove(&number).or_else(|| {
+                    let (reply, frame) = oneshot::channel();
+                    sender.blocking_send((number, reply)).ok()?;
+                    frame.blocking_recv().ok()
+                })
+            })
+        });
+        while let Some((number, reply)) = requests.recv().await {
+            if number < size.div_ceil(FRAME_BYTES as u64) {
+                // The parser waits for the reply.
+                let _ = reply.send(self.read_frame(number).await?);
+            }
+        }
+        Ok(parser.await.ok().flatten().filter(MediaInfo::is_valid))
+    }
+
+    async fn read_frame(&self, number: u64) -> Result<Vec<u8>, GatewayError> {
+        let chunk_size = self.session.chunk_size;
+        let number = usize::try_from(number).expect("evidence has at most 1 TiB");
+        let (chunk, frame) = (number / chunk_size.frames(), number % chunk_size.frames());
+        let index = u32::try_from(chunk).expect("evidence has at most 1 TiB");
+        let source = ChunkSource {
+            plain_len: chunk_size.chunk_len(index, self.received),
+            ..ChunkSource::of_upload(&self.session, ChunkIndex(index), self.manifest[chunk].0)
+        };
+        let gateway = Gateway {
+            playback_buffers: self.gateway.media_buffers.clone(),
+            ..self.gateway.clone()
+        };
+        let opened = gateway.fetch_chunk(&self.key, source, frame..frame + 1).await?;
+        Ok(opened.frame(frame).to_vec())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_outer_frames_do_not_depend_on_the_size_of_messages() {
+        let content: Vec<u8> = (0..251).cycle().take(3 * FRAME_BYTES + 500).collect();
+        for len in [7, 4096, FRAME_BYTES, FRAME_BYTES + 1, content.len()] {
+            let mut frames = OuterFrames::default();
+            content
+                .chunks(len)
+                .zip((0..).step_by(len))
+                .for_each(|(data, offset)| frames.push(offset, data));
+            assert!(
+                frames.first == content[..FRAME_BYTES] && frames.last == content[3 * FRAME_BYTES..],
+                "{len}"
+            );
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! AVI, including the OpenDML extension for files over 1 GiB.
+
+use custos_core::media::MediaInfo;
+
+use crate::fields::{array, duration_ms, le32, parse_time, text};
+use crate::reader::{DEPTH_MAX, FIELD_BYTES_MAX, Reader, Span};
+use crate::{codec, gps};
+
+pub(crate) fn matches(head: &[u8]) -> bool {
+    head.starts_with(b"RIFF") && head.get(8..12) == Some(b"AVI ")
+}
+
+pub(crate) fn parse(file: &mut Reader, info: &mut MediaInfo) -> Option<()> {
+    let mut rest = 0..file.size;
+    let (_, mut body) = next_chunk(file, &mut rest)?;
+    if body.is_empty() {
+        // Recorders write the size when they close the file.
+        file.incomplete = true;
+        body.end = file.size;
+    }
+    let mut avi = Avi::default();
+    avi.walk(file, info, body.start + 4..body.end, 0)?;
+    // The sizes of the OpenDML parts reveal truncation.
+    while file.has_reserve() && file.read(&rest, 4)? == b"RIFF" {
+        next_chunk(file, &mut rest)?;
+    }
+    if avi.has_text {
+        gps::sample_nmea(file, info);
+    }
+    (avi.has_frames && !avi.stream_header.is_empty()).then_some(())
+}
+
+fn next_chunk(file: &mut Reader, rest: &mut Span) -> Option<([u8; 4], Span)> {
+    let header = file.read(rest, 8)?;
+    let length = u64::from(le32(&header, 4)?);
+    let body = file.take(rest, 8, length);
+    rest.start += length % 2;
+    Some((array(&header, 0).filter(|kind| kind != &[0; 4])?, body))
+}
+
+#[derive(Default)]
+struct Avi {
+    /// The latest `strh` chunk, which describes the next `strf` chunk.
+    stream_header: Vec<u8>,
+    has_text: bool,
+    has_frames: bool,
+}
+
+impl Avi {
+    fn walk(
+        &mut self,
+        file: &mut Reader,
+        info: &mut MediaInfo,
+        mut rest: Span,
+        depth: usize,
+    ) -> Option<()> {
+        while !self.has_frames
+            && let Some((kind, body)) = next_chunk(file, &mut rest)
+        {
+            match &kind {
+                b"LIST" if depth == DEPTH_MAX => return None,
+                b"LIST" => match &file.read(&body, 4)?[..] {
+                    b"hdrl" | b"strl" | b"INFO" => {
+                        self.walk(file, info, body.start + 4..body.end, depth + 1)?
+                    }
+                    b"movi" => self.has_frames = true,
+                    _ => {}
+                },
+                b"strh" => self.stream_header = file.read(&body, FIELD_BYTES_MAX)?,
+                b"strf" => self.stream(info, &file.read(&body, FIELD_BYTES_MAX)?)?,
+                b"IDIT" | b"ICRD" if info.captured_at.is_none() => {
+                    info.captured_at = parse_time(text(&file.read(&body, FIELD_BYTES_MAX)?));
+                }
+                _ => {}
+            }
+        }
+        Some(())
+    }
+
+    fn stream(&mut self, info: &mut MediaInfo, format: &[u8]) -> Option<()> {
+        /// The length that FFmpeg writes if it cannot seek back to the header.
+        const UNKNOWN_LENGTH: u32 = 1 << 30;
+        let header = &self.stream_header;
+        let (scale, rate, length) = (le32(header, 20)?, le32(header, 24)?, le32(header, 32)?);
+        let duration = duration_ms(u64::from(length) * u64::from(scale), rate)
+            .filter(|_| length != UNKNOWN_LENGTH);
+        match &header[..4] {
+            b"vids" if info.video_codec.is_none() => {
+                info.video_codec = Some(codec::name(format.get(16..20)?));
+                info.width = le32(format, 4);
+                // A negative height means that the top row comes first.
+                info.height = Some(le32(format, 8)?.cast_signed().unsigned_abs());
+                info.duration_ms = duration;
+            }
+            b"auds" if info.audio_codec.is_none() => {
+                info.audio_codec = Some(codec::wave_name(format)?);
+                info.duration_ms = info.duration_ms.or(duration);
+            }
+            b"txts" | b"dats" => self.has_text = true,
+            _ => {}
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,68 @@
+//! Tests with real, constructed and mutated files.
+
+mod constructed;
+mod fuzz;
+mod real;
+
+use std::cell::Cell;
+use std::collections::BTreeSet;
+use std::sync::Once;
+
+use custos_core::media::{Area, MediaInfo};
+use custos_media::{BLOCK_BYTES, probe};
+
+const ROUTE: Area = Area {
+    south_e7: 485_000_000,
+    west_e7: -22_500_000,
+    north_e7: 487_500_000,
+    east_e7: -20_000_000,
+};
+
+thread_local!(static PANICKED: Cell<bool> = const { Cell::new(false) });
+
+fn fixture(name: &str) -> Vec<u8> {
+    std::fs::read(format!("{}/tests/files/{name}", env!("CARGO_MANIFEST_DIR"))).expect(name)
+}
+
+/// Probes a virtual file, asserts the promises that hold for any input, and counts the blocks read.
+fn check_virtual(size: u64, fill: impl Fn(u64, &mut [u8])) -> (Option<MediaInfo>, usize) {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(|| {
+        let report = std::panic::take_hook();
+        std::panic::set_hook(Box::new(move |panic| {
+            PANICKED.set(true);
+            report(panic);
+        }));
+    });
+    let (mut info, mut blocks) = (None, BTreeSet::new());
+    let memory = allocation_counter::measure(|| {
+        info = probe(size, &mut |index| {
+            let start = index * BLOCK_BYTES as u64;
+            assert!(start < size && blocks.insert(index), "needless read of block {index}");
+            let mut block = vec![0; BLOCK_BYTES.min((size - start) as usize)];
+            fill(start, &mut block);
+            Some(block)
+        });
+    });
+    assert!(!PANICKED.get(), "a parser panicked");
+    assert!(blocks.len() <= 256);
+    assert!(memory.bytes_max < 32 << 20, "{memory:?}");
+    assert!(info.as_ref().is_none_or(MediaInfo::is_valid), "{info:?}");
+    (info, blocks.len())
+}
+
+/// Checks a file of zeros with `parts` at the given offsets.
+fn check_sparse(size: u64, parts: &[(u64, &[u8])]) -> (Option<MediaInfo>, usize) {
+    check_virtual(size, |start, block| {
+        for (at, part) in parts {
+            let from = part.get(start.saturating_sub(*at) as usize..).unwrap_or_default();
+            let to = block.get_mut(at.saturating_sub(start) as usize..).unwrap_or_default();
+            let length = from.len().min(to.len());
+            to[..length].copy_from_slice(&from[..length]);
+        }
+    })
+}
+
+fn check(bytes: &[u8]) -> Option<MediaInfo> {
+    check_sparse(bytes.len() as u64, &[(0, bytes)]).0
+}

@@ -1,0 +1,81 @@
+//! The files that `files/generate.sh` writes.
+
+use custos_core::media::Container::{self, Avi, Matroska, Mp4, MpegTs};
+use custos_core::media::{Area, MediaInfo};
+use custos_media::sniff;
+
+use crate::{ROUTE, check, fixture};
+
+const POINT: Area = Area { north_e7: ROUTE.south_e7, east_e7: ROUTE.west_e7, ..ROUTE };
+
+/// Durations of TS and AVI are those of the video stream.
+pub(crate) const FILES: [(&str, Container, u64, &str, Option<Area>); 14] = [
+    ("clip.mp4", Mp4, 2000, "h264 64 48 aac", Some(POINT)),
+    ("clip.mkv", Matroska, 2128, "h264 64 48 aac", Some(POINT)),
+    ("clip.ts", MpegTs, 2000, "h264 64 48 aac", None),
+    ("clip.avi", Avi, 2000, "h264 64 48 aac", None),
+    ("clip.mov", Mp4, 2000, "h264 64 48 aac", Some(POINT)),
+    ("apple.mov", Mp4, 2000, "h264 64 48 aac", Some(POINT)),
+    ("fragments.mp4", Mp4, 2000, "h264 64 48", None),
+    ("live.webm", Matroska, 2000, "vp9 64 48", None),
+    ("hevc.m2ts", MpegTs, 2000, "hevc 66 50 aac", None),
+    ("mpeg2.ts", MpegTs, 2000, "mpeg2video 64 48 mp3", None),
+    ("route.mp4", Mp4, 2000, "h264 64 48 aac", Some(ROUTE)),
+    ("route.mkv", Matroska, 2128, "h264 64 48 aac", Some(ROUTE)),
+    ("route-fragments.mp4", Mp4, 2000, "h264 64 48", Some(ROUTE)),
+    ("route.ts", MpegTs, 2000, "h264 64 48 aac", Some(ROUTE)),
+];
+
+#[test]
+fn healthy_files_give_all_properties() {
+    for (name, container, duration_ms, streams, area) in FILES {
+        let mut words = streams.split(' ');
+        let expected = MediaInfo {
+            container,
+            duration_ms: Some(duration_ms),
+            captured_at: "2026-03-01T08:00:00Z".parse().ok().filter(|_| container != MpegTs),
+            video_codec: words.next().map(str::to_owned),
+            width: words.next().and_then(|word| word.parse().ok()),
+            height: words.next().and_then(|word| word.parse().ok()),
+            audio_codec: words.next().map(str::to_owned),
+            area,
+            incomplete: false,
+        };
+        assert_eq!(check(&fixture(name)), Some(expected), "{name}");
+    }
+}
+
+#[test]
+fn truncated_files_give_what_is_known() {
+    for (name, ..) in FILES {
+        let bytes = fixture(name);
+        let info = check(&bytes[..bytes.len() - 301]).expect(name);
+        assert!(info.incomplete && info.width.is_some(), "{name}: {info:?}");
+    }
+    let without_moov = MediaInfo { incomplete: true, ..MediaInfo::of_container(Mp4) };
+    assert_eq!(check(&fixture("clip.mp4")[..2000]), Some(without_moov));
+}
+
+#[test]
+fn other_content_is_not_recognized() {
+    let others: [&[u8]; 6] = [
+        b"",
+        b"\0\0\0\x14ftypheic\0\0\0\0mif1",
+        b"\0\0\0\x14ftypavif\0\0\0\0miaf",
+        b"RIFF\0\0\0\0WAVEfmt ",
+        b"The mdat box holds frames.\n",
+        &[b'G'; 2000],
+    ];
+    assert!(others.iter().all(|bytes| check(bytes).is_none()));
+    let mut noise = vec![0; 200_000];
+    fastrand::Rng::with_seed(1).fill(&mut noise);
+    assert!(noise.windows(1000).all(|head| sniff(head).is_none()));
+}
+
+#[test]
+fn a_false_signature_gives_no_properties() {
+    for (name, length) in [("clip.mp4", 32), ("clip.mkv", 40), ("clip.avi", 12)] {
+        let info = check(&[&fixture(name)[..length], &fixture("clip.ts")].concat()).expect(name);
+        assert_eq!(info, MediaInfo { incomplete: true, ..MediaInfo::of_container(info.container) });
+    }
+}

@@ -1,0 +1,221 @@
+//! Translates a filter, the reader's permissions and legal holds into one condition.
+
+use std::{cell::OnceCell, collections::BTreeMap, ops::Range};
+
+use custos_core::{
+    Actor, Rejection, RejectionCode, Role, Rule, Timestamp,
+    records::{Classification, EvidenceFilter, Hold},
+    search::{SearchFilter, TimeOfDay},
+};
+use custos_ledger::{
+    KvRead,
+    catalogue::{ReadScope, Reader, agency_of},
+};
+use rustc_hash::FxHashSet;
+
+use self::Condition::{All, Any};
+use crate::{
+    document::{Tag, Text, uploader},
+    text::Tokens,
+};
+
+#[derive(Debug)]
+pub(crate) enum Condition {
+    /// Evaluated in order, so the cheap and selective ones come first.
+    All(Vec<Self>),
+    Any(Vec<Self>),
+    Not(Box<Self>),
+    /// Has one of these sorted keywords.
+    Keywords(Vec<String>),
+    Phrase(Text, Tokens),
+    Since(i64),
+    Until(i64),
+    TimeOfDay(TimeOfDay),
+    HoldTime(Range<i64>),
+    /// Is assigned to a case that meets the condition. These cases are found once for all parts.
+    Case(Box<Self>, OnceCell<tantivy::Result<FxHashSet<i64>>>),
+}
+
+pub(crate) fn keywords(keywords: impl IntoIterator<Item = String>) -> Condition {
+    let mut keywords = Vec::from_iter(keywords);
+    keywords.sort_unstable();
+    keywords.dedup();
+    Condition::Keywords(keywords)
+}
+
+fn not(condition: Condition) -> Condition {
+    Condition::Not(Box::new(condition))
+}
+
+fn in_case(condition: Condition) -> Condition {
+    Condition::Case(Box::new(condition), OnceCell::new())
+}
+
+/// The evidence or its case has one of the keywords.
+fn item_or_case(any: impl Iterator<Item = String> + Clone) -> Condition {
+    Any(vec![keywords(any.clone()), in_case(keywords(any))])
+}
+
+/// Returns the condition for the results of a search.
+pub(crate) fn of_search(
+    kv: &impl KvRead,
+    actor: &Actor,
+    reader: &Reader<'_>,
+    filter: &SearchFilter,
+) -> Result<Condition, Rejection> {
+    filter.check()?;
+    let scope = reader.scope(kv)?;
+    let SearchFilter {
+        text,
+        since,
+        until,
+        time_of_day,
+        officer,
+        recorder,
+        station,
+        location,
+        org_unit,
+        case,
+        case_type,
+        recording,
+        kind,
+        classification,
+        held,
+        hold,
+        findings,
+        evidence,
+    } = filter;
+    // Own evidence can belong to a case that the reader may not read.
+    let in_readable_case = |condition| in_case(All(vec![condition, in_units(&scope)]));
+    let station =
+        station.clone().map(|name| Actor { name, role: Role::Station, ..Actor::system() });
+    let exact = [
+        evidence.map(|it| Tag::Evidence.of(it)),
+        recording.as_ref().map(|it| Tag::Recording.of(it)),
+        case.as_ref().map(|it| Tag::Case.of(it)),
+        officer.as_ref().map(|it| Tag::Officer.of(it)),
+        recorder.as_ref().map(|it| Tag::Recorder.of(it)),
+        station.as_ref().map(uploader),
+        org_unit.as_ref().map(|it| Tag::Unit.of(it)),
+        kind.map(|it| Tag::Kind.of(it)),
+    ];
+    let mut all: Vec<_> = exact.into_iter().flatten().map(|it| keywords([it])).collect();
+    if !findings.is_empty() {
+        all.push(keywords(findings.iter().map(|it| Tag::Finding.of(it))));
+    }
+    if let Some(id) = hold {
+        all.push(held_by(kv, Some(reader.hold(kv, id)?).filter(|it| it.released.is_none())));
+    }
+    if let Some(location) = location {
+        all.push(Condition::Phrase(Text::Location, phrase("filter.location", location)?));
+    }
+    all.extend(since.map(|it| Condition::Since(it.as_millis())));
+    all.extend(until.map(|it| Condition::Until(it.as_millis())));
+    for text in text {
+        let phrase = phrase("filter.text", text)?;
+        let of_case = in_readable_case(Condition::Phrase(Text::Case, phrase.clone()));
+        all.push(Any(vec![Condition::Phrase(Text::Evidence, phrase), of_case]));
+    }
+    all.extend(case_type.map(|it| in_readable_case(keywords([Tag::CaseType.of(it)]))));
+    if let Some(is_held) = *held {
+        let held = held_by(kv, reader.active_holds(kv));
+        all.push(if is_held { held } else { not(held) });
+    }
+    all.extend(classification.map(|it| item_or_case([Tag::Classification.of(it)].into_iter())));
+    all.push(in_scope(actor, &scope));
+    all.extend(time_of_day.map(Condition::TimeOfDay));
+    let highest = classification.map_or(scope.clearance, |it| it.min(scope.clearance));
+    let higher = Classification::ALL.iter().filter(|it| **it > highest);
+    all.push(not(item_or_case(higher.map(|it| Tag::Classification.of(it)))));
+    Ok(All(all))
+}
+
+fn phrase(field: &str, text: &str) -> Result<Tokens, Rejection> {
+    Some(Tokens::of([text])).filter(|it| !it.is_empty()).ok_or_else(|| {
+        Rejection::new(
+            RejectionCode::InvalidValue,
+            Rule::R15,
+            field,
+            "each phrase must have a letter or a digit",
+        )
+    })
+}
+
+fn in_units(scope: &ReadScope) -> Condition {
+    match &scope.org_unit {
+        Some(unit) => keywords([Tag::Unit.of(unit), Tag::Unit.of("")]),
+        None => All(Vec::new()),
+    }
+}
+
+fn in_scope(actor: &Actor, scope: &ReadScope) -> Condition {
+    let mut any = vec![in_units(scope)];
+    if scope.includes_own {
+        let owner = scope.certificate_no.iter().map(|it| Tag::Owner.of(it));
+        any.push(keywords(owner.clone().chain([uploader(actor)])));
+        any.push(in_case(All(vec![keywords(owner), not(in_units(scope))])));
+    }
+    Any(any)
+}
+
+/// The evidence has or had one of the keywords.
+fn ever(any: impl IntoIterator<Item = String>) -> Condition {
+    keywords(any.into_iter().flat_map(|it| [Tag::Past.of(&it), it]))
+}
+
+/// Follows `retention_status::holds` of the ledger, which alone decides about destruction.
+fn held_by(kv: &impl KvRead, holds: impl IntoIterator<Item = Hold>) -> Condition {
+    let mut by_unit: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for hold in holds {
+        by_unit.entry(hold.org_unit).or_default().push(hold.target);
+    }
+    let mut by_agency: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (unit, targets) in by_unit {
+        by_agency.entry(unit.map(|it| agency_of(kv, &it))).or_default().extend(targets);
+    }
+    let of_agency = |(agency, targets): (Option<String>, _)| {
+        let agency = agency.map(|it| ever([Tag::Unit.of(it), Tag::Unit.of("")]));
+        All([any_target(targets)].into_iter().chain(agency).collect())
+    };
+    Any(by_agency.into_iter().map(of_agency).collect())
+}
+
+fn any_target(targets: Vec<EvidenceFilter>) -> Condition {
+    // Most holds name one case or item. Together they are one condition.
+    let (mut single, mut any) = (Vec::new(), Vec::new());
+    for target in targets {
+        let EvidenceFilter {
+            evidence,
+            recording,
+            case,
+            stage,
+            org_unit,
+            recorder,
+            officer,
+            location,
+            kind,
+            from,
+            until,
+        } = target;
+        let exact = [
+            evidence.map(|it| Tag::Evidence.of(it)),
+            recording.map(|it| Tag::Recording.of(it)),
+            case.map(|it| Tag::Case.of(it)),
+            recorder.map(|it| Tag::Recorder.of(it)),
+            officer.map(|it| Tag::Officer.of(it)),
+            location.map(|it| Tag::Location.of(it)),
+            org_unit.map(|it| Tag::Unit.of(it)),
+            stage.map(|it| Tag::Stage.of(it)),
+            kind.map(|it| Tag::Kind.of(it)),
+        ];
+        let exact: Vec<_> = exact.into_iter().flatten().collect();
+        let period = from.map_or(i64::MIN, Timestamp::as_millis)
+            ..until.map_or(i64::MAX, Timestamp::as_millis);
+        match from.or(until).map(|_| Condition::HoldTime(period)) {
+            None if exact.len() == 1 => single.extend(exact),
+            time => any.push(All(exact.into_iter().map(|it| ever([it])).chain(time).collect())),
+        }
+    }
+    any.push(ever(single));
+    Any(any)
+}

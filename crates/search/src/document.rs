@@ -1,0 +1,262 @@
+//! What the index has of evidence and cases. Changes here need a new `store::FORMAT`.
+
+use std::fmt::Display;
+
+use custos_core::{
+    Actor, Descriptor, EvidenceId, Timestamp,
+    continuity::Finding,
+    records::{Case, EvidenceMetadata},
+};
+use custos_ledger::{
+    KvRead,
+    catalogue::{Item, ancestors_of},
+};
+
+use crate::{
+    conflicts::{Conflict, area},
+    text::Tokens,
+};
+
+/// Only this much of the newest notes of an item is indexed.
+const NOTES_BYTES_MAX: usize = 64 << 10;
+
+/// Name of an exact value. Its byte is the first one of the keyword.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+pub(crate) enum Tag {
+    // Links are the keywords that the projection looks up.
+    Evidence = b'0',
+    CaseRecord,
+    Content,
+    OfficerDay,
+    /// Evidence that a finding involves.
+    Involved,
+
+    Kind = b'a',
+    /// The unit and those above it; empty without a unit.
+    Unit,
+    Classification,
+    Case,
+    Stage,
+    Recording,
+    Recorder,
+    Officer,
+    Location,
+    Uploader,
+    /// An officer whose own evidence or case this is.
+    Owner,
+    Finding,
+    /// The value is a keyword that the evidence no longer has.
+    Past,
+    CaseType,
+}
+
+impl Tag {
+    pub(crate) fn of(self, value: impl Display) -> String {
+        format!("{}{value}", char::from(self as u8))
+    }
+
+    fn all(self, values: impl IntoIterator<Item: Display>) -> impl Iterator<Item = String> {
+        values.into_iter().map(move |it| self.of(it))
+    }
+}
+
+pub(crate) fn uploader(actor: &Actor) -> String {
+    Tag::Uploader.of(format_args!("{}/{}", actor.role, actor.name))
+}
+
+/// A field with text.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Text {
+    Evidence,
+    Location,
+    Case,
+}
+
+/// A number that every document has.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Number {
+    /// First and last millisecond of the capture.
+    First,
+    Last,
+    /// The halves of the evidence ID.
+    IdHigh,
+    IdLow,
+    /// Hash of the case ID, by which assigned evidence and its case are joined; else 0.
+    Case,
+    /// Hashes that show which evidence cannot be in conflict.
+    ListedCase,
+    Place,
+    /// The kinds of conflict that the evidence has.
+    Conflicts,
+}
+
+pub(crate) const TEXTS: [&str; 3] = ["text", "location", "case_text"];
+pub(crate) const NUMBERS: [&str; 8] =
+    ["first", "last", "id_high", "id_low", "case", "listed_case", "place", "conflicts"];
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Document {
+    /// The keyword that identifies the document.
+    pub(crate) key: String,
+    /// Sorted. Empty if the evidence was destroyed.
+    pub(crate) keywords: Vec<String>,
+    pub(crate) texts: [Tokens; TEXTS.len()],
+    pub(crate) numbers: [i64; NUMBERS.len()],
+    /// Current and earlier times of capture, as legal holds define them.
+    pub(crate) hold_times: Vec<i64>,
+    /// Without conflicts.
+    pub(crate) findings: Vec<Finding>,
+}
+
+impl Document {
+    pub(crate) fn destroyed(id: EvidenceId) -> Self {
+        Self { key: Tag::Evidence.of(id), ..Self::default() }
+    }
+
+    pub(crate) fn of_case(kv: &impl KvRead, case: &Case) -> Self {
+        let key = Tag::CaseRecord.of(&case.id);
+        let mut keywords = vec![
+            key.clone(),
+            Tag::CaseType.of(case.case_type),
+            Tag::Classification.of(case.classification),
+        ];
+        keywords.extend(Tag::Unit.all(ancestors_of(kv, &case.org_unit)));
+        keywords.extend(Tag::Owner.all(&case.officers));
+        keywords.sort_unstable();
+        let mut document = Self { key, keywords, ..Self::default() };
+        let parties = case.parties.iter().map(|it| &it.name);
+        document.texts[Text::Case as usize] =
+            Tokens::of(case.title.iter().chain(&case.location).chain(parties));
+        document.numbers[Number::Case as usize] = hash(&case.id);
+        document
+    }
+
+    pub(crate) fn of_item(kv: &impl KvRead, item: &Item) -> Self {
+        let Item { record, metadata, earlier } = item;
+        let (sealed, descriptor) = (&record.descriptor, item.descriptor());
+        let key = Tag::Evidence.of(&metadata.id);
+        let mut keywords = mutable_keywords(kv, sealed, metadata);
+        let past = earlier.iter().flat_map(|it| mutable_keywords(kv, sealed, it));
+        let past: Vec<_> = Tag::Past.all(past.filter(|it| !keywords.contains(it))).collect();
+        keywords.extend(past);
+        keywords.extend([
+            key.clone(),
+            Tag::Kind.of(sealed.kind),
+            Tag::Classification.of(metadata.classification),
+            uploader(&record.actor),
+        ]);
+        keywords.extend(Tag::Recording.all(&sealed.recording));
+        keywords.extend(Tag::Owner.all(&sealed.officers));
+        keywords.extend(Conflict::ALL.iter().flat_map(|it| it.links(item)));
+        keywords.sort_unstable();
+        keywords.dedup();
+
+        let (notes, mut bytes): (Vec<_>, _) = (item.notes(kv).collect(), 0);
+        let notes = notes.iter().rev().take_while(|it| {
+            bytes += it.len();
+            bytes <= NOTES_BYTES_MAX
+        });
+        let Descriptor { location, note, file_name, source, recorder, officers, .. } = descriptor;
+        let texts = [location, note, file_name, source, recorder]
+            .into_iter()
+            .flatten()
+            .chain(officers)
+            .chain(notes);
+        let text = Tokens::of(texts.map(String::as_str).chain(item.listed_case()));
+
+        let (first, last) =
+            capture(item).unwrap_or((record.sealed_at.as_millis(), record.sealed_at.as_millis()));
+        let [high, low] = [0, 8]
+            .map(|at| i64::from_be_bytes(std::array::from_fn(|i| record.evidence_id.0[at + i])));
+        let [case, listed] =
+            [metadata.case.as_deref(), item.listed_case()].map(|it| it.map_or(0, hash));
+        let hold_time = |it: &EvidenceMetadata| {
+            it.descriptor
+                .as_ref()
+                .unwrap_or(sealed)
+                .captured_at
+                .unwrap_or(record.sealed_at)
+                .as_millis()
+        };
+        let mut hold_times: Vec<_> = earlier.iter().chain([metadata]).map(hold_time).collect();
+        hold_times.dedup();
+        Self {
+            key,
+            keywords,
+            texts: [text, Tokens::of(location), Tokens::default()],
+            numbers: [first, last, high, low, case, listed, place(item), 0],
+            hold_times,
+            findings: Vec::new(),
+        }
+    }
+
+    pub(crate) fn with_findings(mut self, mut findings: Vec<Finding>) -> Self {
+        self.keywords.extend(Tag::Finding.all(findings.iter().map(|it| it.kind)));
+        self.keywords.extend(Tag::Involved.all(findings.iter().filter_map(|it| it.previous)));
+        self.keywords.sort_unstable();
+        self.keywords.dedup();
+        for conflict in Conflict::ALL {
+            if findings.extract_if(.., |it| it.kind == conflict.kind()).count() > 0 {
+                self.numbers[Number::Conflicts as usize] |= conflict as i64;
+            }
+        }
+        Self { findings, ..self }
+    }
+
+    pub(crate) fn links(&self) -> impl Iterator<Item = &String> {
+        self.keywords.iter().take_while(|it| it.as_bytes()[0] < Tag::Kind as u8)
+    }
+
+    pub(crate) fn is_case(&self) -> bool {
+        self.key.as_bytes()[0] == Tag::CaseRecord as u8
+    }
+
+    /// Estimates the memory that the document needs.
+    pub(crate) fn bytes(&self) -> usize {
+        let texts =
+            self.texts.iter().map(Tokens::as_str).chain(self.keywords.iter().map(String::as_str));
+        size_of::<Self>() + texts.map(|it| it.len() + 32).sum::<usize>() + 256 * self.findings.len()
+    }
+}
+
+/// Returns the keywords that assignments and corrections can change.
+fn mutable_keywords(
+    kv: &impl KvRead,
+    sealed: &Descriptor,
+    metadata: &EvidenceMetadata,
+) -> Vec<String> {
+    let descriptor = metadata.descriptor.as_ref().unwrap_or(sealed);
+    let units =
+        metadata.org_unit.as_ref().map_or_else(|| vec![String::new()], |it| ancestors_of(kv, it));
+    Tag::Unit
+        .all(units)
+        .chain(Tag::Case.all(metadata.case.as_ref().or(sealed.case.as_ref())))
+        .chain(Tag::Stage.all(metadata.stage.or(sealed.stage)))
+        .chain(Tag::Recorder.all(&descriptor.recorder))
+        .chain(Tag::Officer.all(&descriptor.officers))
+        .chain(Tag::Location.all(&descriptor.location))
+        .collect()
+}
+
+/// Returns the first and last millisecond of the capture, by the descriptor or else by the file.
+pub(crate) fn capture(item: &Item) -> Option<(i64, i64)> {
+    let (descriptor, media) = (item.descriptor(), item.record.parts.media.as_ref());
+    let first = descriptor.captured_at.or_else(|| media?.captured_at)?.as_millis();
+    let claimed_end = descriptor.captured_until.map(Timestamp::as_millis);
+    let end = claimed_end.or_else(|| Some(first.saturating_add_unsigned(media?.duration_ms?)));
+    Some((first, end.map_or(first, |end| first.max(end.saturating_sub(1)))))
+}
+
+fn place(item: &Item) -> i64 {
+    let location = item.descriptor().location.as_deref().unwrap_or_default();
+    match area(item) {
+        Some(it) => hash(&format!("{location} {} {}", it.south_e7, it.west_e7)),
+        None => hash(location),
+    }
+}
+
+fn hash(text: &str) -> i64 {
+    let hash = blake3::hash(text.as_bytes());
+    i64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}

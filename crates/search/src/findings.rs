@@ -1,0 +1,159 @@
+//! The checks that run over new evidence (rules R3, R5, R6, R8); `docs/search.md` lists their
+//! conditions. Changes here need a new `store::FORMAT`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use custos_core::{
+    EvidenceId, EvidenceKind, EvidenceSummary, LogIndex, Timestamp,
+    continuity::{self, Finding, FindingKind, Length, Limits, Segment},
+    media::{Container, MediaInfo},
+};
+use custos_ledger::{
+    KvRead,
+    catalogue::{Item, agency_of, limits_at, segments},
+};
+
+/// The claimed duration may differ from that of the file by this much, plus 1 %.
+const DURATION_TOLERANCE_MS: u64 = 2_000;
+
+/// The findings of each checked segment.
+pub(crate) type ByEvidence = BTreeMap<EvidenceId, Vec<Finding>>;
+
+pub(crate) fn finding(kind: FindingKind, item: &Item, text: String) -> Finding {
+    Finding {
+        kind,
+        evidence: item.record.evidence_id,
+        previous: None,
+        duration_ms: None,
+        first_number: None,
+        last_number: None,
+        text,
+    }
+}
+
+/// The segments with one recording ID, each with its seal and its agency at that time.
+pub(crate) struct Recording(Vec<(LogIndex, Option<String>, Segment)>);
+
+impl Recording {
+    pub(crate) fn load(kv: &impl KvRead, id: &str) -> Self {
+        let mut agencies = BTreeMap::new();
+        let segments = segments(kv, id).map(|Item { record, metadata, earlier }| {
+            let unit = earlier.into_iter().next().unwrap_or(metadata).org_unit;
+            let agency = unit
+                .map(|it| agencies.entry(it).or_insert_with_key(|it| agency_of(kv, it)).clone());
+            (record.seal_index, agency, EvidenceSummary::from(record).into())
+        });
+        Self(segments.collect())
+    }
+
+    /// Checks the segments that were sealed when the log had `log_size` entries. Segments of different
+    /// agencies are not compared, because they can use the same ID.
+    pub(crate) fn check(&self, kv: &impl KvRead, log_size: u64) -> ByEvidence {
+        let sealed = self.0.iter().filter(|(seal, ..)| seal.0 < log_size);
+        let mut found = ByEvidence::new();
+        for agency in sealed.clone().map(|(_, agency, _)| agency).collect::<BTreeSet<_>>() {
+            let compared = sealed
+                .clone()
+                .filter(|(_, it, _)| it == agency || it.is_none() || agency.is_none());
+            let first = compared.clone().map(|(seal, ..)| *seal).min().unwrap_or_default();
+            let own = compared.clone().filter(|(_, it, _)| it == agency);
+            let mut own: ByEvidence = own.map(|(.., it)| (it.evidence, Vec::new())).collect();
+            let segments: Vec<_> = compared.map(|(.., it)| it.clone()).collect();
+            for finding in continuity::check(&segments, limits_at(kv, first)).findings {
+                own.entry(finding.evidence).and_modify(|it| it.push(finding));
+            }
+            found.append(&mut own);
+        }
+        found
+    }
+}
+
+/// Checks evidence that is not checked with a recording.
+pub(crate) fn of_single(kv: &impl KvRead, Item { record, .. }: &Item) -> Vec<Finding> {
+    if !record.descriptor.kind.is_audio_visual() {
+        return Vec::new();
+    }
+    let segment = Segment::from(EvidenceSummary::from(record.clone()));
+    let mut found = continuity::check(&[segment], limits_at(kv, record.seal_index)).findings;
+    // Only segments need a number and an end.
+    found.retain(|it| !matches!(it.kind, FindingKind::NoNumber | FindingKind::NoCaptureTime));
+    found
+}
+
+/// Compares the file with its descriptor.
+pub(crate) fn of_media(kv: &impl KvRead, item: &Item) -> Vec<Finding> {
+    let Item { record, .. } = item;
+    let mut mismatches = Vec::from_iter(format_mismatch(item));
+    if let Some(media) = &record.parts.media {
+        mismatches.extend(kind_mismatch(item, media));
+        mismatches.extend(time_mismatch(item, media, limits_at(kv, record.seal_index)));
+        mismatches.extend(duration_mismatch(item, media));
+    }
+    let damaged = record.parts.media.iter().filter(|it| it.incomplete);
+    let damaged = damaged.map(|it| {
+        finding(
+            FindingKind::DamagedMedia,
+            item,
+            format!("a part of the {} file is missing or cannot be parsed", it.container),
+        )
+    });
+    mismatches
+        .into_iter()
+        .map(|text| finding(FindingKind::MediaMismatch, item, text))
+        .chain(damaged)
+        .collect()
+}
+
+fn format_mismatch(item: &Item) -> Option<String> {
+    let descriptor = item.descriptor();
+    let found = item.record.parts.media.as_ref().map(|it| it.container);
+    let claims =
+        [("media type", &descriptor.media_type, '/'), ("file name", &descriptor.file_name, '.')];
+    claims.into_iter().find_map(|(field, claim, separator)| {
+        let suffix = claim.as_ref()?.rsplit_once(separator)?.1.split(';').next()?;
+        let claimed = match suffix.trim().to_ascii_lowercase().as_str() {
+            "mp4" | "m4v" | "m4a" | "mov" | "quicktime" | "3gp" | "3gpp" => Container::Mp4,
+            "mkv" | "mka" | "webm" | "matroska" | "x-matroska" => Container::Matroska,
+            "ts" | "mts" | "m2ts" | "mp2t" => Container::MpegTs,
+            "avi" | "x-msvideo" => Container::Avi,
+            _ => return None,
+        };
+        let content = found.map_or("not", Container::name);
+        (found != Some(claimed))
+            .then(|| format!("the {field} says {claimed}, but the content is {content}"))
+    })
+}
+
+fn kind_mismatch(item: &Item, media: &MediaInfo) -> Option<String> {
+    let kind = item.descriptor().kind;
+    let has = match (kind, media.video_codec.is_some()) {
+        (EvidenceKind::Video, false) if !media.incomplete => "no video",
+        (EvidenceKind::Audio, _) if !media.incomplete && media.audio_codec.is_none() => "no sound",
+        (EvidenceKind::Photo | EvidenceKind::Document, true) => "video",
+        _ => return None,
+    };
+    Some(format!("the kind is {kind}, but the file has {has}"))
+}
+
+fn time_mismatch(item: &Item, media: &MediaInfo, limits: Limits) -> Option<String> {
+    let (claimed, stated) = (item.descriptor().captured_at?, media.captured_at?);
+    let tolerance_ms = u64::from(limits.clock_tolerance_seconds) * 1000;
+    // Some recorders write the time at which they close the file.
+    let ends = [0, media.duration_ms.unwrap_or(0)]
+        .map(|ms| claimed.as_millis().saturating_add_unsigned(ms));
+    // AVI has local time, which differs from UTC by quarters of an hour.
+    let quarters = if media.container == Container::Avi { -48..=56 } else { 0..=0 };
+    let mut in_utc = quarters.map(|it| stated.as_millis().saturating_sub(it * 900_000));
+    let differs = in_utc.all(|utc| ends.iter().all(|ms| ms.abs_diff(utc) > tolerance_ms));
+    differs.then(|| format!("the capture is claimed at {claimed}, but the file says {stated}"))
+}
+
+fn duration_mismatch(item: &Item, media: &MediaInfo) -> Option<String> {
+    let descriptor = item.descriptor();
+    let [from, until] =
+        [descriptor.captured_at?, descriptor.captured_until?].map(Timestamp::as_millis);
+    let (claimed, stated) = (until.abs_diff(from), media.duration_ms?);
+    let differs = claimed.abs_diff(stated) > DURATION_TOLERANCE_MS + claimed / 100;
+    let [claimed, stated] = [claimed, stated].map(|ms| Length(ms.try_into().unwrap_or(i64::MAX)));
+    differs.then(|| format!("the capture is claimed to last {claimed}, but the file has {stated}"))
+}

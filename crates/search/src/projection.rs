@@ -1,0 +1,146 @@
+//! Applies the change feed to the index. Documents are made from the current state of the ledger, so
+//! the index is exact whenever it has reached the end of the log.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use custos_core::{EvidenceId, continuity::Finding};
+use custos_ledger::{
+    KvRead,
+    catalogue::{self, Item},
+    feed::{self, Event},
+};
+use tantivy::Result;
+
+use crate::{
+    conflicts::Conflict,
+    document::{Document, Tag},
+    findings::{self, ByEvidence, Recording},
+    store::Position,
+    view::{Part, View},
+};
+
+/// Entries of the custody log that are applied together.
+const BATCH_ENTRIES_MAX: usize = 1024;
+
+pub(crate) struct Projection {
+    pub(crate) view: Arc<View>,
+    pub(crate) position: Position,
+    /// Keys of committed documents that were replaced since.
+    pub(crate) replaced: Vec<String>,
+    /// Size of the documents in memory.
+    pub(crate) recent_bytes: usize,
+}
+
+pub(crate) fn position_at(kv: &impl KvRead, log_size: u64) -> Position {
+    Position { log_size, checksum: feed::checksum(kv, "search", log_size) }
+}
+
+impl Projection {
+    pub(crate) fn new(committed: Vec<Part>, position: Position) -> Self {
+        let view = Arc::new(View([Part::default()].into_iter().chain(committed).collect()));
+        Self { view, position, replaced: Vec::new(), recent_bytes: 0 }
+    }
+
+    /// Adds a document in memory. It replaces the one with the same key.
+    pub(crate) fn put(&mut self, document: Arc<Document>) -> Result<()> {
+        let before = self.view.linked(std::slice::from_ref(&document.key))?;
+        // This copies the view only while a search or a commit uses it.
+        let View(parts) = Arc::make_mut(&mut self.view);
+        for (part, doc) in before {
+            parts[part].items.remove(doc);
+            parts[part].cases.remove(doc);
+            if part > 0 {
+                self.replaced.push(document.key.clone());
+            }
+        }
+        self.recent_bytes += document.bytes();
+        parts[0].push(document);
+        Ok(())
+    }
+
+    /// Applies the next entries of the custody log.
+    pub(crate) fn advance(&mut self, kv: &impl KvRead) -> Result<()> {
+        let from = self.position.log_size;
+        let (mut end, mut evidence, mut cases) = (from, BTreeSet::new(), BTreeSet::new());
+        for event in feed::events(kv, from, BATCH_ENTRIES_MAX) {
+            match event {
+                Event::Evidence(id) | Event::Destroyed(id) => evidence.extend([id]),
+                Event::Case(id) => cases.extend([id]),
+                Event::Other => {}
+            }
+            end += 1;
+        }
+        for case in cases.iter().filter_map(|id| catalogue::case(kv, id)) {
+            self.put(Arc::new(Document::of_case(kv, &case)))?;
+        }
+        let mut batch =
+            Batch { kv, from, end, recordings: BTreeMap::new(), affected: BTreeSet::new() };
+        for id in evidence {
+            let involving = self.view.linked(&[Tag::Involved.of(id)])?.into_iter();
+            batch.affected.extend(involving.map(|(part, doc)| self.view.0[part].evidence_id(doc)));
+            let document = self.document(&mut batch, id)?;
+            batch.affected.remove(&id);
+            self.put(Arc::new(document))?;
+        }
+        // The facts of these items have not changed, so they affect no further ones.
+        for id in std::mem::take(&mut batch.affected) {
+            let document = self.document(&mut batch, id)?;
+            self.put(Arc::new(document))?;
+        }
+        self.position = position_at(kv, end);
+        Ok(())
+    }
+
+    /// Makes the document of evidence, and notes the evidence that it is in conflict with.
+    fn document(&self, batch: &mut Batch<'_, impl KvRead>, id: EvidenceId) -> Result<Document> {
+        let kv = batch.kv;
+        let Some(item) = Item::load(kv, id) else { return Ok(Document::destroyed(id)) };
+        let document = Document::of_item(kv, &item);
+        let mut found = batch.continuity(&item).unwrap_or_else(|| findings::of_single(kv, &item));
+        found.extend(findings::of_media(kv, &item));
+        for conflict in Conflict::ALL {
+            let mut first = None;
+            for (other, is_marked) in
+                conflict.candidates(&self.view, &item, |it| document.numbers[it as usize])?
+            {
+                if (first.is_none() || !is_marked)
+                    && let Some(finding) =
+                        Item::load(kv, other).and_then(|it| conflict.check(&item, &it))
+                {
+                    batch.affected.extend((!is_marked).then_some(other));
+                    first.get_or_insert(finding);
+                }
+            }
+            found.extend(first);
+        }
+        Ok(document.with_findings(found))
+    }
+}
+
+/// The entries `from..end` while they are applied.
+struct Batch<'a, K> {
+    kv: &'a K,
+    from: u64,
+    end: u64,
+    /// Each recording is checked once.
+    recordings: BTreeMap<String, ByEvidence>,
+    /// Evidence whose findings can have changed with other evidence.
+    affected: BTreeSet<EvidenceId>,
+}
+
+impl<K: KvRead> Batch<'_, K> {
+    /// Returns the findings of a segment, and notes the segments whose findings have changed.
+    fn continuity(&mut self, item: &Item) -> Option<Vec<Finding>> {
+        let recording = item.record.descriptor.recording.as_ref()?;
+        let found = self.recordings.entry(recording.clone()).or_insert_with(|| {
+            let recording = Recording::load(self.kv, recording);
+            let [before, after] = [self.from, self.end].map(|size| recording.check(self.kv, size));
+            self.affected.extend(before.keys().filter(|id| before.get(id) != after.get(id)));
+            after
+        });
+        found.get(&item.record.evidence_id).cloned()
+    }
+}

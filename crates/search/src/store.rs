@@ -1,0 +1,351 @@
+//! The committed part of the index: a directory of tantivy.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::SystemTime,
+};
+
+use custos_core::{continuity::Finding, records::CaseType};
+use fixedbitset::FixedBitSet;
+use serde::{Deserialize, Serialize};
+use tantivy::{
+    DocSet, Index, IndexReader, IndexWriter, InvertedIndexReader, ReloadPolicy, Result,
+    SegmentReader, TERMINATED, TantivyDocument, TantivyError, Term,
+    columnar::Column,
+    indexer::{IndexWriterOptions, LogMergePolicy},
+    query::{EnableScoring, PhraseQuery, Query, TermQuery},
+    schema::{
+        FAST, Field, IndexRecordOption, STORED, Schema, TextFieldIndexing, TextOptions, Value,
+    },
+    store::StoreReader,
+    tokenizer::{PreTokenizedStream, PreTokenizedString, Token, Tokenizer},
+};
+
+use crate::{
+    document::{Document, NUMBERS, Number, TEXTS, Tag, Text},
+    text::{Tokens, indexed_terms},
+};
+
+/// An index with another format is rebuilt.
+const FORMAT: u32 = 1;
+const TOKENIZER: &str = "terms";
+const HOLD_TIMES: &str = "hold_times";
+/// A segment is rewritten when this share of it is replaced or destroyed.
+const DELETED_SHARE_MAX: f32 = 0.2;
+const WRITER_BYTES: usize = 32 << 20;
+
+/// The entries of the custody log that an index includes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Position {
+    pub(crate) log_size: u64,
+    pub(crate) checksum: u64,
+}
+
+/// Stored with each commit.
+#[derive(Serialize, Deserialize)]
+struct Payload {
+    format: u32,
+    position: Position,
+    /// The list of segments has no checksum.
+    documents: u64,
+}
+
+#[derive(Clone, Copy)]
+struct Fields {
+    keywords: Field,
+    texts: [Field; TEXTS.len()],
+    numbers: [Field; NUMBERS.len()],
+    hold_times: Field,
+    findings: Field,
+}
+
+fn schema() -> (Schema, Fields) {
+    let indexed = |tokenizer, option| {
+        let indexing = TextFieldIndexing::default().set_tokenizer(tokenizer).set_fieldnorms(false);
+        TextOptions::default().set_indexing_options(indexing.set_index_option(option))
+    };
+    let mut schema = Schema::builder();
+    let fields = Fields {
+        keywords: schema.add_text_field("keywords", indexed("raw", IndexRecordOption::Basic)),
+        texts: TEXTS.map(|name| {
+            schema
+                .add_text_field(name, indexed(TOKENIZER, IndexRecordOption::WithFreqsAndPositions))
+        }),
+        numbers: NUMBERS.map(|name| schema.add_i64_field(name, FAST)),
+        hold_times: schema.add_i64_field(HOLD_TIMES, FAST),
+        findings: schema.add_bytes_field("findings", STORED),
+    };
+    (schema.build(), fields)
+}
+
+pub(crate) fn invalid(reason: impl Into<String>) -> TantivyError {
+    io::Error::other(reason.into()).into()
+}
+
+pub(crate) struct Store {
+    dir: PathBuf,
+    writer: IndexWriter,
+    reader: IndexReader,
+    fields: Fields,
+}
+
+impl Store {
+    /// Opens and verifies an index.
+    pub(crate) fn open(dir: &Path) -> Result<(Self, Position)> {
+        let index = Index::open_in_dir(dir)?;
+        let payload: Payload =
+            serde_json::from_str(&index.load_metas()?.payload.unwrap_or_default())?;
+        if payload.format != FORMAT || index.schema() != schema().0 {
+            return Err(invalid("it has another format"));
+        }
+        verify(&index)?;
+        let store = Self::of(dir, &index)?;
+        if store.reader.searcher().num_docs() != payload.documents {
+            return Err(invalid("documents are missing"));
+        }
+        Ok((store, payload.position))
+    }
+
+    /// Replaces everything in `dir`, which can be a mount point, with an empty index.
+    pub(crate) fn create(dir: &Path) -> Result<Self> {
+        if dir.is_file() {
+            fs::remove_file(dir)?;
+        }
+        fs::create_dir_all(dir)?;
+        for entry in fs::read_dir(dir)? {
+            let path = entry?.path();
+            if !path.is_dir() {
+                fs::remove_file(path)?;
+            }
+        }
+        Self::of(dir, &Index::create_in_dir(dir, schema().0)?)
+    }
+
+    fn of(dir: &Path, index: &Index) -> Result<Self> {
+        index.tokenizers().register(TOKENIZER, Terms);
+        let options = IndexWriterOptions::builder()
+            .num_merge_threads(1)
+            .memory_budget_per_thread(WRITER_BYTES);
+        let writer = index.writer_with_options(options.build())?;
+        let mut merges = LogMergePolicy::default();
+        merges.set_del_docs_ratio_before_merge(DELETED_SHARE_MAX);
+        writer.set_merge_policy(Box::new(merges));
+        let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
+        Ok(Self { dir: dir.to_owned(), writer, reader, fields: schema().1 })
+    }
+
+    /// Compares all files with their checksums.
+    pub(crate) fn verify(&self) -> Result<()> {
+        // A merge can remove a file between listing and reading it.
+        verify(self.writer.index()).or_else(|_| verify(self.writer.index()))
+    }
+
+    /// Deletes and adds documents atomically. The index then has `documents` of them.
+    pub(crate) fn commit<'a>(
+        &mut self,
+        deleted: &[String],
+        added: impl Iterator<Item = &'a Document>,
+        position: Position,
+        documents: u64,
+    ) -> Result<()> {
+        for key in deleted {
+            self.writer.delete_term(Term::from_field_text(self.fields.keywords, key));
+        }
+        for document in added {
+            self.writer.add_document(self.fields.encode(document)?)?;
+        }
+        let mut commit = self.writer.prepare_commit()?;
+        commit.set_payload(&serde_json::to_string(&Payload {
+            format: FORMAT,
+            position,
+            documents,
+        })?);
+        commit.commit()?;
+        self.reader.reload()
+    }
+
+    /// Returns the segments of the last commit.
+    pub(crate) fn segments(&self) -> Result<Vec<Segment>> {
+        self.reader
+            .searcher()
+            .segment_readers()
+            .iter()
+            .map(|it| Segment::open(&self.dir, it, self.fields))
+            .collect()
+    }
+}
+
+fn verify(index: &Index) -> Result<()> {
+    match index.validate_checksum()?.iter().next() {
+        Some(file) => Err(invalid(format!("{} is damaged", file.display()))),
+        None => Ok(()),
+    }
+}
+
+impl Fields {
+    fn encode(self, document: &Document) -> Result<TantivyDocument> {
+        let mut encoded = TantivyDocument::new();
+        document.keywords.iter().for_each(|it| encoded.add_text(self.keywords, it));
+        for (field, text) in self.texts.into_iter().zip(&document.texts) {
+            encoded.add_text(field, text.as_str());
+        }
+        for (field, number) in self.numbers.into_iter().zip(document.numbers) {
+            encoded.add_i64(field, number);
+        }
+        document.hold_times.iter().for_each(|it| encoded.add_i64(self.hold_times, *it));
+        if !document.findings.is_empty() {
+            encoded.add_bytes(self.findings, &serde_json::to_vec(&document.findings)?);
+        }
+        Ok(encoded)
+    }
+}
+
+/// Reads the text of [`Tokens`].
+#[derive(Clone)]
+struct Terms;
+
+impl Tokenizer for Terms {
+    type TokenStream<'a> = PreTokenizedStream;
+
+    fn token_stream(&mut self, text: &str) -> PreTokenizedStream {
+        let token = |(position, text)| Token { position, text, ..Token::default() };
+        PreTokenizedString { text: String::new(), tokens: indexed_terms(text).map(token).collect() }
+            .into()
+    }
+}
+
+/// Size and time of the last change.
+type Stamp = (u64, SystemTime);
+
+fn stamp(file: &Path) -> Option<Stamp> {
+    fs::metadata(file).and_then(|it| Ok((it.len(), it.modified()?))).ok()
+}
+
+/// An immutable set of documents, numbered from 0.
+pub(crate) struct Segment {
+    /// The mapped files, as they were when they were opened.
+    files: Vec<(PathBuf, Option<Stamp>)>,
+    reader: SegmentReader,
+    fields: Fields,
+    keywords: Arc<InvertedIndexReader>,
+    numbers: Vec<Column<i64>>,
+    hold_times: Column<i64>,
+    stored: StoreReader,
+}
+
+impl Segment {
+    fn open(dir: &Path, reader: &SegmentReader, fields: Fields) -> Result<Self> {
+        let column = |name| reader.fast_fields().i64(name);
+        let name = dir.join(reader.segment_id().uuid_string());
+        let files = ["term", "idx", "pos", "fast", "store"].map(|it| name.with_extension(it));
+        Ok(Self {
+            files: files.iter().map(|it| (it.clone(), stamp(it))).collect(),
+            reader: reader.clone(),
+            fields,
+            keywords: reader.inverted_index(fields.keywords)?,
+            numbers: NUMBERS.into_iter().map(column).collect::<Result<_>>()?,
+            hold_times: column(HOLD_TIMES)?,
+            stored: reader.get_store_reader(2)?,
+        })
+    }
+
+    /// Fails if another program has written to a file. Reading a truncated one would end the process.
+    pub(crate) fn check_files(&self) -> Result<()> {
+        // A deleted file stays mapped.
+        match self
+            .files
+            .iter()
+            .find(|(file, opened)| stamp(file).is_some_and(|it| Some(it) != *opened))
+        {
+            Some((file, _)) => Err(invalid(format!("{} was changed", file.display()))),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the evidence and the cases that are not deleted.
+    pub(crate) fn alive(&self) -> Result<[FixedBitSet; 2]> {
+        let mut items = FixedBitSet::with_capacity(self.reader.max_doc() as usize);
+        let mut cases = items.clone();
+        match self.reader.has_deletes() {
+            true => items.extend(self.reader.doc_ids_alive().map(|doc| doc as usize)),
+            false => items.insert_range(..),
+        }
+        for case_type in CaseType::ALL {
+            self.each_with(&Tag::CaseType.of(case_type), usize::MAX, |doc| cases.insert(doc))?;
+        }
+        cases.intersect_with(&items);
+        items.difference_with(&cases);
+        Ok([items, cases])
+    }
+
+    /// Visits about `limit` documents with a keyword, including deleted ones.
+    pub(crate) fn each_with(
+        &self,
+        keyword: &str,
+        mut limit: usize,
+        mut visit: impl FnMut(usize),
+    ) -> Result<()> {
+        let Some(term) = self.keywords.terms().get(keyword)? else { return Ok(()) };
+        let mut blocks =
+            self.keywords.read_block_postings_from_terminfo(&term, IndexRecordOption::Basic)?;
+        while limit > 0 && !blocks.docs().is_empty() {
+            limit = limit.saturating_sub(blocks.docs().len());
+            blocks.docs().iter().for_each(|doc| visit(*doc as usize));
+            blocks.advance();
+        }
+        Ok(())
+    }
+
+    /// Returns the candidates that contain a phrase.
+    pub(crate) fn with_phrase(
+        &self,
+        text: Text,
+        phrase: &Tokens,
+        candidates: &FixedBitSet,
+    ) -> Result<FixedBitSet> {
+        let field = self.fields.texts[text as usize];
+        let terms: Vec<_> =
+            phrase.phrase_terms().map(|(at, it)| (at, Term::from_field_text(field, &it))).collect();
+        let query: Box<dyn Query> = match &terms[..] {
+            [(_, only)] => Box::new(TermQuery::new(only.clone(), IndexRecordOption::Basic)),
+            _ => Box::new(PhraseQuery::new_with_offset(terms)),
+        };
+        let weight = query.weight(EnableScoring::disabled_from_schema(self.reader.schema()))?;
+        let mut scorer = weight.scorer(&self.reader, 1.0)?;
+        let mut found = FixedBitSet::with_capacity(candidates.len());
+        let mut next = scorer.doc();
+        for doc in candidates.ones() {
+            if next < doc as u32 {
+                next = scorer.seek(doc as u32);
+            }
+            match next {
+                TERMINATED => break,
+                _ if next == doc as u32 => found.insert(doc),
+                _ => {}
+            }
+        }
+        Ok(found)
+    }
+
+    pub(crate) fn number(&self, number: Number, doc: usize) -> i64 {
+        // Every document has exactly one value.
+        self.numbers[number as usize].values.get_val(doc as u32)
+    }
+
+    /// Returns an upper bound of a time in all documents.
+    pub(crate) fn latest(&self, time: Number) -> i64 {
+        self.numbers[time as usize].max_value()
+    }
+
+    pub(crate) fn hold_times(&self, doc: usize) -> impl Iterator<Item = i64> {
+        self.hold_times.values_for_doc(doc as u32)
+    }
+
+    pub(crate) fn findings(&self, doc: usize) -> Result<Vec<Finding>> {
+        let stored: TantivyDocument = self.stored.get(doc as u32)?;
+        let bytes = stored.get_first(self.fields.findings).and_then(|it| it.as_bytes());
+        Ok(bytes.map(serde_json::from_slice).transpose()?.unwrap_or_default())
+    }
+}

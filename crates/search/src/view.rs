@@ -1,0 +1,216 @@
+//! The whole index at one position: committed segments, and newer documents in memory. Conditions
+//! are evaluated in the same way on both, as sets of document numbers.
+
+use std::{collections::BTreeSet, hash::BuildHasher, sync::Arc};
+
+use custos_core::{EvidenceId, continuity::Finding};
+use fixedbitset::FixedBitSet;
+use rustc_hash::{FxBuildHasher, FxHashSet};
+use tantivy::Result;
+
+use crate::{
+    condition::Condition,
+    document::{Document, Number},
+    store::Segment,
+};
+
+/// About this many documents are looked up by links at a time, however many have them.
+const LINKED_MAX: usize = 1024;
+
+#[derive(Clone, Default)]
+pub(crate) struct Part {
+    /// `None` for the part in memory.
+    pub(crate) segment: Option<Arc<Segment>>,
+    /// The documents of the part in memory, in order of change.
+    pub(crate) recent: Vec<Arc<Document>>,
+    /// Hash of each of their links, with the document.
+    links: BTreeSet<(u64, usize)>,
+    /// The documents that were not replaced.
+    pub(crate) items: FixedBitSet,
+    pub(crate) cases: FixedBitSet,
+}
+
+impl Part {
+    pub(crate) fn committed(segment: Segment) -> Result<Self> {
+        let [items, cases] = segment.alive()?;
+        Ok(Self { segment: Some(Arc::new(segment)), items, cases, ..Self::default() })
+    }
+
+    /// Adds a document to the part in memory.
+    pub(crate) fn push(&mut self, document: Arc<Document>) {
+        let doc = self.recent.len();
+        self.items.grow(doc + 1);
+        self.cases.grow(doc + 1);
+        let alive = if document.is_case() { &mut self.cases } else { &mut self.items };
+        alive.set(doc, !document.keywords.is_empty());
+        self.links.extend(document.links().map(|it| (FxBuildHasher.hash_one(it), doc)));
+        self.recent.push(document);
+    }
+
+    fn is_alive(&self, doc: usize) -> bool {
+        self.items[doc] || self.cases[doc]
+    }
+
+    pub(crate) fn number(&self, number: Number, doc: usize) -> i64 {
+        match &self.segment {
+            Some(segment) => segment.number(number, doc),
+            None => self.recent[doc].numbers[number as usize],
+        }
+    }
+
+    pub(crate) fn evidence_id(&self, doc: usize) -> EvidenceId {
+        let halves = [Number::IdHigh, Number::IdLow].map(|it| self.number(it, doc).to_be_bytes());
+        EvidenceId(std::array::from_fn(|at| halves[at / 8][at % 8]))
+    }
+
+    pub(crate) fn findings(&self, doc: usize) -> Result<Vec<Finding>> {
+        match &self.segment {
+            Some(segment) => segment.findings(doc),
+            None => Ok(self.recent[doc].findings.clone()),
+        }
+    }
+
+    /// Returns the candidates that meet a condition.
+    fn select(
+        &self,
+        view: &View,
+        condition: &Condition,
+        mut candidates: FixedBitSet,
+    ) -> Result<FixedBitSet> {
+        if candidates.is_clear() {
+            return Ok(candidates);
+        }
+        let (first, last) =
+            (|doc| self.number(Number::First, doc), |doc| self.number(Number::Last, doc));
+        match (condition, &self.segment) {
+            (Condition::All(conditions), _) => {
+                for condition in conditions {
+                    candidates = self.select(view, condition, candidates)?;
+                }
+            }
+            (Condition::Any(conditions), _) => {
+                let mut rest = candidates.clone();
+                for condition in conditions {
+                    rest.difference_with(&self.select(view, condition, rest.clone())?);
+                }
+                candidates.difference_with(&rest);
+            }
+            (Condition::Not(condition), _) => {
+                candidates.difference_with(&self.select(view, condition, candidates.clone())?)
+            }
+            (Condition::Keywords(keywords), Some(segment)) => {
+                let mut found = FixedBitSet::with_capacity(candidates.len());
+                for keyword in keywords {
+                    segment.each_with(keyword, usize::MAX, |doc| found.insert(doc))?;
+                }
+                candidates.intersect_with(&found);
+            }
+            (Condition::Keywords(keywords), None) => {
+                retain(&mut candidates, |doc| intersect(keywords, &self.recent[doc].keywords))
+            }
+            (Condition::Phrase(text, phrase), Some(segment)) => {
+                candidates = segment.with_phrase(*text, phrase, &candidates)?
+            }
+            (Condition::Phrase(text, phrase), None) => retain(&mut candidates, |doc| {
+                self.recent[doc].texts[*text as usize].contains(phrase)
+            }),
+            (Condition::Since(ms), Some(it)) if it.latest(Number::Last) < *ms => candidates.clear(),
+            (Condition::Until(ms), Some(it)) if it.latest(Number::First) < *ms => {}
+            (Condition::Since(ms), _) => retain(&mut candidates, |doc| last(doc) >= *ms),
+            (Condition::Until(ms), _) => retain(&mut candidates, |doc| first(doc) < *ms),
+            (Condition::TimeOfDay(period), _) => {
+                retain(&mut candidates, |doc| period.overlaps(first(doc), last(doc)))
+            }
+            (Condition::HoldTime(range), Some(segment)) => {
+                retain(&mut candidates, |doc| segment.hold_times(doc).any(|it| range.contains(&it)))
+            }
+            (Condition::HoldTime(range), None) => retain(&mut candidates, |doc| {
+                self.recent[doc].hold_times.iter().any(|it| range.contains(it))
+            }),
+            (Condition::Case(condition, cases), _) => {
+                match cases.get_or_init(|| view.cases(condition)) {
+                    Ok(cases) if cases.is_empty() => candidates.clear(),
+                    Ok(cases) => retain(&mut candidates, |doc| {
+                        cases.contains(&self.number(Number::Case, doc))
+                    }),
+                    Err(error) => return Err(error.clone()),
+                }
+            }
+        }
+        Ok(candidates)
+    }
+}
+
+fn retain(set: &mut FixedBitSet, keep: impl Fn(usize) -> bool) {
+    // This is the inner loop of broad searches.
+    for (block, first) in set.as_mut_slice().iter_mut().zip((0..).step_by(usize::BITS as usize)) {
+        let mut rest = *block;
+        while rest != 0 {
+            let bit = rest.trailing_zeros() as usize;
+            *block ^= usize::from(!keep(first + bit)) << bit;
+            rest &= rest - 1;
+        }
+    }
+}
+
+/// Whether two sorted lists have a common item.
+fn intersect(a: &[String], b: &[String]) -> bool {
+    let (short, long) = if a.len() < b.len() { (a, b) } else { (b, a) };
+    short.iter().any(|it| long.binary_search(it).is_ok())
+}
+
+/// The parts of the index. The first one is in memory.
+#[derive(Clone)]
+pub(crate) struct View(pub(crate) Vec<Part>);
+
+impl View {
+    pub(crate) fn check_files(&self) -> Result<()> {
+        self.0.iter().filter_map(|it| it.segment.as_deref()).try_for_each(Segment::check_files)
+    }
+
+    /// Returns part and number of documents that have one of the links.
+    pub(crate) fn linked(&self, links: &[String]) -> Result<Vec<(usize, usize)>> {
+        let mut found = Vec::new();
+        for (number, part) in self.0.iter().enumerate() {
+            for link in links {
+                let limit = LINKED_MAX.saturating_sub(found.len());
+                let mut add = |doc| found.extend(part.is_alive(doc).then_some((number, doc)));
+                match &part.segment {
+                    Some(segment) => segment.each_with(link, limit, add)?,
+                    None => {
+                        let hash = FxBuildHasher.hash_one(link);
+                        for (_, doc) in
+                            part.links.range((hash, 0)..(hash, usize::MAX)).rev().take(limit)
+                        {
+                            if part.recent[*doc].links().any(|it| it == link) {
+                                add(*doc);
+                            }
+                        }
+                    }
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the evidence of each part that meets a condition.
+    pub(crate) fn items(&self, condition: &Condition) -> Result<Vec<(&Part, FixedBitSet)>> {
+        self.0
+            .iter()
+            .map(|part| Ok((part, part.select(self, condition, part.items.clone())?)))
+            .collect()
+    }
+
+    fn cases(&self, condition: &Condition) -> Result<FxHashSet<i64>> {
+        let mut cases = FxHashSet::default();
+        for part in &self.0 {
+            let found = part.select(self, condition, part.cases.clone())?;
+            cases.extend(found.ones().map(|doc| part.number(Number::Case, doc)));
+        }
+        Ok(cases)
+    }
+}
+
+pub(crate) fn count(found: &[(&Part, FixedBitSet)]) -> u64 {
+    found.iter().map(|(_, docs)| docs.count_ones(..) as u64).sum()
+}

@@ -1,0 +1,8 @@
+//! The index and the change feed on a ledger in memory.
+
+mod feed;
+mod findings;
+mod model;
+mod rebuild;
+mod text;
+mod world;
