@@ -265,9 +265,13 @@ def gateway_reads_and_alters():
     expect_logged(other, "record_view")
 
     for field in ledger.LedgerQuery.DESCRIPTOR.fields:
-        value = {"records": dict(retention_status=dict(evidence=str(evidence))), "by": dict(reader=record.actor, query=dict(entries={}))}
-        value = value.get(field.name, {field.TYPE_BYTES: evidence.bytes, field.TYPE_MESSAGE: {}}.get(field.type, 1))
-        assert key[9:] not in query(**{field.name: value}).SerializeToString(), field.name
+        value = {"records": dict(retention_status=dict(evidence=str(evidence))), "by": dict(reader=record.actor, query=dict(entries={})),
+                 "changes": dict(feed="evidence"), "search": dict(filter={})}
+        request = {field.name: value.get(field.name, {field.TYPE_BYTES: evidence.bytes, field.TYPE_MESSAGE: {}}.get(field.type, 1))}
+        needs_reader = field.name in ("changes", "search")
+        response = query(by=dict(reader=record.actor, query=request)) if needs_reader else query(**request)
+        assert key[9:] not in response.SerializeToString(), field.name
+        assert not needs_reader or str(evidence).encode() in response.SerializeToString(), field.name
     assert key[9:] not in call(*submit, submission(owner, seal=dict(evidence_id=evidence.bytes, parts=record.parts)))
     reopen = dict(upload_key=os.urandom(32), evidence_id=evidence.bytes, descriptor=record.descriptor, layout=record.layout, wrapped_key=b"x")
     check(code(*submit, submission(owner, open_upload=reopen)), "ALREADY_EXISTS")
