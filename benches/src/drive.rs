@@ -4,11 +4,14 @@ use std::{
         Arc, Mutex, PoisonError,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use anyhow::{Error, Result};
-use tokio::{task::JoinSet, time::timeout};
+use tokio::{
+    task::JoinSet,
+    time::{Instant, timeout},
+};
 
 use crate::latencies::Latencies;
 
@@ -169,7 +172,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn operations_are_limited_in_number_and_time_and_an_error_ends_its_worker() {
         use Behaviour::{Fails, Hangs, Succeeds};
         let (long, short) = (Duration::from_secs(60), Duration::from_millis(1));
