@@ -8,7 +8,8 @@ use crate::{Gateway, GatewayError};
 
 impl Gateway {
     /// Selects the placement group of a new upload: round robin over the groups of the profile that
-    /// have the fewest suspect or absent disks.
+    /// have the fewest suspect or absent disks. A disk that is due for a probe does not count,
+    /// because only an upload can show that it takes writes again.
     pub(crate) async fn choose_placement_group(
         &self,
         profile: ErasureProfile,
@@ -34,8 +35,8 @@ impl Gateway {
         profile: ErasureProfile,
     ) -> Option<PlacementGroupId> {
         let turn = self.inner.placement_group_turn.fetch_add(1, Ordering::Relaxed);
-        let suspects = self.inner.stores.suspects();
-        let is_healthy = |disk| !suspects.contains(&disk) && !map.repair.is_absent(disk);
+        let avoided = self.inner.stores.avoided();
+        let is_healthy = |disk| !avoided.contains(&disk) && !map.repair.is_absent(disk);
         placement::rank_placement_groups(map, profile, turn, is_healthy).first().copied()
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use custos_core::{ErasureProfile, ErrorKind, Receipt, Timestamp};
 use custos_gateway::{GatewayError, GatewayOptions};
 use custos_ports::{ShardStore, ShardWrite, WritePurpose, fakes::Fault};
-use rig::{CHUNK, Rig, footage, hash, options, push_from, wait_until};
+use rig::{CHUNK, Rig, footage, hash, officer, options, push_from, wait_until};
 
 /// Two disks on each of six hosts: disks 0 to 5 are assigned disks, disk i + 6 is on the host of
 /// disk i.
@@ -256,6 +256,28 @@ async fn advance_time(duration: Duration) {
     tokio::time::pause();
     tokio::time::advance(duration).await;
     tokio::time::resume();
+}
+
+#[tokio::test]
+async fn i9_a_disk_that_was_full_gets_uploads_again_although_other_groups_avoid_it() {
+    let pause = Duration::from_secs(3600);
+    let rig = with_probe_pause(pause);
+    rig.fail(&[2], Fault::Full);
+    rig.put(1, &footage(10)).await.expect("uploaded");
+    rig.fail(&[2], Fault::None);
+    let (actor, profile) = (officer(), ErasureProfile::P4_2);
+    rig.gateway.create_placement_groups(&actor, profile, None, Some(7)).await.expect("created");
+    let put_to_each_group = async |keys: std::ops::Range<u8>| {
+        for key in keys {
+            rig.put(key, &footage(20)).await.expect("uploaded");
+        }
+    };
+    put_to_each_group(10..18).await;
+    assert!(rig.stores[2].keys().is_empty(), "the probe is not due");
+    advance_time(pause).await;
+    put_to_each_group(20..28).await;
+    assert_eq!(rig.metrics.suspect_stores.get(), 0);
+    assert!(!rig.stores[2].keys().is_empty());
 }
 
 #[tokio::test]

@@ -46,6 +46,10 @@ impl StoreState {
     pub(super) fn is_suspect(&self) -> bool {
         self.health.lock().suspicion().is_some()
     }
+
+    pub(super) fn is_avoided(&self) -> bool {
+        self.health.lock().is_avoided(Instant::now())
+    }
 }
 
 /// A store with deadlines. Each call updates the health of the store.

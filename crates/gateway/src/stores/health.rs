@@ -196,6 +196,11 @@ impl StoreHealth {
             .is_none_or(|suspicion| suspicion.cause == Cause::Full && operation == Operation::Read)
     }
 
+    /// Returns whether the store is suspect and no probe is due.
+    pub(crate) fn is_avoided(&self, now: Instant) -> bool {
+        self.suspicion.as_ref().is_some_and(|suspicion| now < suspicion.probe_at)
+    }
+
     /// Ends the pause before the next probe, because the node of the store has returned.
     pub(crate) fn probe_now(&mut self, now: Instant) {
         if let Some(suspicion) = &mut self.suspicion {

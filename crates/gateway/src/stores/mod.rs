@@ -84,9 +84,9 @@ impl Stores {
         StoreAccess::new(store, state, self.shared.clone())
     }
 
-    /// Returns the disks whose stores are suspect.
-    pub(crate) fn suspects(&self) -> HashSet<DiskId> {
+    /// Returns the disks whose stores are suspect, except those that are due for a probe.
+    pub(crate) fn avoided(&self) -> HashSet<DiskId> {
         let states = self.states.lock();
-        states.iter().filter(|(_, state)| state.is_suspect()).map(|(disk, _)| *disk).collect()
+        states.iter().filter(|(_, state)| state.is_avoided()).map(|(disk, _)| *disk).collect()
     }
 }
