@@ -84,9 +84,39 @@ pub(crate) fn resolution(codec: &str, stream: &[u8]) -> Option<(u32, u32)> {
             "mpeg1video" | "mpeg2video" if kind == 0xb3 => {
                 be(unit, 0, 3).map(|size| (size as u32 >> 12, size as u32 & 0xfff))
             }
+            "mpeg4" if kind >> 4 == 2 => mpeg4_resolution(BitReader::new(unit)).ok()?,
             _ => None,
         }
     })
+}
+
+/// Reads a video object layer (ISO/IEC 14496-2, section 6.2.3). Only a rectangular one has a size.
+fn mpeg4_resolution(mut bits: impl BitRead) -> Result<Option<(u32, u32)>, BitReaderError> {
+    const EXTENDED_ASPECT_RATIO: u8 = 15;
+    bits.skip(1 + 8, "random access, object type")?;
+    if bits.read_bit("layer identifier")? {
+        bits.skip(4 + 3, "version, priority")?;
+    }
+    if bits.read_var::<u8>(4, "aspect ratio")? == EXTENDED_ASPECT_RATIO {
+        bits.skip(8 + 8, "width and height of a pixel")?;
+    }
+    if bits.read_bit("control parameters")? {
+        bits.skip(2 + 1, "chroma format, low delay")?;
+        if bits.read_bit("buffer parameters")? {
+            bits.skip(79, "bit rate, buffer size and occupancy")?;
+        }
+    }
+    if bits.read_var::<u8>(2, "shape")? != 0 {
+        return Ok(None);
+    }
+    let mut after_marker =
+        |length: u32| bits.read_var::<u32>(1 + length, "field after a marker bit");
+    let ticks_per_second = after_marker(16)? & 0xffff;
+    if after_marker(1)? & 1 == 1 {
+        bits.skip(ticks_per_second.saturating_sub(1).max(1).ilog2() + 1, "fixed frame duration")?;
+    }
+    let size: u32 = bits.read_var(2 * (1 + 13), "width and height, each after a marker bit")?;
+    Ok(Some((size >> 14 & 0x1fff, size & 0x1fff)))
 }
 
 /// Reads the start of a sequence parameter set (H.265, section 7.3.2.2).

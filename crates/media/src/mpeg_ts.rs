@@ -17,8 +17,8 @@ use crate::reader::{BLOCK, READ_BYTES_MAX, Reader};
 use crate::{codec, gps};
 
 const M2TS_BYTES: usize = 192;
-/// Random bytes look like this many packets with a probability below 2⁻³⁹.
-const SYNC_PACKETS: usize = 5;
+/// Random bytes look like this many packets, at any offset, with a probability below 2⁻³⁹.
+const SYNC_PACKETS: usize = 6;
 /// Most blocks searched at each end for a table, a parameter set or a time.
 const SEARCH_BLOCKS_MAX: u64 = 64;
 /// Longest part of a table or frame that is kept. With 8192 PIDs, the total is at most 8 MiB.
@@ -26,9 +26,12 @@ const UNIT_BYTES_MAX: usize = 1024;
 const TICKS_PER_SECOND: u32 = 90_000;
 const TICKS_WRAP: u64 = 1 << 33;
 
-/// Returns the distance between packets, if `head` is a transport stream.
+/// Returns the distance between packets, if `head` is a transport stream. It can start within a
+/// packet, because some recorders divide a stream into files by size.
 pub(crate) fn stride(head: &[u8]) -> Option<usize> {
-    [Packet::SIZE, M2TS_BYTES].into_iter().find(|&stride| starts_in_sync(head, stride))
+    [Packet::SIZE, M2TS_BYTES]
+        .into_iter()
+        .find(|&stride| (0..stride.min(head.len())).any(|at| starts_in_sync(&head[at..], stride)))
 }
 
 fn starts_in_sync(bytes: &[u8], stride: usize) -> bool {
@@ -43,11 +46,11 @@ fn packet(bytes: &[u8]) -> Option<Packet<'_>> {
 }
 
 pub(crate) fn parse(file: &mut Reader, info: &mut MediaInfo) -> Option<()> {
-    let stride = stride(&file.read(&(0..file.size), SYNC_PACKETS * M2TS_BYTES)?)?;
+    let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
     file.incomplete |= !file.size.is_multiple_of(stride as u64);
     let mut program =
         find_unit(file, stride, SEARCH_BLOCKS_MAX, |_, unit| program(unit, info, stride))?;
-    if let Some(name @ ("h264" | "hevc" | "mpeg1video" | "mpeg2video")) =
+    if let Some(name @ ("h264" | "hevc" | "mpeg1video" | "mpeg2video" | "mpeg4")) =
         info.video_codec.as_deref()
     {
         (info.width, info.height) = find_unit(file, stride, SEARCH_BLOCKS_MAX, |pid, unit| {
@@ -67,13 +70,13 @@ pub(crate) fn parse(file: &mut Reader, info: &mut MediaInfo) -> Option<()> {
     if !program.data.is_empty() {
         file.sample(file.size.div_ceil(BLOCK), 1, |file, index| {
             let start = (index * BLOCK).next_multiple_of(stride as u64);
-            let bytes = file.read(&(start..(index + 1) * BLOCK), READ_BYTES_MAX)?;
-            let packets = bytes.chunks_exact(stride).filter_map(packet);
-            let data = packets.filter(|packet| program.data.contains(&packet.pid().into()));
-            gps::nmea(
-                info,
-                &data.filter_map(|packet| packet.payload()).collect::<Vec<_>>().concat(),
-            )
+            let mut data = Vec::new();
+            scan(file, stride, start, (index + 1) * BLOCK, |packet| {
+                if program.data.contains(&packet.pid().into()) {
+                    data.extend_from_slice(packet.payload().unwrap_or_default());
+                }
+            })?;
+            gps::nmea(info, &data)
         });
     }
     Some(())

@@ -34,6 +34,7 @@ make_file fragments.mp4 $clip -an -movflags frag_keyframe+empty_moov+skip_traile
 make_file live.webm $video -c:v libvpx-vp9 -live 1
 make_file hevc.m2ts $both -c:a aac -s 66x50 -c:v libx265 -x265-params log-level=none:info=0
 make_file mpeg2.ts $both -c:v mpeg2video -c:a libmp3lame -output_ts_offset 95441
+make_file mpeg4.ts $video -c:v mpeg4 -q:v 31 -aspect 5:3
 route | make_file route.mp4 -i - $clip -c:s mov_text
 route | make_file route.mkv -i - $clip -c:s srt
 route | make_file route-fragments.mp4 -i - $clip -an -c:s mov_text -movflags frag_keyframe+empty_moov

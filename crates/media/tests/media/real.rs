@@ -9,7 +9,7 @@ use crate::{ROUTE, check, fixture};
 const POINT: Area = Area { north_e7: ROUTE.south_e7, east_e7: ROUTE.west_e7, ..ROUTE };
 
 /// Durations of TS and AVI are those of the video stream.
-pub(crate) const FILES: [(&str, Container, u64, &str, Option<Area>); 14] = [
+pub(crate) const FILES: [(&str, Container, u64, &str, Option<Area>); 15] = [
     ("clip.mp4", Mp4, 2000, "h264 64 48 aac", Some(POINT)),
     ("clip.mkv", Matroska, 2128, "h264 64 48 aac", Some(POINT)),
     ("clip.ts", MpegTs, 2000, "h264 64 48 aac", None),
@@ -20,6 +20,7 @@ pub(crate) const FILES: [(&str, Container, u64, &str, Option<Area>); 14] = [
     ("live.webm", Matroska, 2000, "vp9 64 48", None),
     ("hevc.m2ts", MpegTs, 2000, "hevc 66 50 aac", None),
     ("mpeg2.ts", MpegTs, 2000, "mpeg2video 64 48 mp3", None),
+    ("mpeg4.ts", MpegTs, 2000, "mpeg4 64 48", None),
     ("route.mp4", Mp4, 2000, "h264 64 48 aac", Some(ROUTE)),
     ("route.mkv", Matroska, 2128, "h264 64 48 aac", Some(ROUTE)),
     ("route-fragments.mp4", Mp4, 2000, "h264 64 48", Some(ROUTE)),
@@ -54,6 +55,15 @@ fn truncated_files_give_what_is_known() {
     }
     let without_moov = MediaInfo { incomplete: true, ..MediaInfo::of_container(Mp4) };
     assert_eq!(check(&fixture("clip.mp4")[..2000]), Some(without_moov));
+}
+
+#[test]
+fn a_transport_stream_can_start_within_a_packet() {
+    for name in ["route.ts", "hevc.m2ts"] {
+        let bytes = fixture(name);
+        let whole = check(&bytes).expect(name);
+        assert_eq!(check(&bytes[100..]), Some(MediaInfo { incomplete: true, ..whole }), "{name}");
+    }
 }
 
 #[test]
