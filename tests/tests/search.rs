@@ -49,6 +49,8 @@ fn r15_r24_people_find_evidence_and_its_faults_and_watch_it() {
         [&*new]
     );
     assert_eq!(find(officer, &["门市", "--oldest-first"]), [&*old, &new]);
+    assert_eq!(find(officer, &[&old]), [&*old]);
+    officer.run(["find", "--officer=li.na"]).expect_message(&["certificate number"]);
     let in_china = officer.with_environment(vec![("TZ", "CST-8".into())]);
     assert_eq!(find(&in_china, &["--until=2026-03-01", "--time-of-day=16:00-16:01"]), [&*old]);
     assert_eq!(find(officer, &["stalls", "wei ming"]), [&*old]);

@@ -106,15 +106,17 @@ pub(crate) fn of_search(
     if let Some(id) = hold {
         all.push(held_by(kv, Some(reader.hold(kv, id)?).filter(|it| it.released.is_none())));
     }
+    let has_phrase = |phrase: Tokens, of_item, of_case| {
+        let in_case = in_readable_case(Condition::Phrase(of_case, phrase.clone()));
+        Any(vec![Condition::Phrase(of_item, phrase), in_case])
+    };
     if let Some(location) = location {
-        all.push(Condition::Phrase(Text::Location, phrase("filter.location", location)?));
+        all.push(has_phrase(phrase("filter.location", location)?, Text::Location, Text::Location));
     }
     all.extend(since.map(|it| Condition::Since(it.as_millis())));
     all.extend(until.map(|it| Condition::Until(it.as_millis())));
     for text in text {
-        let phrase = phrase("filter.text", text)?;
-        let of_case = in_readable_case(Condition::Phrase(Text::Case, phrase.clone()));
-        all.push(Any(vec![Condition::Phrase(Text::Evidence, phrase), of_case]));
+        all.push(has_phrase(phrase("filter.text", text)?, Text::Evidence, Text::Case));
     }
     all.extend(case_type.map(|it| in_readable_case(keywords([Tag::CaseType.of(it)]))));
     if let Some(is_held) = *held {

@@ -150,7 +150,7 @@ fn two_places(item: &Item, other: &Item) -> Option<Finding> {
         None => {
             let location = others.location.as_ref()?;
             let [a, b] = [&own.location, &others.location].map(Tokens::of);
-            (!a.has_words_of(&b) && !b.has_words_of(&a)).then(|| format!("at {location}"))?
+            (!a.has_tokens_of(&b) && !b.has_tokens_of(&a)).then(|| format!("at {location}"))?
         }
     };
     let text = format!("officer {officer} is also recorded {place} at this time");

@@ -128,6 +128,7 @@ impl Document {
         let parties = case.parties.iter().map(|it| &it.name);
         document.texts[Text::Case as usize] =
             Tokens::of(case.title.iter().chain(&case.location).chain(parties));
+        document.texts[Text::Location as usize] = Tokens::of(&case.location);
         document.numbers[Number::Case as usize] = hash(&case.id);
         document
     }

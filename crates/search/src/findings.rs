@@ -16,6 +16,12 @@ use custos_ledger::{
 /// The claimed duration may differ from that of the file by this much, plus 1 %.
 const DURATION_TOLERANCE_MS: u64 = 2_000;
 
+/// File extensions and media subtypes of common pictures, sounds and documents.
+const FORMATS_WITHOUT_VIDEO: [&str; 20] = [
+    "bmp", "csv", "doc", "docx", "flac", "html", "jpeg", "jpg", "mp3", "ofd", "pdf", "plain",
+    "png", "tif", "tiff", "txt", "wav", "x-wav", "xls", "xlsx",
+];
+
 /// The findings of each checked segment.
 pub(crate) type ByEvidence = BTreeMap<EvidenceId, Vec<Finding>>;
 
@@ -111,7 +117,16 @@ fn format_mismatch(item: &Item) -> Option<String> {
         [("media type", &descriptor.media_type, '/'), ("file name", &descriptor.file_name, '.')];
     claims.into_iter().find_map(|(field, claim, separator)| {
         let suffix = claim.as_ref()?.rsplit_once(separator)?.1.split(';').next()?;
-        let claimed = match suffix.trim().to_ascii_lowercase().as_str() {
+        let suffix = suffix.trim().to_ascii_lowercase();
+        if FORMATS_WITHOUT_VIDEO.contains(&suffix.as_str()) {
+            let fact = match found {
+                Some(container) => format!("the content is {container}"),
+                None if descriptor.kind == EvidenceKind::Video => "the kind is video".to_owned(),
+                None => return None,
+            };
+            return Some(format!("the {field} says {suffix}, but {fact}"));
+        }
+        let claimed = match suffix.as_str() {
             "mp4" | "m4v" | "m4a" | "mov" | "quicktime" | "3gp" | "3gpp" => Container::Mp4,
             "mkv" | "mka" | "webm" | "matroska" | "x-matroska" => Container::Matroska,
             "ts" | "mts" | "m2ts" | "mp2t" => Container::MpegTs,

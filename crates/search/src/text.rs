@@ -47,8 +47,12 @@ fn normalize(text: &str) -> Vec<char> {
     if text.is_ascii() {
         return text.chars().map(|c| c.to_ascii_lowercase()).collect();
     }
-    // Accents, and characters without a width.
-    let is_ignored = |c: &char| matches!(c, '\u{300}'..='\u{36f}' | '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{fe00}'..='\u{fe0f}' | '\u{feff}');
+    // Accents, the vowel marks of Hebrew and Arabic, and characters without a width.
+    let is_ignored = |c: &char| match c {
+        '\u{300}'..='\u{36f}' | '\u{590}'..='\u{6ff}' => is_combining_mark(*c),
+        '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{fe00}'..='\u{fe0f}' | '\u{feff}' => true,
+        _ => false,
+    };
     text.nfkd()
         .flat_map(char::to_uppercase)
         .flat_map(char::to_lowercase)
@@ -119,10 +123,10 @@ impl Tokens {
         self.0.contains(&phrase.0)
     }
 
-    /// Whether all words of `other` occur, in any order.
-    pub(crate) fn has_words_of(&self, other: &Self) -> bool {
-        let own: Vec<_> = indexed_terms(&self.0).map(|(_, it)| it).collect();
-        other.phrase_terms().all(|(_, it)| it == PAUSE || own.contains(&it))
+    /// Whether all tokens of `other` occur, in any order.
+    pub(crate) fn has_tokens_of(&self, other: &Self) -> bool {
+        let own: Vec<_> = self.0.split_ascii_whitespace().collect();
+        other.0.split_ascii_whitespace().all(|it| it == PAUSE || own.contains(&it))
     }
 
     /// Returns the terms that find this phrase: pairs, and the tokens that are in no pair.

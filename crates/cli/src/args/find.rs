@@ -1,6 +1,6 @@
 use clap::Args;
 use custos_core::{
-    EvidenceKind, Timestamp,
+    EvidenceId, EvidenceKind, Timestamp,
     continuity::FindingKind,
     records::{CaseType, Classification},
     search::{SearchFilter, TimeOfDay},
@@ -27,7 +27,7 @@ JSON, one line per item: the object of `custos show`, and captured_at.";
 #[derive(Debug, Args)]
 #[command(after_help = FIND_HELP)]
 pub(crate) struct FindArgs {
-    /// Words or phrases, in any language
+    /// Words or phrases, in any language, or an evidence ID
     text: Vec<String>,
     /// Captured at or after this time
     #[arg(long, value_name = "WHEN", value_parser = when::since)]
@@ -47,7 +47,7 @@ pub(crate) struct FindArgs {
     /// Station that uploaded the evidence
     #[arg(long, value_name = "NAME")]
     station: Option<String>,
-    /// Word or phrase in the location
+    /// Word or phrase in the location of the evidence or its case
     #[arg(long, value_name = "TEXT", visible_alias = "place")]
     location: Option<String>,
     /// This unit and the units below it
@@ -103,6 +103,8 @@ impl FindArgs {
         if self.text.iter().any(is_word) {
             self.text.retain(is_word);
         }
+        let evidence: Option<EvidenceId> = self.text.iter().find_map(|it| it.parse().ok());
+        self.text.retain(|it| evidence.is_none() || it.parse().ok() != evidence);
         SearchFilter {
             text: self.text,
             since: self.since,
@@ -121,7 +123,7 @@ impl FindArgs {
             hold: self.hold,
             held: (self.held || self.not_held).then_some(self.held),
             findings: if self.any_finding { FindingKind::ALL.to_vec() } else { self.finding },
-            evidence: None,
+            evidence,
         }
     }
 }

@@ -34,10 +34,7 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
     let (limit, oldest_first) = ((!args.all).then_some(args.limit), args.oldest_first);
     let filter = args.into_filter();
     filter.check()?;
-    let if_empty = match filter.text.iter().any(|it| it.contains(' ') || !it.is_ascii()) {
-        true => "no evidence matches; to find words in any order, separate them and use no quotes",
-        false => "no evidence matches",
-    };
+    let if_empty = no_match_message(&filter);
     let request = SearchEvidenceRequest { oldest_first, ..request(&filter, page_size(limit)) };
     let total = Cell::new(None);
     let pages = session.client.search(request).map_ok(|page| {
@@ -53,7 +50,7 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
         captured_at,
         findings,
     };
-    let shown = session.list(pages, limit, if_empty, row, object).await?;
+    let shown = session.list(pages, limit, &if_empty, row, object).await?;
     if limit == Some(shown) && total.get() != Some(shown) {
         let more = total.get().map_or("there can be more".to_owned(), |it| {
             format!("{} items match", units::grouped(it))
@@ -61,6 +58,19 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
         session.console.progress().note(&format!("{more}; add filters, --limit or --all"));
     }
     Ok(())
+}
+
+/// Names the likely mistakes in a search without results.
+fn no_match_message(filter: &SearchFilter) -> String {
+    let SearchFilter { text, officer, recorder, station, org_unit, case, recording, .. } = filter;
+    let has_phrase = text.iter().any(|it| it.contains(' ') || !it.is_ascii());
+    let has_id = [recorder, station, org_unit, case, recording].iter().any(|it| it.is_some());
+    let hints = [
+        has_phrase.then_some("; to find words in any order, separate them and use no quotes"),
+        officer.is_some().then_some("; --officer needs the whole certificate number, not a name"),
+        has_id.then_some("; IDs must match exactly, including capital letters"),
+    ];
+    ["no evidence matches"].into_iter().chain(hints.into_iter().flatten()).collect()
 }
 
 fn request(filter: &SearchFilter, page_size: u32) -> SearchEvidenceRequest {

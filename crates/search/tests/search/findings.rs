@@ -26,6 +26,10 @@ fn at(officer: &str, location: &str, base: Descriptor) -> Descriptor {
     Descriptor { officers: vec![officer.into()], location: Some(location.into()), ..base }
 }
 
+fn named(file_name: &str, base: Descriptor) -> Descriptor {
+    Descriptor { file_name: Some(file_name.into()), ..base }
+}
+
 fn copy(world: &mut World, case: &str, base: Descriptor) -> EvidenceId {
     world
         .put_with(&developer(), Descriptor { case: Some(case.into()), ..base }, |it| {
@@ -43,11 +47,8 @@ fn file(world: &mut World, base: Descriptor, change: impl FnOnce(&mut MediaInfo)
         ..MediaInfo::of_container(Container::Mp4)
     };
     change(&mut media);
-    world
-        .put_with(&developer(), Descriptor { file_name: Some("a.MP4".into()), ..base }, |it| {
-            it.media = Some(Box::new(media))
-        })
-        .expect("sealed")
+    let descriptor = if base.file_name.is_some() { base } else { named("a.MP4", base) };
+    world.put_with(&developer(), descriptor, |it| it.media = Some(Box::new(media))).expect("sealed")
 }
 
 fn north(meters: i32) -> impl FnOnce(&mut MediaInfo) {
@@ -89,6 +90,12 @@ fn r3_r5_r8_r32_planted_faults_are_all_found_and_clean_data_have_none() {
     for location in ["South Gate Market", "Market, South Gate"] {
         w.put(at("8", location, video(-9)));
     }
+    for location in ["南门市场", "南门农贸市场", "市场南门"] {
+        w.put(at("7", location, video(-9)));
+    }
+    // Formats that are not parsed.
+    w.put(named("a.dav", video(-9)));
+    w.put(named("a.jpg", Descriptor::of_kind(EvidenceKind::Photo)));
     // This one lasts past midnight.
     let here = w.put(at("9", "南门", video(-722)));
     w.update(Commit::Now);
@@ -116,6 +123,12 @@ fn r3_r5_r8_r32_planted_faults_are_all_found_and_clean_data_have_none() {
         (file(w, at("gps", "shop", video(-9)), north(5000)), TwoPlaces),
         (w.put(Descriptor { media_type: Some("video/mp4".into()), ..video(-9) }), MediaMismatch),
         (file(w, video(-9), |it| it.container = Container::Avi), MediaMismatch),
+        (file(w, named("a.pdf", video(-9)), |_| {}), MediaMismatch),
+        (
+            file(w, Descriptor { media_type: Some("image/jpeg".into()), ..video(-9) }, |_| {}),
+            MediaMismatch,
+        ),
+        (w.put(named("a.jpg", video(-9))), MediaMismatch),
         (file(w, video(-9), |it| it.video_codec = None), MediaMismatch),
         (file(w, video(-9), |it| it.duration_ms = Some(200_000)), MediaMismatch),
         (file(w, video(-9), |it| it.captured_at = video(-99).captured_at), MediaMismatch),

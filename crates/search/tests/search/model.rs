@@ -75,7 +75,7 @@ fn change(world: &mut World, people: &[Actor], ids: &mut Vec<EvidenceId>) {
             world.twice(UpdateCase {
                 case,
                 title: one(r, 2, &TEXTS),
-                location: None,
+                location: one(r, 2, &TEXTS),
                 custodian: None,
                 add_officers,
                 remove_officers,
@@ -178,6 +178,10 @@ fn matches(world: &World, reader: &Actor, item: &EvidenceSummary, filter: &Searc
     };
     let it = item.current_descriptor();
     let case = |reader| case_of(world, reader, metadata.case.as_ref()?);
+    let has_location = |term: &String| {
+        let of_case = case(reader).and_then(|it| it.location);
+        it.location.iter().chain(&of_case).any(|it| it.contains(term))
+    };
     let has_text = |term: &String| {
         let list = ListPage {
             list: RecordList::All,
@@ -189,7 +193,8 @@ fn matches(world: &World, reader: &Actor, item: &EvidenceSummary, filter: &Searc
         };
         let notes = world.read(reader, list).expect("listed").items;
         notes.iter().any(|it| matches!(&it.record, Record::Note(it) if it.text.contains(term)))
-            || [&it.location, &it.note, &case(reader).and_then(|it| it.title)]
+            || has_location(term)
+            || [&it.note, &case(reader).and_then(|it| it.title)]
                 .into_iter()
                 .flatten()
                 .any(|it| it.contains(term))
@@ -219,10 +224,7 @@ fn matches(world: &World, reader: &Actor, item: &EvidenceSummary, filter: &Searc
         && is(filter.officer.as_ref(), it.officers.first())
         && is(filter.recorder.as_ref(), it.recorder.as_ref())
         && is(filter.station.as_ref(), Some(&item.uploaded_by))
-        && filter
-            .location
-            .as_ref()
-            .is_none_or(|term| it.location.as_ref().is_some_and(|it| it.contains(term)))
+        && filter.location.as_ref().is_none_or(has_location)
         && filter
             .org_unit
             .as_deref()

@@ -116,7 +116,7 @@ impl Printer<'_> {
         lines.push(format!("{heading} ({list}):"));
         lines.extend(table::lines(shown.map(row).collect()));
         if items.len() > self.limit {
-            lines.push(format!("there are more: `custos tasks --list {list}`"));
+            lines.push(format!("there are more: `custos tasks --list {list}` shows all"));
         }
         self.has_printed = true;
         self.console.lines(lines)
