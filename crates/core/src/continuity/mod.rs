@@ -202,7 +202,7 @@ fn no_notice<'a>(ordered: &[&'a Segment]) -> Option<Found<'a>> {
         return None;
     }
     let first = ordered.iter().min_by_key(|it| sort_key(it))?;
-    let text = "no segment says when the party was notified of the recording";
+    let text = "the recording does not say when the party was notified";
     Some(Found::new(FindingKind::NoNotice, first, text))
 }
 
