@@ -38,7 +38,7 @@ cargo xtask COMMAND
   test [FILTER…]    Run setup and verify, as CI does; with FILTER, only the tests whose names
                     contain it
   test --long [FILTER…]
-                    Run the repair, chaos and deployment tests in full size (two hours)
+                    Run the repair, chaos, deployment, feed and parser tests in full size (two hours)
   verify            Run all checks and tests
   fix               Format the code and apply the automatic fixes of clippy
   setup             Install the system packages that the build needs
