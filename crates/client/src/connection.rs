@@ -9,9 +9,9 @@ use custos_wire::{
         playback_service_client::PlaybackServiceClient, upload_service_client::UploadServiceClient,
     },
 };
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::{
-    ConnectError, Request, Status,
+    ConnectError, Request, Status, Streaming,
     client::Grpc,
     codegen::http::uri::PathAndQuery,
     transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity},
@@ -31,10 +31,18 @@ pub(crate) const RETRY_PAUSES: ExponentialBuilder = ExponentialBuilder::new()
     .with_min_delay(Duration::from_millis(100))
     .with_max_delay(Duration::from_secs(5))
     .without_max_times();
+/// The status of a call follows its last message at once.
+const STATUS_WAIT: Duration = Duration::from_secs(1);
 const STREAM_WINDOW_BYTES: u32 = 4 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 8 << 20;
 /// The default of 16 KiB costs half of the receiving speed.
 const FRAME_BYTES_MAX: u32 = 1 << 20;
+
+/// Lets a call end after its last message. Otherwise the server can count it as cancelled.
+pub(crate) async fn wait_for_status<T>(responses: &mut Streaming<T>) {
+    // The last message has decided the outcome.
+    let _ = timeout(STATUS_WAIT, responses.message()).await;
+}
 
 /// A connection to a cluster. Cheap to clone; connects at the first call and after a failure.
 #[derive(Debug, Clone)]

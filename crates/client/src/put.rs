@@ -24,7 +24,11 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 use tracing::{debug, warn};
 
-use crate::{Client, ClientError, connection::RETRY_PAUSES, source_file::SourceFile};
+use crate::{
+    Client, ClientError,
+    connection::{RETRY_PAUSES, wait_for_status},
+    source_file::SourceFile,
+};
 
 /// Messages that can wait to be sent.
 const MESSAGES_AHEAD: usize = 4;
@@ -261,7 +265,12 @@ impl Put<'_> {
         responses: &mut Streaming<UploadEvidenceResponse>,
     ) -> Result<Message, ClientError> {
         match responses.message().await {
-            Ok(Some(UploadEvidenceResponse { message: Some(message) })) => Ok(message),
+            Ok(Some(UploadEvidenceResponse { message: Some(message) })) => {
+                if matches!(message, Message::Receipt(_)) {
+                    wait_for_status(responses).await;
+                }
+                Ok(message)
+            }
             Ok(Some(_)) => Err(ClientError::protocol("a message of the upload is empty")),
             Ok(None) => Err(ClientError::Connect {
                 endpoint: self.client.endpoint().to_owned(),

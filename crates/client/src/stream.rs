@@ -15,7 +15,11 @@ use tokio::time::Instant;
 use tonic::Streaming;
 use tracing::warn;
 
-use crate::{Client, ClientError, connection::RETRY_PAUSES, records::random_request_id};
+use crate::{
+    Client, ClientError,
+    connection::{RETRY_PAUSES, wait_for_status},
+    records::random_request_id,
+};
 
 /// How long an interrupted stream is reopened without progress. A server restarts within this time.
 const REOPEN_FOR: Duration = Duration::from_secs(60);
@@ -212,6 +216,7 @@ impl VerifiedStream {
                     open.frames = batch.frames.into();
                 }
                 Some(StreamEvidenceResponse { message: Some(Message::End(_)) }) => {
+                    wait_for_status(&mut open.messages).await;
                     let open = self.open.take().expect("opened above");
                     open.verifier.finish().map_err(unproven)?;
                     if self.at != self.range.end {
