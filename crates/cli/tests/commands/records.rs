@@ -207,7 +207,11 @@ async fn tasks_are_shown_by_list() {
     let line = ["tasks", "--list", "holds-to-review", "--limit", "1"];
     let run = fake.custos(&line).await;
     assert!(run.stdout.starts_with("Holds to be reviewed (holds-to-review):\n"), "{}", run.stdout);
-    assert!(run.stdout.ends_with("`custos tasks --list holds-to-review`\n"), "{}", run.stdout);
+    assert!(
+        run.stdout.ends_with("`custos tasks --list holds-to-review` shows all\n"),
+        "{}",
+        run.stdout
+    );
     let object = &fake.json(&line).await[0];
     assert_eq!((&object["list"], &object["id"]), (&"holds-to-review".into(), &"H1".into()));
 }
