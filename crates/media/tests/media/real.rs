@@ -79,7 +79,8 @@ fn other_content_is_not_recognized() {
     assert!(others.iter().all(|bytes| check(bytes).is_none()));
     let mut noise = vec![0; 200_000];
     fastrand::Rng::with_seed(1).fill(&mut noise);
-    assert!(noise.windows(1000).all(|head| sniff(head).is_none()));
+    // Each call tries all offsets within a packet.
+    assert!(noise.windows(1400).step_by(188).all(|head| sniff(head).is_none()));
 }
 
 #[test]
