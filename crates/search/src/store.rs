@@ -102,9 +102,7 @@ impl Store {
         }
         verify(&index)?;
         let store = Self::of(dir, &index)?;
-        if store.reader.searcher().num_docs() != payload.documents {
-            return Err(invalid("documents are missing"));
-        }
+        store.check_count(payload.documents)?;
         Ok((store, payload.position))
     }
 
@@ -129,6 +127,9 @@ impl Store {
             .num_merge_threads(1)
             .memory_budget_per_thread(WRITER_BYTES);
         let writer = index.writer_with_options(options.build())?;
+        // Tantivy gives the first operation the number of the last commit. If that is a deletion, a
+        // merge can take it as applied and restore the document. An empty batch uses up the number.
+        writer.run([])?;
         let mut merges = LogMergePolicy::default();
         merges.set_del_docs_ratio_before_merge(DELETED_SHARE_MAX);
         writer.set_merge_policy(Box::new(merges));
@@ -163,7 +164,15 @@ impl Store {
             documents,
         })?);
         commit.commit()?;
-        self.reader.reload()
+        self.reader.reload()?;
+        self.check_count(documents)
+    }
+
+    fn check_count(&self, expected: u64) -> Result<()> {
+        match self.reader.searcher().num_docs() {
+            found if found == expected => Ok(()),
+            found => Err(invalid(format!("it has {found} documents instead of {expected}"))),
+        }
     }
 
     /// Returns the segments of the last commit.
@@ -347,5 +356,38 @@ impl Segment {
         let stored: TantivyDocument = self.stored.get(doc as u32)?;
         let bytes = stored.get_first(self.fields.findings).and_then(|it| it.as_bytes());
         Ok(bytes.map(serde_json::from_slice).transpose()?.unwrap_or_default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tantivy::indexer::NoMergePolicy;
+
+    use super::*;
+
+    fn commit(store: &mut Store, deleted: &[&str], added: &[&str], documents: u64) {
+        let deleted: Vec<_> = deleted.iter().map(|it| it.to_string()).collect();
+        let document =
+            |key: &&str| Document { keywords: vec![key.to_string()], ..Document::default() };
+        let added: Vec<_> = added.iter().map(document).collect();
+        let position = Position { log_size: 0, checksum: 0 };
+        store.commit(&deleted, added.iter(), position, documents).expect("committed");
+    }
+
+    #[test]
+    fn r19_a_merge_that_a_restart_has_interrupted_restores_no_deleted_document() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let mut store = Store::create(dir.path()).expect("created");
+        store.writer.set_merge_policy(Box::new(NoMergePolicy));
+        commit(&mut store, &[], &["a", "b", "c", "d"], 4);
+        commit(&mut store, &[], &["x", "y", "z"], 7);
+        commit(&mut store, &["x"], &[], 6);
+        drop(store);
+
+        let (mut store, _) = Store::open(dir.path()).expect("opened");
+        commit(&mut store, &["y"], &["y"], 6);
+        store.writer.wait_merging_threads().expect("merged");
+        store.reader.reload().expect("reloaded");
+        assert_eq!(store.reader.searcher().num_docs(), 6);
     }
 }
