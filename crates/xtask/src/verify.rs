@@ -122,10 +122,7 @@ pub(crate) fn fix(workspace: &Workspace) -> Result<()> {
 fn test_command(workspace: &Workspace) -> Command {
     let mut command = cargo(workspace);
     if has_nextest(workspace) {
-        // One more for the test group `waiting`.
-        let threads = std::thread::available_parallelism().map_or(1, usize::from) + 1;
         command.args(["nextest", "run", "--workspace", "--no-fail-fast"]);
-        command.arg(format!("--test-threads={threads}"));
     } else {
         console::say("cargo-nextest is not installed; `cargo test` is slower");
         command.args(["test", "--workspace", "--tests", "--no-fail-fast"]);
