@@ -47,7 +47,7 @@ impl<'a> Reader<'a> {
     /// Looks up the reader.
     ///
     /// # Errors
-    /// See [`Principal::new`].
+    /// The actor is not registered with this role, or is not active.
     pub fn new(kv: &impl KvRead, actor: &'a Actor) -> Result<Self, Rejection> {
         Ok(Self { principal: Principal::new(kv, actor)?, name: custody::actor_name(actor) })
     }
