@@ -110,6 +110,8 @@ def every_ledger_command():
             sample(envelope.records.create_case)
         if field.name == "repair":
             sample(envelope.repair.begin_moves)
+        if field.name == "token":
+            sample(envelope.token.revoke_link)
         request = ledger_service.SubmitRequest(envelope=envelope.SerializeToString())
         for who in cluster["certificates"]:
             connection = channel(cluster["addresses"]["ledger"], who)

@@ -1,5 +1,6 @@
 """Attacks on stored evidence. The formats of shards follow docs/formats/codec.md."""
 
+import hashlib
 import queue
 import struct
 import uuid
@@ -264,12 +265,21 @@ def gateway_reads_and_alters():
     check(code(*submit, submission(owner, request_id, record_view=dict(evidence_id=other.bytes))), "INVALID_ARGUMENT", "request_id")
     expect_logged(other, "record_view")
 
+    # Another gateway has created a link. This one can read its ID, but does not know its secret.
+    link = hashlib.sha256(b"secret").digest()[:16]
+    call(*submit, submission(owner, token=dict(create_link=dict(id=link, target=dict(evidence_id=evidence.bytes, purpose="x")))))
+    assert query(token=dict(secret="secret")).token.view.wrapped_key == key and views() == before + 2
+    ask = ledger_service.QueryRequest(query=ledger.LedgerQuery(token=dict(secret=link.hex())).SerializeToString())
+    check(code(to("ledger", "gateway"), LEDGER + "Query", ask), "PERMISSION_DENIED", "link")
+
     for field in ledger.LedgerQuery.DESCRIPTOR.fields:
+        if field.name == "token":
+            continue
         value = {"records": dict(retention_status=dict(evidence=str(evidence))), "by": dict(reader=record.actor, query=dict(entries={})),
                  "changes": dict(feed="evidence"), "search": dict(filter={})}
         request = {field.name: value.get(field.name, {field.TYPE_BYTES: evidence.bytes, field.TYPE_MESSAGE: {}}.get(field.type, 1))}
         needs_reader = field.name in ("changes", "search")
-        response = query(by=dict(reader=record.actor, query=request)) if needs_reader else query(**request)
+        response = query(by=dict(reader=record.actor, query=request)) if needs_reader or field.name in ("links", "permissions") else query(**request)
         assert key[9:] not in response.SerializeToString(), field.name
         assert not needs_reader or str(evidence).encode() in response.SerializeToString(), field.name
     assert key[9:] not in call(*submit, submission(owner, seal=dict(evidence_id=evidence.bytes, parts=record.parts)))

@@ -1,9 +1,7 @@
 use std::{fs::File, io::Read, path::Path};
 
-use crate::{
-    error::{CliError, Result},
-    units,
-};
+use crate::error::{CliError, Result};
+use custos_core::text;
 
 /// Reads a text file of at most `bytes_max`.
 pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<String> {
@@ -23,7 +21,7 @@ fn read_text(path: &Path, bytes_max: u64, if_larger: &str, format: &str) -> Resu
         .and_then(|file| file.take(bytes_max + 1).read_to_end(&mut bytes))
         .map_err(|source| error(source.to_string()))?;
     if bytes.len() as u64 > bytes_max {
-        return Err(error(format!("larger than {}{if_larger}", units::size(bytes_max))));
+        return Err(error(format!("larger than {}{if_larger}", text::size(bytes_max))));
     }
     String::from_utf8(bytes).map_err(|invalid| {
         let valid = &invalid.as_bytes()[..invalid.utf8_error().valid_up_to()];

@@ -26,7 +26,6 @@ mod printable;
 mod progress;
 mod records;
 mod table;
-mod units;
 
 use std::{env, ffi::OsString, process::ExitCode};
 

@@ -3,9 +3,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use custos_core::text;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle as BarStyle};
 
-use crate::{printable, units};
+use crate::printable;
 
 const BYTES_BAR: &str = "{prefix} [{bar:24}] {binary_bytes}/{binary_total_bytes} {binary_bytes_per_sec} {eta} {wide_msg}";
 const COUNT_BAR: &str = "{prefix} [{bar:24}] {pos}/{len} {eta}";
@@ -62,7 +63,7 @@ impl Progress {
             total_bytes,
             started: Instant::now(),
         };
-        transfer.line(&format!("started, {}", units::size(total_bytes)));
+        transfer.line(&format!("started, {}", text::size(total_bytes)));
         transfer
     }
 
@@ -150,8 +151,8 @@ impl Transfer {
     }
 
     pub(crate) fn finish(&self) {
-        let duration = units::seconds(self.started.elapsed());
-        self.line(&format!("done, {} in {duration}", units::size(self.total_bytes)));
+        let duration = text::seconds(self.started.elapsed());
+        self.line(&format!("done, {} in {duration}", text::size(self.total_bytes)));
     }
 
     /// Writes a line for logs; a bar shows the same.

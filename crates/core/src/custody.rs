@@ -59,6 +59,12 @@ named_enum!(
         Destroyed = "destroyed",
         /// A stream of changes was opened.
         WatchOpened = "watch-opened",
+        /// A browser started a session.
+        SignedIn = "signed-in",
+        SignedOut = "signed-out",
+        /// A link for an external party was created. Its first use is a view.
+        LinkCreated = "link-created",
+        LinkRevoked = "link-revoked",
     }
 );
 
@@ -133,6 +139,9 @@ named_enum!(
         PreviousDisk = "previous-disk",
         BytesPerSecond = "bytes-per-second",
         DelaySeconds = "delay-seconds",
+        Link = "link",
+        /// The external party for whom the actor has created a link.
+        Recipient = "recipient",
     }
 );
 

@@ -227,6 +227,10 @@ named_enum!(
         QuorumRequired = "QUORUM_REQUIRED",
         /// The search index is being rebuilt. Retryable.
         IndexRebuilding = "INDEX_REBUILDING",
+        /// The link or session is unknown, has expired or was revoked.
+        TokenInvalid = "TOKEN_INVALID",
+        /// The link needs its code.
+        CodeRequired = "CODE_REQUIRED",
     }
 );
 
@@ -246,6 +250,8 @@ impl RejectionCode {
             | Self::ClearanceTooLow
             | Self::ActorNotRegistered
             | Self::ActorInactive
+            | Self::TokenInvalid
+            | Self::CodeRequired
             | Self::NotOwner => ErrorKind::PermissionDenied,
             Self::RevisionMismatch => ErrorKind::Aborted,
             Self::IndexRebuilding => ErrorKind::Unavailable,

@@ -137,6 +137,8 @@ hex_types!(
     /// ID of an upload that the client chooses. Opening an upload with the same key again resumes
     /// it, or returns the receipt if it is sealed.
     UploadKey[32], "an upload key of 64 hexadecimal digits";
+    /// Hash of the secret of a session or link.
+    TokenId[16], "a link ID of 32 hexadecimal digits";
 );
 
 bytes_type!(

@@ -16,6 +16,7 @@ mod descriptor;
 mod error;
 mod evidence;
 pub mod feed;
+pub mod health;
 mod ids;
 pub mod limits;
 pub mod media;
@@ -29,6 +30,7 @@ pub mod repair;
 pub mod search;
 mod shard;
 mod status;
+pub mod text;
 mod time;
 pub mod units;
 
@@ -47,7 +49,7 @@ pub use evidence::{
 };
 pub use ids::{
     Blake3Hash, ChunkIndex, DiskGeneration, DiskId, Epoch, EvidenceId, LedgerMemberId, LogIndex,
-    NodeId, PlacementGroupId, RunId, Salt, Sha256Hash, ShardSlot, UploadKey,
+    NodeId, PlacementGroupId, RunId, Salt, Sha256Hash, ShardSlot, TokenId, UploadKey,
 };
 pub use named::{ParseError, UnknownName};
 pub use node_identity::{NodeIdentity, NodeRole, is_node_name};

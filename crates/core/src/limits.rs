@@ -14,6 +14,8 @@ pub const DESCRIPTOR_NAME_BYTES_MAX: usize = 256;
 pub const DESCRIPTOR_NOTE_BYTES_MAX: usize = 4096;
 pub const DESCRIPTOR_OFFICERS_MAX: usize = 32;
 pub const VIEW_PURPOSE_BYTES_MAX: usize = 512;
+/// Most byte ranges of a clip.
+pub const CLIP_RANGES_MAX: usize = 64;
 /// Default page size of a listing.
 pub const PAGE_ITEMS_DEFAULT: usize = 100;
 pub const PAGE_ITEMS_MAX: usize = 1000;

@@ -32,6 +32,21 @@ pub struct ClusterStatus {
 }
 
 impl ClusterStatus {
+    /// Returns how many digits distinguish the IDs of all nodes and disks; at least 8.
+    #[must_use]
+    pub fn id_digits(&self) -> usize {
+        let mut ids: Vec<String> = self.disks().map(|(_, disk)| disk.id.to_string()).collect();
+        ids.extend(self.nodes.iter().map(|node| node.id.to_string()));
+        ids.sort_unstable();
+        // Copies of a disk have the same ID on another node.
+        ids.dedup();
+        let common_prefix = |pair: &[String]| {
+            pair[0].bytes().zip(pair[1].bytes()).take_while(|(one, other)| one == other).count()
+        };
+        let longest = ids.windows(2).map(common_prefix).max().unwrap_or(0);
+        (longest + 1).max(8)
+    }
+
     pub fn disks(&self) -> impl Iterator<Item = (&NodeStatus, &DiskStatus)> {
         self.nodes.iter().flat_map(|node| node.disks.iter().map(move |disk| (node, disk)))
     }
@@ -66,6 +81,14 @@ pub struct NodeStatus {
     pub disks: Vec<DiskStatus>,
     /// Configured disks that are not in the cluster map.
     pub unregistered_disks: Vec<UnregisteredDisk>,
+}
+
+impl NodeStatus {
+    /// Returns the label of a disk for messages: `store-1/disk 2 (0a1b2c3d)`.
+    #[must_use]
+    pub fn disk_label(&self, disk: &DiskStatus, id_digits: usize) -> String {
+        format!("{}/{} ({:.id_digits$})", self.name, disk.name, disk.id.to_string())
+    }
 }
 
 /// Status that a storage node reports.

@@ -4,7 +4,7 @@ use std::{
 };
 
 use custos_codec::ChunkLayout;
-use custos_core::{Actor, ChunkSize, DiskId, ErasureProfile};
+use custos_core::{Actor, ChunkSize, DiskId, ErasureProfile, Timestamp};
 use custos_ledger::{Command, Envelope, LedgerQuery, Outcome, ReadAs};
 use custos_ports::{Clock, Cluster, Entropy, Ledger, LedgerExt};
 use tracing::{Instrument, info_span};
@@ -12,9 +12,10 @@ use tracing::{Instrument, info_span};
 use crate::{
     CertificateAuthority, GatewayError, GatewayMetrics, KeyRing, LedgerAdmin, NodeAdmin,
     buffers::BufferPool,
-    playback::{DamageReports, Hedging},
+    parser::{PARSER_BYTES, PARSERS_PER_CLIENT_MAX},
+    playback::{DamageReports, Hedging, ParsedFiles},
     stores::{HealthLimits, StoreAccess, StoreDeadlines, Stores},
-    upload::{ActiveUploads, PARSER_BYTES, PARSERS_PER_CLIENT_MAX},
+    upload::ActiveUploads,
     watch::Watches,
 };
 
@@ -50,6 +51,8 @@ pub struct GatewayOptions {
     pub probe_after_min: Duration,
     /// A connection closes if the client neither sends nor reads for this long.
     pub idle_max: Duration,
+    /// Where browsers reach the console, without a slash at the end. Links need it.
+    pub console_url: Option<String>,
 }
 
 impl Default for GatewayOptions {
@@ -68,9 +71,13 @@ impl Default for GatewayOptions {
             slow_store_min: Duration::from_secs(1),
             probe_after_min: Duration::from_secs(1),
             idle_max: Duration::from_secs(120),
+            console_url: None,
         }
     }
 }
+
+/// Bytes that the links of one client have read but not sent; all clients have twice as many.
+const LINK_BUFFER_BYTES_MAX: usize = 128 << 20;
 
 /// Chunks of the configured size that the ingest buffers always hold.
 const INGEST_CHUNKS_MIN: usize = 3;
@@ -128,6 +135,9 @@ pub struct Gateway {
     /// For reading media files back. Viewers must not be able to delay a seal.
     pub(crate) media_buffers: BufferPool,
     pub(crate) parser_memory: BufferPool,
+    /// For the parsers of clips and playlists.
+    pub(crate) index_memory: BufferPool,
+    pub(crate) link_buffers: BufferPool,
 }
 
 pub(crate) struct Inner {
@@ -140,6 +150,7 @@ pub(crate) struct Inner {
     pub(crate) damage_reports: DamageReports,
     pub(crate) active_uploads: ActiveUploads,
     pub(crate) watches: Watches,
+    pub(crate) parsed_files: ParsedFiles,
 }
 
 impl Gateway {
@@ -160,6 +171,8 @@ impl Gateway {
         let playback_buffers = pool(options.playback_buffer_bytes_max.max(playback_bytes_min()));
         let (media_buffers, parser_memory) =
             (pool(playback_bytes_min()), pool(PARSERS_PER_CLIENT_MAX * PARSER_BYTES));
+        let (index_memory, link_buffers) =
+            (pool(PARSERS_PER_CLIENT_MAX * PARSER_BYTES), pool(LINK_BUFFER_BYTES_MAX));
         let inner = Inner {
             stores: Stores::new(deadlines, limits, &deps.metrics),
             placement_group_turn: AtomicU64::new(0),
@@ -167,6 +180,7 @@ impl Gateway {
             damage_reports: DamageReports::default(),
             active_uploads: ActiveUploads::default(),
             watches: Watches::default(),
+            parsed_files: ParsedFiles::default(),
             options,
             deps,
         };
@@ -176,6 +190,8 @@ impl Gateway {
             playback_buffers,
             media_buffers,
             parser_memory,
+            index_memory,
+            link_buffers,
         }
     }
 
@@ -187,10 +203,20 @@ impl Gateway {
             playback_buffers: self.playback_buffers.share_of(&client.name),
             media_buffers: self.media_buffers.share_of(&client.name),
             parser_memory: self.parser_memory.share_of(&client.name),
+            index_memory: self.index_memory.share_of(&client.name),
+            link_buffers: self.link_buffers.share_of(&client.name),
         }
     }
 
-    pub(crate) fn metrics(&self) -> &GatewayMetrics {
+    /// Returns the time by the clock of this machine.
+    #[must_use]
+    pub fn now(&self) -> Timestamp {
+        self.inner.deps.clock.now()
+    }
+
+    /// Returns the metrics.
+    #[must_use]
+    pub fn metrics(&self) -> &GatewayMetrics {
         &self.inner.deps.metrics
     }
 
@@ -229,7 +255,10 @@ impl Gateway {
     }
 
     /// Reads with the permissions of `reader`.
-    pub(crate) async fn read_as<Q: LedgerQuery>(
+    ///
+    /// # Errors
+    /// If the reader may not read the data, or the ledger does not respond.
+    pub async fn read_as<Q: LedgerQuery>(
         &self,
         reader: &Actor,
         query: Q,

@@ -10,8 +10,9 @@ use std::time::Duration;
 use custos_core::{
     Actor, EvidenceId, Timestamp,
     records::{
-        ClockQuery, CompleteDestruction, Disposition, DispositionState, EvidenceMetadata,
-        ExecuteDisposition, ListPage, Record, RecordKind, RecordList, RecordName, RecordsCommand,
+        ClockQuery, ClockState, CompleteDestruction, Disposition, DispositionState,
+        EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind, RecordList, RecordName,
+        RecordsCommand,
     },
 };
 use custos_ledger::{Command, GetEvidence};
@@ -24,7 +25,7 @@ use crate::{Gateway, GatewayError, misplaced_shards::CONCURRENT_DISKS_MAX, uploa
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 /// Retention ignores clock steps of more than an hour, so the ledger needs the time more often.
-pub(crate) const CLOCK_INTERVAL: Duration = Duration::from_secs(10 * 60);
+const CLOCK_INTERVAL: Duration = Duration::from_secs(ClockState::ADVANCE_SECONDS);
 const PAGE_ITEMS: u32 = 100;
 
 impl Gateway {

@@ -77,6 +77,12 @@ pub(crate) fn label_value(name: &str) -> String {
 }
 
 impl GatewayMetrics {
+    /// Returns the recent rate at which repair writes in the whole cluster.
+    #[must_use]
+    pub fn repair_bytes_per_second(&self) -> u64 {
+        self.repair.bytes_per_second()
+    }
+
     /// Adds all metrics to `registry`.
     pub fn register(&self, registry: &mut Registry) {
         self.repair.register(registry);

@@ -51,6 +51,11 @@ impl RepairMetrics {
         registry.register("updated_seconds", "Unix time of these values", self.updated.clone());
     }
 
+    pub(crate) fn bytes_per_second(&self) -> u64 {
+        let [.., bytes_per_second, _] = &self.gauges;
+        bytes_per_second.get().unsigned_abs()
+    }
+
     /// Without the ledger, redundancy is unknown.
     pub(crate) fn set_unknown(&self) {
         let [fully_redundant, ..] = &self.gauges;

@@ -49,6 +49,8 @@ fn org_unit() -> UpdateOrgUnit {
 /// Creates and approves a grant for one view. Returns its ID.
 async fn grant(rig: &Rig, holder: &Actor, evidence: EvidenceId) -> String {
     let create = CreateGrant {
+        clip: None,
+        requested_until: None,
         external_party: None,
         scope: GrantScope::View,
         evidence: vec![evidence],

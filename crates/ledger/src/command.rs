@@ -8,7 +8,7 @@ use custos_core::{
     repair::WrittenSlots,
 };
 
-use crate::repair::RepairCommand;
+use crate::{repair::RepairCommand, tokens::TokenCommand};
 
 /// Longest wrapped data key: 256 bytes.
 pub const WRAPPED_KEY_BYTES_MAX: usize = 256;
@@ -229,6 +229,8 @@ pub enum Command {
     },
     /// A command on slot moves, or on the state from which they are planned.
     Repair(RepairCommand),
+    /// A command on sessions of browsers or links for playback.
+    Token(TokenCommand),
     /// Only advances cluster time. It is sent regularly, so that the steps are small enough to
     /// count for retention.
     AdvanceClock,
@@ -330,6 +332,8 @@ pub enum Outcome {
     },
     /// Cluster time has advanced.
     ClockAdvanced,
+    /// A token is saved, without an entry in the custody log.
+    TokenSaved,
 }
 
 /// An outcome that the command cannot have.

@@ -21,6 +21,7 @@ mod query;
 mod records_query;
 pub mod repair;
 mod stored;
+pub mod tokens;
 
 pub use command::{
     ABORT_REASON_BYTES_MAX, ACTOR_NAME_BYTES_MAX, CLOCK_JUMP_MS_MAX, CLOCK_UNCONFIRMED_MS_MAX,

@@ -13,7 +13,10 @@ use custos_core::{
     search::{Search, SearchPage},
 };
 
-use crate::feed::Position;
+use crate::{
+    feed::Position,
+    tokens::{GetPermissions, GetToken, ListLinks, Permission, Token, TokenAccess},
+};
 
 /// A query with the type of its response.
 pub trait LedgerQuery {
@@ -70,6 +73,9 @@ ledger_queries! {
         |ListLedgerMembers| Query::LedgerMembers;
     ListChanges => Changes(ChangeBatch) = Query::Changes;
     Search => Search(SearchPage) = |it| Query::Search(Box::new(it));
+    GetToken => Token(Box<TokenAccess>) = Query::Token;
+    ListLinks => Links(Vec<Token>) = |ListLinks| Query::Links;
+    GetPermissions => Permissions(Vec<Permission>) = Query::Permissions;
     RecordsQuery => Records(Box<RecordsResponse>) = Query::Records;
 }
 
@@ -376,6 +382,12 @@ pub enum Query {
     Changes(ListChanges),
     /// A search. The index of a member answers it, not the state machine.
     Search(Box<Search>),
+    /// See [`GetToken`].
+    Token(GetToken),
+    /// See [`ListLinks`].
+    Links,
+    /// See [`GetPermissions`].
+    Permissions(GetPermissions),
     /// A query on records.
     Records(RecordsQuery),
     /// See [`ReadAs`]. Data that the reader may not read is rejected, or left out of pages and
@@ -425,6 +437,12 @@ pub enum QueryResponse {
     Changes(ChangeBatch),
     /// For [`Query::Search`].
     Search(SearchPage),
+    /// For [`Query::Token`].
+    Token(Box<TokenAccess>),
+    /// For [`Query::Links`].
+    Links(Vec<Token>),
+    /// For [`Query::Permissions`].
+    Permissions(Vec<Permission>),
     /// For [`Query::Records`]. The response for a nonexistent record is an empty page.
     Records(Box<RecordsResponse>),
 }

@@ -9,7 +9,7 @@ use custos_core::{
 use crate::{
     ClusterInfo, DamagePage, EntryPage, EvidencePage, GroupItem, GroupPage, KvRead, ListDamage,
     ListEntries, ListEvidence, Query, QueryResponse, ShardPolicy, custody, feed,
-    handlers::{context::metadata_of, moves::known_group, reading::Reader, reject},
+    handlers::{context::metadata_of, moves::known_group, reading::Reader, reject, tokens},
     records_query::{self, READ_MAX},
     stored::{
         clock, cluster, cluster_map, custody_log, damage,
@@ -43,6 +43,10 @@ fn respond(
     query: &Query,
     reader: Option<&Reader<'_>>,
 ) -> Result<QueryResponse, Rejection> {
+    let required_reader = || match reader {
+        Some(reader) => Ok(reader),
+        None => reject(RejectionCode::FieldRequired, Rule::R26, "reader", "is required"),
+    };
     Ok(match query {
         Query::Cluster => QueryResponse::Cluster(cluster::origin(kv).map(|origin| {
             let clock = clock::load(kv).expect("the clock is stored with the cluster");
@@ -80,7 +84,11 @@ fn respond(
             incomplete: group_items::incomplete_totals(kv),
             damaged_shards: damage::count(kv),
         }),
+        Query::Token(query) if reader.is_none() => {
+            QueryResponse::Token(Box::new(tokens::access(kv, query)?))
+        }
         Query::GroupItems(_)
+        | Query::Token(_)
         | Query::Evidence(_)
         | Query::Upload(_)
         | Query::ShardPolicy(_)
@@ -94,12 +102,11 @@ fn respond(
             }
             QueryResponse::List(list_evidence(kv, page, reader))
         }
-        Query::Changes(page) => match reader {
-            Some(reader) => QueryResponse::Changes(feed::batch(kv, reader, page)?),
-            None => {
-                return reject(RejectionCode::FieldRequired, Rule::R26, "reader", "is required");
-            }
-        },
+        Query::Changes(page) => QueryResponse::Changes(feed::batch(kv, required_reader()?, page)?),
+        Query::Links => QueryResponse::Links(tokens::links_of(kv, required_reader()?.actor())),
+        Query::Permissions(query) => {
+            QueryResponse::Permissions(required_reader()?.permissions(kv, query)?)
+        }
         Query::Search(_) => {
             return reject(RejectionCode::InvalidState, Rule::R15, "query", "needs a search index");
         }

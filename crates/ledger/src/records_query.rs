@@ -197,6 +197,22 @@ fn candidates(
         }
         RecordList::HoldsToReview => indexed(&SecondaryIndex::HoldReview, RecordKind::Hold),
         RecordList::GrantsPending => indexed(&SecondaryIndex::GrantsPending, RecordKind::Grant),
+        RecordList::GrantsNewest => {
+            let end = match after {
+                Some(text) => text.parse().or_else(|_| invalid_position())?,
+                None => u64::MAX,
+            };
+            let is_shown = |it: &Revision| match (&it.record, &page.prefix) {
+                (Record::Grant(grant), Some(holder)) => grant.holder == *holder,
+                _ => true,
+            };
+            let candidate = |(number, id): (u64, String)| Candidate {
+                position: number.to_string(),
+                record: revisions::load(kv, RecordKind::Grant, &id).filter(is_shown),
+            };
+            let ids = revisions::ids_before(kv, RecordKind::Grant, end);
+            Ok(ids.take(wanted).map(candidate).collect())
+        }
         RecordList::DispositionsPending => {
             indexed(&SecondaryIndex::DispositionsPending, RecordKind::Disposition)
         }

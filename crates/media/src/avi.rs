@@ -1,7 +1,6 @@
 //! AVI, including the OpenDML extension for files over 1 GiB.
 
-use custos_core::media::MediaInfo;
-
+use crate::Properties;
 use crate::fields::{array, duration_ms, le32, parse_time, text};
 use crate::reader::{DEPTH_MAX, FIELD_BYTES_MAX, Reader, Span};
 use crate::{codec, gps};
@@ -10,7 +9,7 @@ pub(crate) fn matches(head: &[u8]) -> bool {
     head.starts_with(b"RIFF") && head.get(8..12) == Some(b"AVI ")
 }
 
-pub(crate) fn parse(file: &mut Reader, info: &mut MediaInfo) -> Option<()> {
+pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     let mut rest = 0..file.size;
     let (_, mut body) = next_chunk(file, &mut rest)?;
     if body.is_empty() {
@@ -50,7 +49,7 @@ impl Avi {
     fn walk(
         &mut self,
         file: &mut Reader,
-        info: &mut MediaInfo,
+        info: &mut Properties,
         mut rest: Span,
         depth: usize,
     ) -> Option<()> {
@@ -77,7 +76,7 @@ impl Avi {
         Some(())
     }
 
-    fn stream(&mut self, info: &mut MediaInfo, format: &[u8]) -> Option<()> {
+    fn stream(&mut self, info: &mut Properties, format: &[u8]) -> Option<()> {
         /// The length that FFmpeg writes if it cannot seek back to the header.
         const UNKNOWN_LENGTH: u32 = 1 << 30;
         let header = &self.stream_header;

@@ -1,17 +1,23 @@
 //! Position formats. Each function extends the bounding box and ignores data without a valid fix.
 
-use custos_core::media::{Area, MediaInfo};
+use custos_core::media::Area;
 use nmea::{ParseResult, SENTENCE_MAX_LEN, sentences::rmc::RmcStatusOfFix};
 
 use crate::BLOCK_BYTES;
+use crate::Properties;
 use crate::fields::{array, be, le32, text};
 use crate::reader::{BLOCK, Reader};
 
-pub(crate) type Decoder = fn(&mut MediaInfo, &[u8]) -> Option<()>;
+const TRACK_POINTS_MAX: usize = 1 << 16;
 
-fn add(info: &mut MediaInfo, latitude: f64, longitude: f64) -> Option<()> {
+pub(crate) type Decoder = fn(&mut Properties, &[u8]) -> Option<()>;
+
+fn add(info: &mut Properties, latitude: f64, longitude: f64) -> Option<()> {
     let (north, east) = ((latitude * 1e7).round() as i32, (longitude * 1e7).round() as i32);
     (latitude.abs() <= 90.0 && longitude.abs() <= 180.0 && (north, east) != (0, 0)).then(|| {
+        if info.track.len() < TRACK_POINTS_MAX && info.track.last() != Some(&[north, east]) {
+            info.track.push([north, east]);
+        }
         let point = Area { south_e7: north, west_e7: east, north_e7: north, east_e7: east };
         let area = info.area.get_or_insert(point);
         area.south_e7 = area.south_e7.min(north);
@@ -27,7 +33,7 @@ fn from_minutes(value: f64) -> f64 {
 }
 
 /// ISO 6709 text, such as `+48.8577+002.2950/`.
-pub(crate) fn iso_6709(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
+pub(crate) fn iso_6709(info: &mut Properties, bytes: &[u8]) -> Option<()> {
     let mut rest = text(bytes);
     let mut angle = |degree_digits: usize| {
         let digits = rest.strip_prefix(['+', '-'])?;
@@ -45,7 +51,7 @@ pub(crate) fn iso_6709(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
 }
 
 /// The 3GPP `loci` box: version, language, name, role, and 16.16 fixed-point coordinates.
-pub(crate) fn loci(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
+pub(crate) fn loci(info: &mut Properties, bytes: &[u8]) -> Option<()> {
     let name = bytes.get(6..)?;
     let unit = if matches!(name, [0xfe, 0xff, ..] | [0xff, 0xfe, ..]) { 2 } else { 1 };
     let role = unit * (1 + name.chunks(unit).position(|c| c.iter().all(|&byte| byte == 0))?);
@@ -54,7 +60,7 @@ pub(crate) fn loci(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
 }
 
 /// NMEA RMC and GGA sentences with a correct checksum, anywhere in `bytes`.
-pub(crate) fn nmea(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
+pub(crate) fn nmea(info: &mut Properties, bytes: &[u8]) -> Option<()> {
     for at in memchr::memchr_iter(b'$', bytes) {
         if matches!(bytes.get(at + 3..at + 7), Some(b"RMC," | b"GGA,")) {
             nmea_sentence(info, &bytes[at..bytes.len().min(at + SENTENCE_MAX_LEN)]);
@@ -63,7 +69,7 @@ pub(crate) fn nmea(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
     Some(())
 }
 
-fn nmea_sentence(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
+fn nmea_sentence(info: &mut Properties, bytes: &[u8]) -> Option<()> {
     let sentence = bytes.get(..memchr::memchr(b'*', bytes)? + 3).filter(|s| s.is_ascii())?;
     match nmea::parse_bytes(sentence).ok()? {
         ParseResult::RMC(fix) if fix.status_of_fix != RmcStatusOfFix::Invalid => {
@@ -77,14 +83,14 @@ fn nmea_sentence(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
 }
 
 /// Searches evenly spread blocks for NMEA sentences.
-pub(crate) fn sample_nmea(file: &mut Reader, info: &mut MediaInfo) {
+pub(crate) fn sample_nmea(file: &mut Reader, info: &mut Properties) {
     file.sample(file.size.div_ceil(BLOCK), 1, |file, index| {
         nmea(info, &file.read(&(index * BLOCK..file.size), BLOCK_BYTES)?)
     });
 }
 
 /// A Camera Motion Metadata packet of type 5 (position) or 6 (time, fix type, position).
-pub(crate) fn camm(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
+pub(crate) fn camm(info: &mut Properties, bytes: &[u8]) -> Option<()> {
     let angle = |at| array(bytes, at).map(f64::from_le_bytes);
     match le32(bytes, 0)? >> 16 {
         5 => add(info, angle(4)?, angle(12)?),
@@ -94,7 +100,7 @@ pub(crate) fn camm(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
 }
 
 /// A Novatek `freeGPS` box. The offset of the record depends on the firmware.
-pub(crate) fn novatek(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
+pub(crate) fn novatek(info: &mut Properties, bytes: &[u8]) -> Option<()> {
     let body = bytes.get(4..)?.strip_prefix(b"freeGPS ")?;
     let fix = body.windows(12).find(|w| matches!(w, [b'A', b'N' | b'S', b'E' | b'W', 0, ..]))?;
     let angle = |at, hemisphere| {
@@ -106,7 +112,7 @@ pub(crate) fn novatek(info: &mut MediaInfo, bytes: &[u8]) -> Option<()> {
 }
 
 /// GoPro GPMF: entries of key, type, item size, item count, and items padded to 4 bytes.
-pub(crate) fn gpmf(info: &mut MediaInfo, mut bytes: &[u8]) -> Option<()> {
+pub(crate) fn gpmf(info: &mut Properties, mut bytes: &[u8]) -> Option<()> {
     let (mut scale, mut stream_fix) = (None, None);
     while let Some((header, rest)) = bytes.split_first_chunk::<8>() {
         let item_bytes = usize::from(header[5]);

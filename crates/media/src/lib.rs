@@ -1,4 +1,5 @@
-//! Reads duration, capture time, codecs, resolution and GPS area from video files.
+//! Reads duration, capture time, codecs, resolution and GPS area from video files, and cuts
+//! them into clips and segments.
 //!
 //! Owns the recognition and parsing of MP4, Matroska, MPEG-TS and AVI. Must not know I/O, clocks
 //! or async code: the caller supplies the blocks.
@@ -7,7 +8,7 @@
 //! `reader.rs`. Libraries decode only short pieces, so that no size or count in a file can cause a
 //! large allocation.
 //!
-//! Start with [`probe`].
+//! Start with [`probe`], then [`clip`].
 
 mod avi;
 mod codec;
@@ -16,16 +17,43 @@ mod gps;
 mod matroska;
 mod mp4;
 mod mpeg_ts;
+mod playback;
 mod reader;
 
+use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use custos_core::media::{Container, MediaInfo};
 
+pub use crate::playback::{ClipFile, Playlist, clip, gps_track, playlist};
 use crate::reader::Reader;
 
 /// Unit in which [`probe`] reads a file.
 pub const BLOCK_BYTES: usize = 64 << 10;
+
+/// Returns the block with a number. Only the last block can be short.
+pub type ReadBlock<'a> = &'a mut dyn FnMut(u64) -> Option<Vec<u8>>;
+
+/// What the parsers fill in: the properties that the ledger keeps, and the positions behind their
+/// area.
+struct Properties {
+    info: MediaInfo,
+    track: Vec<[i32; 2]>,
+}
+
+impl Deref for Properties {
+    type Target = MediaInfo;
+
+    fn deref(&self) -> &MediaInfo {
+        &self.info
+    }
+}
+
+impl DerefMut for Properties {
+    fn deref_mut(&mut self) -> &mut MediaInfo {
+        &mut self.info
+    }
+}
 
 /// Recognizes the format from the first block, or from the whole file if it is shorter.
 #[must_use]
@@ -43,13 +71,17 @@ pub fn sniff(head: &[u8]) -> Option<Container> {
 
 /// Reads the properties of a file of `size` bytes.
 ///
-/// `read_block(n)` returns block `n`; only the last block can be short. It is called at most once
-/// per block, at most 256 times, and never again after it has returned `None`.
+/// `read_block` is called at most once per block, at most 256 times, and never again after it has
+/// returned `None`.
 ///
 /// Returns `None` if the format is not recognized, which includes an unreadable first block.
-pub fn probe(size: u64, read_block: &mut dyn FnMut(u64) -> Option<Vec<u8>>) -> Option<MediaInfo> {
-    let mut file = Reader::new(size, read_block);
-    let mut info = MediaInfo::of_container(sniff(&file.read(&(0..size), BLOCK_BYTES)?)?);
+pub fn probe(size: u64, read_block: ReadBlock) -> Option<MediaInfo> {
+    parse(Reader::new(size, read_block)).map(|it| it.info)
+}
+
+fn parse(mut file: Reader) -> Option<Properties> {
+    let container = sniff(&file.read(&(0..file.size), BLOCK_BYTES)?)?;
+    let mut info = Properties { info: MediaInfo::of_container(container), track: Vec::new() };
     // Each parser fills in what it finds and returns `None` if it cannot continue.
     let parse = match info.container {
         Container::Mp4 => mp4::parse,

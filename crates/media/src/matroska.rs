@@ -1,9 +1,10 @@
 //! Matroska and WebM (RFC 9559). Clusters are read only if the header states no duration.
 
+pub(crate) mod cutting;
+
 use std::collections::BTreeMap;
 
-use custos_core::media::MediaInfo;
-
+use crate::Properties;
 use crate::fields::{array, be, duration_ms, parse_time, text, time};
 use crate::reader::{DEPTH_MAX, FIELD_BYTES_MAX, Reader, Span};
 use crate::{codec, gps};
@@ -52,7 +53,7 @@ pub(crate) fn matches(head: &[u8]) -> bool {
     head.starts_with(&EBML.to_be_bytes()) && (names(b"matroska") || names(b"webm"))
 }
 
-pub(crate) fn parse(file: &mut Reader, info: &mut MediaInfo) -> Option<()> {
+pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     let body = child(file, &(0..file.size), SEGMENT)?;
     let mut segment = Segment::default();
     let mut rest = body.clone();
@@ -138,7 +139,7 @@ impl Segment {
     fn visit(
         &mut self,
         file: &mut Reader,
-        info: &mut MediaInfo,
+        info: &mut Properties,
         id: u32,
         mut body: Span,
         depth: usize,
@@ -163,7 +164,7 @@ impl Segment {
         Some(())
     }
 
-    fn times(&mut self, file: &mut Reader, info: &mut MediaInfo, body: &Span) -> Option<()> {
+    fn times(&mut self, file: &mut Reader, info: &mut Properties, body: &Span) -> Option<()> {
         self.tick_ns = number(file, body, TIMESTAMP_SCALE).unwrap_or(TICK_NS_DEFAULT);
         if let Some(ns @ 1..) = number::<u64>(file, body, DATE_UTC) {
             info.captured_at = time(EPOCH_MS + ns.cast_signed() / 1_000_000);
@@ -175,7 +176,7 @@ impl Segment {
         Some(())
     }
 
-    fn track(&mut self, file: &mut Reader, info: &mut MediaInfo, body: &Span) -> Option<()> {
+    fn track(&mut self, file: &mut Reader, info: &mut Properties, body: &Span) -> Option<()> {
         const TYPE_VIDEO: u8 = 1;
         const TYPE_AUDIO: u8 = 2;
         let frame_ns = number(file, body, DEFAULT_DURATION).unwrap_or(0);
@@ -233,7 +234,7 @@ impl Segment {
     }
 }
 
-fn tag(file: &mut Reader, info: &mut MediaInfo, body: &Span) -> Option<()> {
+fn tag(file: &mut Reader, info: &mut Properties, body: &Span) -> Option<()> {
     let content = value(file, body, TAG_STRING)?;
     match text(&value(file, body, TAG_NAME)?.to_ascii_uppercase()) {
         "LOCATION" => gps::iso_6709(info, &content)?,

@@ -3,12 +3,14 @@
 //! Boxes are found by fixed paths, without recursion. Only the headers of other boxes are read, so
 //! the size of `moov` does not matter.
 
+pub(crate) mod cutting;
 mod fragments;
 mod positions;
+mod samples;
 
-use custos_core::media::MediaInfo;
 use mp4_atom::{Atom, Mdhd, Mvhd, Tkhd};
 
+use crate::Properties;
 use crate::fields::{array, be, duration_ms, parse_time, text, time};
 use crate::reader::{FIELD_BYTES_MAX, Reader, Span};
 use crate::{codec, gps};
@@ -36,7 +38,7 @@ pub(crate) fn matches(head: &[u8]) -> bool {
     }
 }
 
-pub(crate) fn parse(file: &mut Reader, info: &mut MediaInfo) -> Option<()> {
+pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     let mut rest = 0..file.size;
     let moov = seek(file, &mut rest, b"moov")?;
     let (mut tracks, mut extends, mut novatek) = (Vec::new(), None, None);
@@ -105,7 +107,7 @@ fn decode<A: Atom>(mut bytes: &[u8]) -> Option<A> {
     A::decode_body(&mut bytes).ok()
 }
 
-fn movie_header(file: &mut Reader, info: &mut MediaInfo, body: &Span) -> Option<()> {
+fn movie_header(file: &mut Reader, info: &mut Properties, body: &Span) -> Option<()> {
     let header: Mvhd = decode(&file.read(body, FIELD_BYTES_MAX)?)?;
     if header.duration != u64::from(u32::MAX) {
         info.duration_ms = duration_ms(header.duration, header.timescale);
@@ -126,7 +128,7 @@ struct Track {
     timeline: fragments::Timeline,
 }
 
-fn track(file: &mut Reader, info: &mut MediaInfo, body: &Span) -> Option<Track> {
+fn track(file: &mut Reader, info: &mut Properties, body: &Span) -> Option<Track> {
     let media = child(file, body, b"mdia")?;
     let handler: Kind = array(&value(file, &media, b"hdlr")?, 8)?;
     let sample_table = child(file, &media, b"minf").and_then(|minf| child(file, &minf, b"stbl"))?;
@@ -171,7 +173,7 @@ fn object_type_name(entry: &[u8]) -> Option<&'static str> {
     }
 }
 
-fn user_data(file: &mut Reader, info: &mut MediaInfo, mut rest: Span) -> Option<()> {
+fn user_data(file: &mut Reader, info: &mut Properties, mut rest: Span) -> Option<()> {
     while let Some((kind, body)) = next_box(file, &mut rest) {
         match &kind {
             b"\xa9xyz" => gps::iso_6709(info, file.read(&body, FIELD_BYTES_MAX)?.get(4..)?),
@@ -184,7 +186,7 @@ fn user_data(file: &mut Reader, info: &mut MediaInfo, mut rest: Span) -> Option<
 }
 
 /// Reads Apple metadata. The kind of an item in `ilst` is its number in `keys`.
-fn metadata(file: &mut Reader, info: &mut MediaInfo, mut body: Span) -> Option<()> {
+fn metadata(file: &mut Reader, info: &mut Properties, mut body: Span) -> Option<()> {
     // The box has a version field in MP4, but not in QuickTime.
     if file.read(&body, 4)? == [0; 4] {
         body.start += 4;

@@ -3,6 +3,8 @@
 //! The head gives the streams of the first program and the resolution. The duration is the
 //! difference between the decoding times at the head and at the tail.
 
+pub(crate) mod cutting;
+
 use std::collections::BTreeMap;
 
 use custos_core::media::MediaInfo;
@@ -12,6 +14,7 @@ use mpeg2ts_reader::packet::Packet;
 use mpeg2ts_reader::pes::{PesContents, PesHeader, PtsDts};
 use mpeg2ts_reader::psi::pmt::{PmtSection, StreamInfo};
 
+use crate::Properties;
 use crate::fields::{be, duration_ms};
 use crate::reader::{BLOCK, READ_BYTES_MAX, Reader};
 use crate::{codec, gps};
@@ -45,7 +48,7 @@ fn packet(bytes: &[u8]) -> Option<Packet<'_>> {
     Packet::try_new(bytes).filter(|_| is_valid)
 }
 
-pub(crate) fn parse(file: &mut Reader, info: &mut MediaInfo) -> Option<()> {
+pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
     file.incomplete |= !file.size.is_multiple_of(stride as u64);
     let mut program =

@@ -5,13 +5,17 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
-use crate::BLOCK_BYTES;
+use crate::{BLOCK_BYTES, ReadBlock};
 
 /// Most blocks read from one file. All stay in the cache, which takes 16 MiB.
 const BLOCKS_MAX: usize = 256;
 /// Most steps for one file. A read costs one step, and one more for every [`STEP_BYTES`].
 const STEPS_MAX: usize = 200_000;
 const STEP_BYTES: usize = 256;
+/// The same limits for clips and playlists. Their cache is emptied when it is full.
+const PLAYBACK_BLOCKS_MAX: usize = 32_768;
+const PLAYBACK_STEPS_MAX: usize = 16_000_000;
+const PLAYBACK_CACHE_BLOCKS: usize = 64;
 /// Deepest nesting that a recursive parser follows.
 pub(crate) const DEPTH_MAX: usize = 8;
 /// Longest single read.
@@ -23,6 +27,7 @@ const GPS_BLOCKS_MIN: u64 = 8;
 const GPS_BLOCKS_MAX: u64 = 192;
 const FILE_BYTES_PER_GPS_BLOCK: u64 = 4 << 20;
 const GPS_SAMPLES_MAX: usize = 256;
+const TRACK_SAMPLES_MAX: u64 = 512;
 /// Sampling stops this far from [`BLOCKS_MAX`], so that a long track does not count as damage.
 const RESERVE_BLOCKS: usize = 32;
 
@@ -35,16 +40,53 @@ pub(crate) struct Reader<'a> {
     pub(crate) size: u64,
     /// The file is damaged or unreadable, or a limit was reached.
     pub(crate) incomplete: bool,
-    read_block: &'a mut dyn FnMut(u64) -> Option<Vec<u8>>,
+    /// Larger limits apply, and GPS positions are read in order.
+    pub(crate) is_for_playback: bool,
+    read_block: ReadBlock<'a>,
+    blocks_left: usize,
     blocks: BTreeMap<u64, Vec<u8>>,
     steps_left: usize,
 }
 
 impl<'a> Reader<'a> {
-    pub(crate) fn new(size: u64, read_block: &'a mut dyn FnMut(u64) -> Option<Vec<u8>>) -> Self {
+    pub(crate) fn new(size: u64, read_block: ReadBlock<'a>) -> Self {
         // Parsers can add 32-bit values to an offset in the file without overflow.
         let size = size.min(1 << 62);
-        Self { size, incomplete: false, read_block, blocks: BTreeMap::new(), steps_left: STEPS_MAX }
+        Self {
+            size,
+            incomplete: false,
+            is_for_playback: false,
+            read_block,
+            blocks_left: BLOCKS_MAX,
+            blocks: BTreeMap::new(),
+            steps_left: STEPS_MAX,
+        }
+    }
+
+    pub(crate) fn for_playback(size: u64, read_block: ReadBlock<'a>) -> Self {
+        let (blocks_left, steps_left) = (PLAYBACK_BLOCKS_MAX, PLAYBACK_STEPS_MAX);
+        Self { is_for_playback: true, blocks_left, steps_left, ..Self::new(size, read_block) }
+    }
+
+    /// Whether no read has failed.
+    pub(crate) fn is_readable(&self) -> bool {
+        self.steps_left > 0
+    }
+
+    /// Counts work that needs no reads.
+    pub(crate) fn spend(&mut self, steps: usize) -> Option<()> {
+        self.steps_left = self.steps_left.saturating_sub(steps);
+        self.is_readable().then_some(())
+    }
+
+    /// Reads all of `span`, unless it is longer than `bytes_max`.
+    pub(crate) fn read_all(&mut self, span: &Span, bytes_max: usize) -> Option<Vec<u8>> {
+        let length = usize::try_from(span.end.saturating_sub(span.start)).ok()?;
+        let mut bytes = Vec::with_capacity(Some(length).filter(|it| *it <= bytes_max)?);
+        for start in span.clone().step_by(READ_BYTES_MAX) {
+            bytes.extend(self.read(&(start..span.end), READ_BYTES_MAX)?);
+        }
+        Some(bytes)
     }
 
     /// Reads up to `bytes_max` from the start of `span`. After one failure, all reads fail.
@@ -65,7 +107,11 @@ impl<'a> Reader<'a> {
         while bytes.len() < length {
             let at = start + bytes.len() as u64;
             let (index, from) = (at / BLOCK, (at % BLOCK) as usize);
-            if !self.blocks.contains_key(&index) && self.blocks.len() < BLOCKS_MAX {
+            if !self.blocks.contains_key(&index) {
+                self.blocks_left = self.blocks_left.checked_sub(1)?;
+                if self.is_for_playback && self.blocks.len() == PLAYBACK_CACHE_BLOCKS {
+                    self.blocks.clear();
+                }
                 self.blocks.insert(index, (self.read_block)(index)?);
             }
             let to = BLOCK_BYTES.min(from + length - bytes.len());
@@ -117,6 +163,14 @@ impl<'a> Reader<'a> {
         mut visit: impl FnMut(&mut Self, u64) -> Option<()>,
     ) {
         let Some(last) = count.checked_sub(1) else { return };
+        if self.is_for_playback {
+            let samples = count.min(TRACK_SAMPLES_MAX);
+            for number in 0..samples {
+                let index = u128::from(last) * u128::from(number) / u128::from(samples - 1).max(1);
+                visit(self, index as u64);
+            }
+            return;
+        }
         let budget = (GPS_BLOCKS_MIN + self.size / FILE_BYTES_PER_GPS_BLOCK).min(GPS_BLOCKS_MAX);
         let blocks_end = self.blocks.len() + budget as usize / tracks;
         let mut gaps = VecDeque::from([0..1, last.max(1)..count, 1..last]);
@@ -137,6 +191,6 @@ impl<'a> Reader<'a> {
 
     /// Whether the limits leave room for optional reads.
     pub(crate) fn has_reserve(&self) -> bool {
-        self.blocks.len() + RESERVE_BLOCKS < BLOCKS_MAX && self.steps_left > STEPS_MAX / 4
+        self.blocks_left > RESERVE_BLOCKS && self.steps_left > STEPS_MAX / 4
     }
 }

@@ -67,6 +67,7 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         | Command::AbortUpload { .. }
         | Command::RecordView { .. }
         | Command::RecordWatch { .. }
+        | Command::Token(_)
         | Command::RemoveDisk { .. }
         | Command::ReleaseDisk { .. }
         | Command::RevokeNode { .. }
@@ -121,6 +122,9 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::LedgerMembers
         | Query::Records(_)
         | Query::Changes(_)
+        | Query::Token(_)
+        | Query::Links
+        | Query::Permissions(_)
         | Query::Search(_)
         | Query::By { .. } => &[Gateway],
     }

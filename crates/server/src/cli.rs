@@ -48,6 +48,9 @@ describes all steps.
 For a bucket, set AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
 
 const DEV_NOTES: &str = "\
+Prints `ready ADDR`, and then `console URL`. The URL signs one browser in as dev-user; `custos
+login` prints another one.
+
 The directory contains the disks (disks/0 … disks/5 with profile 4+2), ledger, node, keys, tls
 (with a certificate authority) and client.toml for `custos --config`. A restart with the same
 directory continues with its data. A missing disk is reported and not created again. With profile
@@ -119,6 +122,11 @@ pub(crate) enum Command {
     },
 }
 
+fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
+    let address = text.parse().ok().filter(|it: &SocketAddr| it.ip().is_loopback());
+    address.ok_or("must be a loopback address such as 127.0.0.1:7480")
+}
+
 #[derive(Debug, Args)]
 pub(crate) struct DevArgs {
     /// Directory of the cluster; created if it does not exist
@@ -130,6 +138,9 @@ pub(crate) struct DevArgs {
     /// Erasure profile k+m: k+m disks, of which any m can be lost [2+1, 4+2, 8+3, 10+4]
     #[arg(long, value_name = "K+M", default_value = "4+2")]
     pub(crate) profile: ErasureProfile,
+    /// Address of the console [default: 127.0.0.1:7480; a free port if --listen has another port]
+    #[arg(long, value_name = "ADDR", value_parser = loopback)]
+    pub(crate) console: Option<SocketAddr>,
     /// Serve Prometheus metrics on http://ADDR/metrics
     #[arg(long, value_name = "ADDR")]
     pub(crate) metrics: Option<SocketAddr>,

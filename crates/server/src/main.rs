@@ -14,6 +14,7 @@ mod cli;
 mod clock;
 mod config;
 mod connections;
+mod console;
 mod data_dir;
 mod dev;
 mod durable_file;
@@ -100,8 +101,7 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
     match command {
         Command::Dev(args) => {
             let data_dir = DataDir::lock(&args.data, ForeignFiles::Reject)?;
-            let config =
-                dev::configuration(data_dir.path(), args.listen, args.metrics, args.profile);
+            let config = dev::configuration(data_dir.path(), &args);
             let log = LogOptions { format: args.log_format, ..LogOptions::default() };
             serve(config, data_dir, Some(args.days_ahead), &log, args.otlp)
         }
@@ -178,7 +178,14 @@ fn serve(
             let signal = signals.next().await;
             tracing::info!(signal, "stopping");
         };
-        let announce = |address| print(&format!("ready {address}\n"));
+        let mut console = String::new();
+        if let Some(gateway) = server.roles.gateway.as_ref().filter(|_| days_ahead.is_some()) {
+            match dev::sign_in_link(gateway).await {
+                Ok(link) => console = format!("console {link}\n"),
+                Err(error) => tracing::warn!(%error, "cannot create a link to the console"),
+            }
+        }
+        let announce = |address| print(&format!("ready {address}\n{console}"));
         server.run(stop, announce).await.inspect_err(|error| tracing::error!(%error, "stopped"))
     });
     telemetry.finish();
@@ -200,7 +207,8 @@ async fn start(
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let raft = config.ledger.as_ref().and_then(|ledger| ledger.raft.as_ref());
     let raft = raft.map(|raft| raft.listen);
-    let mut sockets = Sockets::bind(config.listen, config.metrics_listen, raft).await?;
+    let console = config.console().map(|it| it.listen);
+    let mut sockets = Sockets::bind(config.listen, config.metrics_listen, raft, console).await?;
     if let Some(listener) = sockets.metrics.take() {
         tokio::spawn(metrics::serve(listener, page.clone()));
     }

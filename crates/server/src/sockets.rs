@@ -6,7 +6,7 @@ use tokio::net::{TcpListener, TcpSocket};
 
 use crate::ServerError;
 
-/// The ports of a process accept 2,304 connections. The rest is for its files and its own calls.
+/// The ports of a process accept 3,328 connections. The rest is for its files and its own calls.
 const OPEN_FILES_MIN: u64 = 8192;
 
 /// Raises the limit of open files to its maximum. With the usual limit of 1,024, connections could
@@ -31,6 +31,7 @@ pub(crate) struct Sockets {
     pub(crate) address: SocketAddr,
     pub(crate) metrics: Option<TcpListener>,
     pub(crate) raft: Option<TcpListener>,
+    pub(crate) console: Option<TcpListener>,
 }
 
 impl Sockets {
@@ -39,6 +40,7 @@ impl Sockets {
         api: SocketAddr,
         metrics: Option<SocketAddr>,
         raft: Option<SocketAddr>,
+        console: Option<SocketAddr>,
     ) -> Result<Self, ServerError> {
         let requested = api;
         let api = reserve(requested).map_err(|error| cannot_listen(requested, &error))?;
@@ -48,7 +50,7 @@ impl Sockets {
             None => Ok(None),
         };
         let (metrics, raft) = (optional(metrics).await?, optional(raft).await?);
-        Ok(Self { api, address, metrics, raft })
+        Ok(Self { api, address, metrics, raft, console: optional(console).await? })
     }
 }
 

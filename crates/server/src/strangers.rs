@@ -16,13 +16,15 @@ use tokio::{
 /// Connections of strangers on one port.
 const STRANGERS_MAX: usize = 256;
 /// Longest TLS handshake, or request for the metrics page.
-const TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
 /// Pause after a failed accept, which usually means that no file descriptors are left.
 const ACCEPT_RETRY_AFTER: Duration = Duration::from_millis(100);
 
 /// The connections of strangers on one port, each with a task that returns `T`.
 pub(crate) struct Strangers<T> {
     listener: TcpListener,
+    count_max: usize,
+    timeout: Duration,
     running: JoinSet<(u64, Option<T>)>,
     /// By number, in the order of their start.
     waiting: BTreeMap<u64, (IpAddr, AbortHandle)>,
@@ -31,7 +33,18 @@ pub(crate) struct Strangers<T> {
 
 impl<T: Send + 'static> Strangers<T> {
     pub(crate) fn new(listener: TcpListener) -> Self {
-        Self { listener, running: JoinSet::new(), waiting: BTreeMap::new(), last: 0 }
+        Self::with_limits(listener, STRANGERS_MAX, TIMEOUT)
+    }
+
+    pub(crate) fn with_limits(listener: TcpListener, count_max: usize, timeout: Duration) -> Self {
+        Self {
+            listener,
+            count_max,
+            timeout,
+            running: JoinSet::new(),
+            waiting: BTreeMap::new(),
+            last: 0,
+        }
     }
 
     /// Runs `serve` for each new connection. Returns the next result that is ready in time.
@@ -68,16 +81,15 @@ impl<T: Send + 'static> Strangers<T> {
 
     /// Starts a task. Aborts another one if there are too many.
     fn start(&mut self, address: IpAddr, task: impl Future<Output = T> + Send + 'static) {
-        if self.waiting.len() >= STRANGERS_MAX {
+        if self.waiting.len() >= self.count_max {
             let addresses = self.waiting.iter().map(|(number, (address, _))| (*number, *address));
             if let Some((_, oldest)) = to_abort(addresses).and_then(|it| self.waiting.remove(&it)) {
                 oldest.abort();
             }
         }
         self.last += 1;
-        let number = self.last;
-        let running =
-            self.running.spawn(async move { (number, timeout(TIMEOUT, task).await.ok()) });
+        let (number, limit) = (self.last, self.timeout);
+        let running = self.running.spawn(async move { (number, timeout(limit, task).await.ok()) });
         self.waiting.insert(number, (address, running));
     }
 }

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Interval at which the files are read. Notifications would miss the links that Kubernetes swaps.
-const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 
 type TlsError = Box<dyn Error + Send + Sync>;
 
@@ -176,6 +176,23 @@ fn server_config(tls: &PeerTls) -> Result<rustls::ServerConfig, TlsError> {
         .with_single_cert(certificates(&tls.certificate_pem)?, key)?;
     config.alpn_protocols = vec![b"h2".to_vec()];
     Ok(config)
+}
+
+/// Reads a certificate and its key for browsers, which have no certificate of their own.
+pub(crate) fn browser_acceptor(certificate: &Path, key: &Path) -> Result<TlsAcceptor, ServerError> {
+    let (chain, key_pem) = (read(certificate)?, read(key)?);
+    let config = || -> Result<_, TlsError> {
+        let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes())?;
+        let builder = rustls::ServerConfig::builder().with_no_client_auth();
+        Ok(builder.with_single_cert(certificates(&chain)?, key)?)
+    };
+    config().map(|config| Arc::new(config).into()).map_err(|error| {
+        let (certificate, key, error) =
+            (certificate.display(), key.display(), with_causes(&*error));
+        let message =
+            format!("cannot set up TLS of the console with {certificate} and {key}: {error}");
+        ServerError::new(ErrorKind::Invalid, message)
+    })
 }
 
 /// Reads the files with which this process connects to the rest of its cluster.

@@ -17,6 +17,7 @@ use tokio::net::TcpListener;
 use crate::{
     ServerError,
     config::{GatewayConfig, LedgerConfig, ServerConfig, StorageConfig},
+    console::ConsoleServer,
     data_dir::{DataDir, Identity, LEDGER_DIR, Manifest, SEARCH_DIR, Stage},
     first_placement_group, gateway_key,
     grpc::Services,
@@ -58,12 +59,24 @@ pub(crate) async fn build(
     let tls = Certificates::load(&config, deps.page.certificates.clone())?;
     let services = Services::new(config.gateway.is_some(), deps.page.calls.clone())?;
     let raft_listener = deps.sockets.raft.take();
+    let console = config.console().zip(deps.sockets.console.take());
+    let console = console.map(|(it, listener)| ConsoleServer::new(it, &config.tls, listener));
+    let console = console.transpose()?;
     let mut roles = Roles::default();
     roles.tasks.spawn(tls.clone().follow_renewals());
-    let wiring =
-        Wiring { config: &config, deps: &deps, channels: tls.channels(), tls: tls.clone() };
+    let console_url = console.as_ref().map(|it| it.url().to_owned());
+    let wiring = Wiring {
+        config: &config,
+        deps: &deps,
+        channels: tls.channels(),
+        tls: tls.clone(),
+        console_url,
+    };
     match wiring.open(identity, raft_listener, services, &mut roles).await {
         Ok((Services { router, health }, started)) => {
+            if let Some((console, gateway)) = console.zip(roles.gateway.clone()) {
+                roles.tasks.spawn(console.serve(gateway));
+            }
             let ServerDeps { sockets, data_dir, page, .. } = deps;
             let shutdown_delay = Duration::from_secs(config.shutdown_delay_seconds.into());
             Ok(Server {
@@ -90,6 +103,7 @@ struct Wiring<'a> {
     deps: &'a ServerDeps,
     channels: Channels,
     tls: Arc<Certificates>,
+    console_url: Option<String>,
 }
 
 /// The ledger and the administration of its Raft group, in this process or in others.
@@ -340,6 +354,10 @@ impl Wiring<'_> {
             metrics: metrics.clone(),
         };
         let (profile, chunk_size) = (config.profile, config.chunk_size);
-        Gateway::new(GatewayOptions { profile, chunk_size, ..GatewayOptions::default() }, deps)
+        let console_url = self.console_url.clone();
+        Gateway::new(
+            GatewayOptions { profile, chunk_size, console_url, ..Default::default() },
+            deps,
+        )
     }
 }

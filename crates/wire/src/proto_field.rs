@@ -7,7 +7,7 @@ use custos_core::{
     Blake3Hash, ChunkIndex, ChunkSize, CustodyAction, DiskGeneration, DiskId, Epoch,
     ErasureProfile, EvidenceId, LedgerMemberId, LogIndex, NodeId, NodeIdentity, PlacementGroupId,
     RejectionCode, RemovalReason, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp,
-    UploadKey,
+    TokenId, UploadKey,
     feed::Feed,
     records::{Classification, RecordKind, RecordList},
     repair::SlotSet,
@@ -236,6 +236,7 @@ text_in_proto!(
     RemovalReason,
     Feed,
     SortKey,
+    TokenId,
 );
 
 macro_rules! bytes_in_proto {
@@ -256,7 +257,9 @@ macro_rules! bytes_in_proto {
     )+};
 }
 
-bytes_in_proto!(Blake3Hash, Sha256Hash, EvidenceId, DiskId, NodeId, RunId, Salt, UploadKey);
+bytes_in_proto!(
+    Blake3Hash, Sha256Hash, EvidenceId, DiskId, NodeId, RunId, Salt, TokenId, UploadKey
+);
 
 impl<const N: usize> ProtoField<Vec<u8>> for [u8; N] {
     fn to_proto(&self) -> Vec<u8> {

@@ -28,6 +28,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-client",
         "custos-backup",
     ],
+    &["custos-console"],
     &["custos-server", "custos-cli", "custos-xtask"],
 ];
 

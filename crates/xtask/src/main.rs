@@ -24,7 +24,6 @@ mod verify;
 mod workspace;
 
 use std::ffi::OsString;
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
@@ -34,11 +33,14 @@ use crate::workspace::Workspace;
 const HELP: &str = "\
 cargo xtask COMMAND
 
-  demo [FILE…]      Build Custos and demonstrate it with real camera footage, or with FILE…
+  demo [--open] [FILE…]
+                    Build Custos and demonstrate it with real camera footage, or with FILE…;
+                    --open keeps the console running at the end
   test [FILTER…]    Run setup and verify, as CI does; with FILTER, only the tests whose names
                     contain it
   test --long [FILTER…]
-                    Run the repair, chaos, deployment, feed and parser tests in full size (two hours)
+                    Run the repair, chaos, deployment, feed, parser and player tests in full size
+                    (two hours)
   verify            Run all checks and tests
   fix               Format the code and apply the automatic fixes of clippy
   setup             Install the system packages that the build needs
@@ -74,7 +76,7 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
     match command.to_str().unwrap_or_default() {
         "demo" => {
             setup::run()?;
-            demo::run(&workspace, arguments.into_iter().map(PathBuf::from).collect())
+            demo::run(&workspace, &arguments)
         }
         "test" => {
             setup::run()?;

@@ -56,6 +56,10 @@ const NEEDS: [Need; 5] = [
 const DEPLOYMENT_PACKAGES: &str = "busybox-static containerd containernetworking-plugins curl dbus \
     e2fsprogs jq nftables podman procps prometheus runc systemd";
 
+const BROWSER_PACKAGES: &str = "chromium curl ffmpeg fonts-noto-cjk";
+/// For the long form of the test of formats.
+const PLAYER_PACKAGES: &str = "firefox-esr vlc-bin vlc-plugin-base";
+
 /// How packages can be installed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Installer {
@@ -138,13 +142,7 @@ pub(crate) fn run() -> Result<()> {
 /// # Errors
 /// The installation fails.
 pub(crate) fn for_deployment_tests() -> Result<bool> {
-    let mut query = Command::new("dpkg-query");
-    query
-        .args(["--show", "--showformat=${db:Status-Status} "])
-        .args(DEPLOYMENT_PACKAGES.split(' '));
-    if process::stdout_of(&mut query)
-        .is_ok_and(|it| it.split_whitespace().all(|it| it == "installed"))
-    {
+    if are_installed(DEPLOYMENT_PACKAGES) {
         return Ok(true);
     }
     // With a running systemd, the installation would start Prometheus and containerd.
@@ -156,6 +154,31 @@ pub(crate) fn for_deployment_tests() -> Result<bool> {
     }
     install_packages(Installer::Root, DEPLOYMENT_PACKAGES.split(' '))?;
     Ok(true)
+}
+
+/// Installs the packages of the tests of the console, and with `is_long` further players. Returns
+/// whether all are installed.
+///
+/// # Errors
+/// The installation fails.
+pub(crate) fn for_browser_tests(is_long: bool) -> Result<bool> {
+    let packages = format!("{BROWSER_PACKAGES} {}", if is_long { PLAYER_PACKAGES } else { "" });
+    if are_installed(&packages) {
+        return Ok(true);
+    }
+    let installer = Installer::detect();
+    if installer.apt_get().is_none() {
+        console::say(&format!("the tests of the console need these packages: {packages}"));
+        return Ok(false);
+    }
+    install_packages(installer, packages.split_whitespace())?;
+    Ok(true)
+}
+
+fn are_installed(packages: &str) -> bool {
+    let mut query = Command::new("dpkg-query");
+    query.args(["--show", "--showformat=${db:Status-Status} "]).args(packages.split_whitespace());
+    process::stdout_of(&mut query).is_ok_and(|it| it.split_whitespace().all(|it| it == "installed"))
 }
 
 fn install_packages<'a>(

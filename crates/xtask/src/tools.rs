@@ -1,5 +1,5 @@
 //! Tools from package registries that some checks need: `buf` for the protobuf schema, Python
-//! packages, and Kubernetes. They are installed below the target directory.
+//! packages, drivers of browsers, and Kubernetes. They are installed below the target directory.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -10,6 +10,8 @@ use crate::workspace::Workspace;
 use crate::{console, process, setup};
 
 const BUF: &str = "@bufbuild/buf@1.76.0";
+const BROWSER_DRIVERS: [&str; 3] =
+    ["playwright-core@1.66.1", "puppeteer-core@24.43.1", "axe-core@4.14.1"];
 const PYTHON_PACKAGES: [&str; 7] = [
     "grpcio",
     "grpcio-tools",
@@ -38,6 +40,29 @@ pub(crate) fn buf(workspace: &Workspace) -> Result<Option<PathBuf>> {
         }
     }
     Ok(Some(programs))
+}
+
+/// Returns the directory with the Node.js modules that drive browsers, or `None` if they or the
+/// browsers cannot be installed.
+///
+/// # Errors
+/// In CI, if an installation fails.
+pub(crate) fn browser(workspace: &Workspace, is_long: bool) -> Result<Option<PathBuf>> {
+    if !setup::for_browser_tests(is_long)? {
+        return Ok(None);
+    }
+    let directory = workspace.tools().join("browser");
+    let complete = directory.join("complete");
+    if std::fs::read_to_string(&complete).ok() != Some(BROWSER_DRIVERS.join(" ")) {
+        std::fs::create_dir_all(&directory)?;
+        let mut npm = Command::new("npm");
+        npm.args(["install", "--silent", "--no-fund", "--no-audit", "--prefix"]);
+        if !installed("Playwright", npm.arg(&directory).args(BROWSER_DRIVERS))? {
+            return Ok(None);
+        }
+        std::fs::write(complete, BROWSER_DRIVERS.join(" "))?;
+    }
+    Ok(Some(directory))
 }
 
 /// Returns the directory of a `python` with the packages, or `None` if they cannot be installed.

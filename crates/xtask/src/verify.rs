@@ -62,7 +62,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<()> {
         doc.args(["doc", "--workspace", "--no-deps", "--quiet"]).env("RUSTDOCFLAGS", "-D warnings");
         show_and_run(&mut doc)
     })?;
-    steps.step("demo", || demo::run(workspace, Vec::new()))?;
+    steps.step("demo", || demo::run(workspace, &[]))?;
     steps.print();
     console::say("\nAll checks passed.");
     Ok(())
@@ -101,7 +101,10 @@ pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Res
         "search",
         "--test",
         "media",
+        "--test",
+        "console",
     ]);
+    tools::browser(workspace, true)?;
     with_environment(&mut tests, workspace, &footage::ready(workspace)?)?;
     tests.args(["--", "--nocapture", "--test-threads=1"]).args(filters);
     tests.env(BINARIES_VARIABLE, workspace.binaries.with_file_name("release"));
@@ -143,6 +146,9 @@ fn with_environment<'a>(
     // The test of `docs/api.md` is skipped without these tools.
     if let (Some(python), Some(buf)) = (tools::python(workspace)?, tools::buf(workspace)?) {
         command.env("CUSTOS_PYTHON_DIR", python).env("CUSTOS_BUF_DIR", buf);
+    }
+    if let Some(browser) = tools::browser(workspace, false)? {
+        command.env("CUSTOS_BROWSER_DIR", browser);
     }
     if let Some(kubernetes) = tools::kubernetes(workspace)? {
         command.env("CUSTOS_KUBERNETES_DIR", kubernetes);

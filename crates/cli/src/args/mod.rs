@@ -11,6 +11,7 @@ mod find;
 mod get;
 mod import;
 mod ledger;
+mod link;
 mod log;
 mod ls;
 mod node;
@@ -36,6 +37,7 @@ pub(crate) use find::{FindArgs, WatchArgs};
 pub(crate) use get::GetArgs;
 pub(crate) use import::ImportArgs;
 pub(crate) use ledger::LedgerCommand;
+pub(crate) use link::{LOGIN_HELP, LinkCommand, LinkCreateArgs};
 pub(crate) use log::{LogCommand, LogProveArgs, LogShowArgs};
 pub(crate) use ls::LsArgs;
 pub(crate) use node::NodeCommand;
@@ -56,6 +58,7 @@ Examples:
   custos case show C-2026-17
   custos find \"South Gate\" --officer 110421 --since yesterday
   custos tasks
+  custos login
   custos get 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 -o copy.mp4
   custos log show 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20
   custos cluster status
@@ -134,6 +137,15 @@ pub(crate) enum Command {
         #[arg(value_name = "ID")]
         evidence_id: EvidenceId,
     },
+    /// Print a link that signs one browser in to the console
+    #[command(after_help = LOGIN_HELP)]
+    Login,
+    /// End your sessions of the console in all browsers
+    #[command(after_help = LOGIN_HELP)]
+    Logout,
+    /// Create, list and revoke links with which players stream evidence
+    #[command(subcommand)]
+    Link(LinkCommand),
     /// Read and prove the custody log
     #[command(subcommand)]
     Log(LogCommand),

@@ -2,9 +2,6 @@ use custos_core::{ClusterStatus, DiskId, DiskState, DiskStatus, NodeStatus};
 
 use crate::args::{DiskName, ID_DIGITS_MIN};
 
-/// Digits of an ID that are shown if they are unique.
-const ID_DIGITS_SHOWN: usize = 8;
-
 /// A name that does not identify one node, disk or ledger node.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NameError {
@@ -25,16 +22,7 @@ pub(crate) struct Directory<'a> {
 
 impl<'a> Directory<'a> {
     pub(crate) fn new(status: &'a ClusterStatus) -> Self {
-        let mut ids: Vec<String> = status.disks().map(|(_, disk)| disk.id.to_string()).collect();
-        ids.extend(status.nodes.iter().map(|node| node.id.to_string()));
-        ids.sort_unstable();
-        // Copies of a disk have the same ID on another node.
-        ids.dedup();
-        let common_prefix = |pair: &[String]| {
-            pair[0].bytes().zip(pair[1].bytes()).take_while(|(one, other)| one == other).count()
-        };
-        let longest = ids.windows(2).map(common_prefix).max().unwrap_or(0);
-        Self { status, id_digits: ID_DIGITS_SHOWN.max(longest + 1) }
+        Self { status, id_digits: status.id_digits() }
     }
 
     /// Returns the shortest prefix of an ID that is unique in the cluster.
@@ -42,11 +30,6 @@ impl<'a> Directory<'a> {
         let mut text = id.to_string();
         text.truncate(self.id_digits);
         text
-    }
-
-    /// Returns the label of a disk for messages: `store-1/disk 2 (0a1b2c3d)`.
-    pub(crate) fn disk_label(&self, node: &NodeStatus, disk: &DiskStatus) -> String {
-        format!("{} ({})", path_of(node, disk), self.short(disk.id))
     }
 
     /// Finds a disk.

@@ -1,12 +1,9 @@
 use custos_core::{
-    ClusterStatus, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus, ScrubStatus,
+    ClusterStatus, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus, ScrubStatus, text,
 };
 
 use super::Directory;
-use crate::{
-    table::{OrDash, Row, left, right},
-    units,
-};
+use crate::table::{OrDash, Row, left, right};
 
 /// Returns a row for each node.
 pub(crate) fn node_rows(status: &ClusterStatus) -> Vec<Row> {
@@ -52,18 +49,18 @@ pub(crate) fn disk_rows<'a>(
             if status.repair.draining_disks.contains(&disk.id) { "draining, " } else { "" };
         // A bucket has no capacity.
         let capacity = |report: &DiskReport, bytes: u64| {
-            (report.total_bytes > 0).then(|| units::size(bytes)).or_dash()
+            (report.total_bytes > 0).then(|| text::size(bytes)).or_dash()
         };
         vec![
             left("DISK", format!("{}/{}", node.name, disk.name)),
             left("ID", directory.short(disk.id)),
             left("KIND", shown(&|report| report.kind.or_dash())),
             right("SLOTS", disk.slots),
-            right("SHARDS", shown(&|report| units::grouped(report.shards))),
-            right("DATA", shown(&|report| units::size(report.payload_bytes))),
+            right("SHARDS", shown(&|report| text::grouped(report.shards))),
+            right("DATA", shown(&|report| text::size(report.payload_bytes))),
             right("FREE", shown(&|report| capacity(report, report.free_bytes))),
             right("TOTAL", shown(&|report| capacity(report, report.total_bytes))),
-            right("ERRORS", shown(&|report| units::grouped(report.io_errors))),
+            right("ERRORS", shown(&|report| text::grouped(report.io_errors))),
             left("STATE", format!("{draining}{}", state_of(node, disk))),
         ]
     };
@@ -107,11 +104,11 @@ pub(crate) fn scrub_rows(status: &ClusterStatus) -> Vec<Row> {
             left("ID", directory.short(disk.id)),
             left("STATE", state),
             right("DONE", shown(&done)),
-            right("SHARDS", shown(&|scrub| units::grouped(scrub.shards_checked))),
-            right("DATA", shown(&|scrub| units::size(scrub.bytes_checked))),
-            right("DAMAGED", shown(&|scrub| units::grouped(scrub.damaged))),
-            right("TOTAL", shown(&|scrub| units::grouped(scrub.damaged_total))),
-            right("RATE", shown(&|scrub| format!("{}/s", units::size(scrub.bytes_per_second)))),
+            right("SHARDS", shown(&|scrub| text::grouped(scrub.shards_checked))),
+            right("DATA", shown(&|scrub| text::size(scrub.bytes_checked))),
+            right("DAMAGED", shown(&|scrub| text::grouped(scrub.damaged))),
+            right("TOTAL", shown(&|scrub| text::grouped(scrub.damaged_total))),
+            right("RATE", shown(&|scrub| format!("{}/s", text::size(scrub.bytes_per_second)))),
             right("PERIOD", shown(&|scrub| format!("{} d", scrub.period_days))),
             left("PASS STARTED", shown(&|scrub| scrub.pass_started.or_dash())),
             left("LAST PASS ENDED", shown(&|scrub| scrub.pass_ended.or_dash())),

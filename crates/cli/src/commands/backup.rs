@@ -2,7 +2,7 @@ use std::num::NonZeroUsize;
 
 use custos_backup::{BackupError, BackupManifest, Intake, ManifestFile, Pruned, Repository};
 use custos_client::{BackupHead, BackupPart, ClientError};
-use custos_core::{Checkpoint, ErrorKind, Timestamp};
+use custos_core::{Checkpoint, ErrorKind, Timestamp, text};
 use data_encoding::HEXLOWER;
 use serde::Serialize;
 use serde_json::json;
@@ -12,7 +12,7 @@ use crate::{
     args::{BackupArgs, BackupCommand},
     error::{CliError, Result},
     output::Console,
-    printable, units,
+    printable,
 };
 
 /// Attempts to make a backup if the connection breaks or a stored file is damaged.
@@ -120,17 +120,17 @@ async fn make(
         format!("backup {name} of {origin} in {}", repository.location()),
         format!(
             "{} with {}, of which {} with {} were transferred; custody log of {} entries",
-            units::count(manifest.files.len() as u64, "file", "files"),
-            units::size(manifest.bytes()),
-            units::grouped(sent.files),
-            units::size(sent.bytes),
-            units::grouped(manifest.custody.size),
+            text::count(manifest.files.len() as u64, "file", "files"),
+            text::size(manifest.bytes()),
+            text::grouped(sent.files),
+            text::size(sent.bytes),
+            text::grouped(manifest.custody.size),
         ),
         "a restore needs the ledger's backup key file; keep a copy at another site".to_owned(),
     ];
     if !pruned.backups.is_empty() || pruned.files > 0 {
-        let backups = units::count(pruned.backups.len() as u64, "older backup", "older backups");
-        lines.push(format!("removed {backups}, {} of files", units::size(pruned.bytes)));
+        let backups = text::count(pruned.backups.len() as u64, "older backup", "older backups");
+        lines.push(format!("removed {backups}, {} of files", text::size(pruned.bytes)));
     }
     session.console.print(&object, lines)
 }
@@ -237,8 +237,8 @@ async fn ls(from: &str, console: &Console) -> Result<()> {
             Ok(manifest) => format!(
                 "{name}  {}  {}  custody log of {} entries",
                 printable::line(&manifest.custody.origin),
-                units::size(manifest.bytes()),
-                units::grouped(manifest.custody.size),
+                text::size(manifest.bytes()),
+                text::grouped(manifest.custody.size),
             ),
             Err(damage) => format!("{name}  {}", printable::line(&damage.to_string())),
         };
@@ -273,8 +273,8 @@ async fn verify(from: &str, only: Option<&str>, console: &Console) -> Result<()>
         });
         let lines = match manifest {
             Some(manifest) if backup.damage.is_empty() => {
-                let files = units::count(manifest.files.len() as u64, "file", "files");
-                vec![format!("{name}: intact, {files} with {}", units::size(manifest.bytes()))]
+                let files = text::count(manifest.files.len() as u64, "file", "files");
+                vec![format!("{name}: intact, {files} with {}", text::size(manifest.bytes()))]
             }
             _ => {
                 let damage = backup.damage.iter();

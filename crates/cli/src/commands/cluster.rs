@@ -3,7 +3,9 @@ use std::num::NonZeroU32;
 use custos_core::{
     ClusterStatus, ErasureProfile, FailureDomain,
     continuity::Length,
+    health::{HealthIssue, Severity},
     records::{ClockState, ConfirmClock},
+    text,
 };
 use custos_wire::{ProtoField, v1::CreatePlacementGroupsRequest};
 use serde_json::json;
@@ -11,11 +13,10 @@ use serde_json::json;
 use super::{Session, ledger, repair};
 use crate::{
     args::{ClockCommand, ClusterCommand, PlacementGroupsCommand},
-    cluster::{HealthIssue, Severity, disk_rows, ledger_rows, node_rows},
+    cluster::{disk_rows, ledger_rows, node_rows},
     error::Result,
     printable,
     table::{self, Fields, OrDash, joined},
-    units,
 };
 
 pub(super) async fn run(session: &Session<'_>, command: ClusterCommand) -> Result<()> {
@@ -80,7 +81,7 @@ async fn create_placement_groups(
         "epoch": epoch,
         "skipped_disks": response.skipped_disks,
     });
-    let count = units::count(created.into(), "placement group", "placement groups");
+    let count = text::count(created.into(), "placement group", "placement groups");
     let line = match failure_domain {
         Some(domain) => {
             format!("created {count} of {profile}, one slot per {domain}, epoch {epoch}")
@@ -151,14 +152,14 @@ fn summary(status: &ClusterStatus) -> Fields {
     let shards = reports().map(|report| report.shards).fold(0, u64::saturating_add);
     let bytes = reports().map(|report| report.payload_bytes).fold(0, u64::saturating_add);
     let groups = status.placement_groups.iter().map(|group| {
-        let count = units::grouped(group.count.into());
+        let count = text::grouped(group.count.into());
         format!("{count} of {}, one slot per {}", group.erasure_profile, group.failure_domain)
     });
     let groups = Some(joined(groups, "\n")).filter(|_| !status.placement_groups.is_empty());
     vec![
         ("cluster", format!("{}, epoch {}, {}", status.origin, status.epoch, status.clock.time)),
         ("placement groups", groups.unwrap_or_else(|| "none".to_owned())),
-        ("shards", format!("{} with {}", units::grouped(shards), units::size(bytes))),
+        ("shards", format!("{} with {}", text::grouped(shards), text::size(bytes))),
         ("redundancy", repair::redundancy(&status.repair).join("\n")),
         ("moves", repair::moves_text(&status.repair)),
     ]

@@ -1,4 +1,4 @@
-use custos_core::{DiskId, DiskStatus, NodeStatus};
+use custos_core::{DiskId, DiskStatus, NodeStatus, text};
 use custos_wire::v1::{
     AddDiskRequest, DecommissionDiskRequest, DetachDiskRequest, DrainDiskRequest,
     ReleaseDiskRequest,
@@ -12,7 +12,6 @@ use crate::{
     cluster::{Directory, disk_rows},
     error::{CliError, Result},
     table::{left, right},
-    units,
 };
 
 /// Output of `disk ls` for a disk.
@@ -69,7 +68,7 @@ pub(super) async fn run(session: &Session<'_>, command: DiskCommand) -> Result<(
             let items = session.client.list_quarantined_items(id, limit).await?;
             let rows = items.iter().map(|item| {
                 vec![
-                    right("SIZE", units::size(item.len)),
+                    right("SIZE", text::size(item.len)),
                     left("LOCATION", &item.location),
                     left("REASON", &item.reason),
                 ]

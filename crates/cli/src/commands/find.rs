@@ -6,6 +6,7 @@ use custos_core::{
     continuity::Finding,
     records::Record,
     search::{SearchFilter, SearchResult},
+    text,
 };
 use custos_wire::{ProtoField, v1::SearchEvidenceRequest};
 use futures::{StreamExt, TryStreamExt};
@@ -18,7 +19,6 @@ use crate::{
     error::Result,
     json::EvidenceObject,
     table::{OrDash, Row, joined, left},
-    units,
 };
 
 #[derive(Serialize)]
@@ -53,7 +53,7 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
     let shown = session.list(pages, limit, &if_empty, row, object).await?;
     if limit == Some(shown) && total.get() != Some(shown) {
         let more = total.get().map_or("there can be more".to_owned(), |it| {
-            format!("{} items match", units::grouped(it))
+            format!("{} items match", text::grouped(it))
         });
         session.console.progress().note(&format!("{more}; add filters, --limit or --all"));
     }

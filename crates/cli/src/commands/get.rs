@@ -7,7 +7,7 @@ use std::{
 };
 
 use custos_client::{StreamOptions, VerifiedStream};
-use custos_core::{Descriptor, EvidenceKind, records::GrantScope};
+use custos_core::{Descriptor, EvidenceKind, records::GrantScope, text};
 use serde_json::json;
 use tokio::io::AsyncWriteExt;
 
@@ -16,7 +16,7 @@ use crate::{
     args::GetArgs,
     error::{CliError, Result},
     output_file::{Existing, OutputFile},
-    printable, units,
+    printable,
 };
 
 /// Downloads evidence to a file or standard output.
@@ -50,7 +50,7 @@ async fn to_file(session: &Session<'_>, args: &GetArgs, path: &Path) -> Result<(
     file.sync_all().await.map_err(write_error)?;
     output.publish()?;
     let Range { start, end } = stream.range();
-    let (size, entry) = (units::exact_size(end - start), stream.log_index());
+    let (size, entry) = (text::exact_size(end - start), stream.log_index());
     let shown_path = printable::line(&path.display().to_string());
     let object = json!({
         "evidence_id": args.evidence_id,

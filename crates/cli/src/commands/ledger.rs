@@ -1,4 +1,4 @@
-use custos_core::{LedgerMemberId, LedgerMemberStatus};
+use custos_core::{LedgerMemberId, LedgerMemberStatus, health::entries_behind};
 use custos_wire::v1::{RemoveLedgerMemberRequest, TransferLeadershipRequest};
 use serde::Serialize;
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 use super::{Session, unconfirmed_lines};
 use crate::{
     args::LedgerCommand,
-    cluster::{entries_behind, find_member, ledger_rows},
+    cluster::{find_member, ledger_rows},
     error::{CliError, Result},
 };
 

@@ -1,4 +1,4 @@
-use custos_core::{EvidenceSummary, records::Record};
+use custos_core::{EvidenceSummary, records::Record, text};
 use custos_wire::v1::ListEvidenceRequest;
 
 use super::{Session, session::page_size};
@@ -7,7 +7,6 @@ use crate::{
     error::Result,
     json::EvidenceObject,
     table::{OrDash, Row, joined, left, right},
-    units,
 };
 
 /// Lists evidence.
@@ -31,7 +30,7 @@ fn row(evidence: &EvidenceSummary, is_long: bool) -> Row {
         Some(Record::Evidence(it)) => (&it.case, it.stage),
         _ => (&descriptor.case, descriptor.stage),
     };
-    let size = if evidence.size == 0 { "(empty)".to_owned() } else { units::size(evidence.size) };
+    let size = if evidence.size == 0 { "(empty)".to_owned() } else { text::size(evidence.size) };
     let mut row = vec![
         left("EVIDENCE", evidence.evidence_id),
         left("SEALED AT", evidence.sealed_at),

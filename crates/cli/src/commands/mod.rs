@@ -7,6 +7,7 @@ mod find;
 mod get;
 mod import;
 mod ledger;
+mod link;
 mod log;
 mod ls;
 mod node;
@@ -47,6 +48,9 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Find(args) => find::run(&connect()?, *args).await,
         Command::Watch(args) => watch::run(&connect()?, args).await,
         Command::Show { evidence_id } => show::run(&connect()?, evidence_id).await,
+        Command::Login => link::login(&connect()?).await,
+        Command::Logout => link::logout(&connect()?).await,
+        Command::Link(command) => link::run(&connect()?, command).await,
         Command::Log(command) => log::run(&connect()?, command).await,
         Command::Records(command) => records::run(&connect()?, command).await,
         Command::Cluster(command) => cluster::run(&connect()?, command).await,

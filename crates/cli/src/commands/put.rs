@@ -5,7 +5,7 @@ use std::{
 };
 
 use custos_client::{ClientError, PutEvent, PutOptions, PutReport, random_upload_key};
-use custos_core::{ErrorKind, Receipt};
+use custos_core::{ErrorKind, Receipt, text};
 use futures::{StreamExt, stream};
 use serde::Serialize;
 use tokio::time::timeout;
@@ -18,7 +18,7 @@ use crate::{
     output::Console,
     printable,
     progress::Transfer,
-    table, units,
+    table,
 };
 
 /// Longest wait for the metadata of sealed evidence. Its receipt must not be delayed longer.
@@ -189,7 +189,7 @@ fn show(transfer: &Transfer, event: PutEvent) {
                 ErrorKind::Unknown => "unknown outcome",
                 _ => "unavailable",
             };
-            let pause = units::seconds(pause);
+            let pause = text::seconds(pause);
             transfer.wait(&format!("{what}: {error}; retrying in {pause}"));
         }
     }
@@ -211,7 +211,7 @@ fn lines(file: &str, report: &PutReport, unassigned: Option<bool>) -> Vec<String
     let receipt = &report.receipt;
     let mut fields = vec![
         ("  evidence", receipt.evidence_id.to_string()),
-        ("  size", units::exact_size(receipt.size)),
+        ("  size", text::exact_size(receipt.size)),
         ("  blake3", receipt.blake3.to_string()),
         ("  sha256", receipt.sha256.to_string()),
         ("  sealed", format!("{}, custody entry {}", receipt.sealed_at, receipt.log_index)),
@@ -227,7 +227,7 @@ fn lines(file: &str, report: &PutReport, unassigned: Option<bool>) -> Vec<String
         let note = "this file was uploaded before; use --again to create new evidence";
         fields.push(("  note", note.to_owned()));
     } else if report.resumed_from > 0 {
-        fields.push(("  resumed", format!("from byte {}", units::grouped(report.resumed_from))));
+        fields.push(("  resumed", format!("from byte {}", text::grouped(report.resumed_from))));
     }
     let mut lines = vec![printable::line(file)];
     lines.extend(table::fields(&fields));

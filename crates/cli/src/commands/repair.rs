@@ -4,6 +4,7 @@ use custos_client::ClientError;
 use custos_core::{
     ClusterStatus,
     repair::{RepairSettings, RepairStatus},
+    text,
 };
 use custos_wire::{ProtoField, v1::UpdateRepairSettingsRequest};
 use serde_json::json;
@@ -14,7 +15,6 @@ use crate::{
     error::{CliError, Result},
     printable,
     table::{self, left, right},
-    units,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -71,7 +71,7 @@ pub(super) async fn follow_drain(
             .then(|| match slots {
 0 => format!("{what} keeps {shards} shards until other disks confirm them; if they never do, as after \
                  a failed upload, `custos disk detach` abandons them"),
-_ => format!("{what} has {}", units::count(slots.into(), "slot", "slots")),
+_ => format!("{what} has {}", text::count(slots.into(), "slot", "slots")),
 })
     };
     session.console.set_consequence("the drain continues");
@@ -122,8 +122,8 @@ async fn wait_while(
 /// Describes what is missing, worst first.
 pub(super) fn redundancy(status: &RepairStatus) -> Vec<String> {
     let degraded = status.degraded.iter().map(|it| {
-        let chunks = units::count(it.chunks, "chunk lacks", "chunks lack");
-        let shards = units::count(it.missing_shards as u64, "shard", "shards");
+        let chunks = text::count(it.chunks, "chunk lacks", "chunks lack");
+        let shards = text::count(it.missing_shards as u64, "shard", "shards");
         format!("{chunks} {shards} ({} tolerated)", it.parity_shards)
     });
     let others = [
@@ -132,7 +132,7 @@ pub(super) fn redundancy(status: &RepairStatus) -> Vec<String> {
         (status.absent_disks.len() as u64, "absent disk", "absent disks"),
     ];
     let others = others.into_iter().filter(|(count, ..)| *count > 0);
-    let others = others.map(|(count, one, many)| units::count(count, one, many));
+    let others = others.map(|(count, one, many)| text::count(count, one, many));
     degraded.chain(others).chain(status.fully_redundant.then(|| "full".to_owned())).collect()
 }
 
@@ -142,16 +142,16 @@ pub(super) fn moves_text(status: &RepairStatus) -> String {
     }
     let progress = match status.estimated_end {
         _ if status.settings.paused => ", paused".to_owned(),
-        Some(end) => format!(", at {}/s until about {end}", units::size(status.bytes_per_second)),
+        Some(end) => format!(", at {}/s until about {end}", text::size(status.bytes_per_second)),
         None => String::new(),
     };
-    let slots = units::count(status.remaining_moves, "slot", "slots");
-    format!("{slots} with {} left{progress}", units::size(status.remaining_bytes))
+    let slots = text::count(status.remaining_moves, "slot", "slots");
+    format!("{slots} with {} left{progress}", text::size(status.remaining_bytes))
 }
 
 fn settings_text(settings: RepairSettings) -> String {
     let state = if settings.paused { "paused" } else { "on" };
-    let rate = units::size(settings.bytes_per_second);
+    let rate = text::size(settings.bytes_per_second);
     let delay = match settings.delay_seconds {
         seconds @ 1.. if seconds % 60 == 0 => format!("{}m", seconds / 60),
         seconds => format!("{seconds}s"),
@@ -184,7 +184,7 @@ fn lines(status: &RepairStatus) -> Vec<String> {
             right("SLOT", it.slot),
             left("FROM", &it.source),
             left("TO", &it.destination),
-            right("SIZE", units::size(it.size)),
+            right("SIZE", text::size(it.size)),
             left("REASON", it.reason),
             left("STATE", if it.copied { "copied" } else { "copying" }),
         ]

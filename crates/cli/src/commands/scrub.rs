@@ -1,4 +1,4 @@
-use custos_core::{DiskState, ScrubStatus};
+use custos_core::{DiskState, ScrubStatus, text};
 use custos_wire::v1::UpdateScrubSettingsRequest;
 use serde_json::json;
 
@@ -8,7 +8,6 @@ use crate::{
     cluster::scrub_rows,
     error::{CliError, Result},
     output::OutputFormat,
-    units,
 };
 
 pub(super) async fn run(session: &Session<'_>, command: ScrubCommand) -> Result<()> {
@@ -49,7 +48,7 @@ async fn status(session: &Session<'_>) -> Result<()> {
     });
     session.console.list(objects, scrub_rows(&status), "no disk is in service")?;
     if status.damaged_shards > 0 && session.console.format() == OutputFormat::Human {
-        let count = units::count(status.damaged_shards, "damaged shard", "damaged shards");
+        let count = text::count(status.damaged_shards, "damaged shard", "damaged shards");
         session.console.lines([String::new(), format!("{count}: `custos damage ls`")])?;
     }
     Ok(())
@@ -69,7 +68,7 @@ async fn update(
     if disks == 0 {
         return Err(CliError::NoDiskReachable);
     }
-    let count = units::count(disks.into(), "disk", "disks");
+    let count = text::count(disks.into(), "disk", "disks");
     let line = format!("changed the scrub of {count}");
     session.console.print(&json!({"disk": disk, "disks": disks}), [line])
 }

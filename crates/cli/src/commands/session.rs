@@ -91,6 +91,13 @@ impl<'a> Session<'a> {
         }
         Ok(printed)
     }
+
+    /// Adds a remark to a result, unless the output is JSON.
+    pub(super) fn note(&self, text: &str) {
+        if self.console.format() == OutputFormat::Human {
+            self.console.progress().note(text);
+        }
+    }
 }
 
 /// Returns the page size for a list of at most `limit` items.

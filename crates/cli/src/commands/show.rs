@@ -4,6 +4,7 @@ use custos_core::{
     media::MediaInfo,
     records::Classification,
     search::SearchFilter,
+    text,
 };
 use futures::TryStreamExt;
 use serde::Serialize;
@@ -14,7 +15,6 @@ use crate::{
     json::EvidenceObject,
     records,
     table::{self, Fields, OrDash, joined},
-    units,
 };
 
 #[derive(Serialize)]
@@ -79,12 +79,12 @@ fn fields(evidence: &EvidenceSummary) -> Fields {
         (Some(recording), Some(number)) => format!("{recording}, segment {number}"),
         (recording, _) => recording.or_dash(),
     };
-    let notice = descriptor.notice_at_ms.map(units::grouped);
+    let notice = descriptor.notice_at_ms.map(text::grouped);
     let notice = notice.map(|ms| format!("{ms} ms after the start of the capture"));
     let mut fields = vec![
         ("evidence", evidence.evidence_id.to_string()),
         ("kind", descriptor.kind.to_string()),
-        ("size", units::exact_size(evidence.size)),
+        ("size", text::exact_size(evidence.size)),
         ("blake3", evidence.blake3.to_string()),
         ("sha256", evidence.sha256.to_string()),
         ("case", descriptor.case.or_dash()),
@@ -133,7 +133,7 @@ fn fields(evidence: &EvidenceSummary) -> Fields {
 fn clocks(descriptor: &Descriptor) -> String {
     let device = descriptor.device_ahead_ms.map(|ms| {
         let side = if ms < 0 { "behind" } else { "ahead" };
-        format!("device {} ms {side}", units::grouped(ms.unsigned_abs()))
+        format!("device {} ms {side}", text::grouped(ms.unsigned_abs()))
     });
     let station = descriptor.station_at.map(|time| format!("station at {time}"));
     joined(device.into_iter().chain(station), ", ")

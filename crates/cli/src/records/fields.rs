@@ -1,3 +1,4 @@
+use custos_core::media::Position;
 use custos_core::records::{
     Attribution, Case, Disposition, EvidenceMetadata, ExternalParty, Grant, Hold, Record,
     RecordsPolicy, Revision,
@@ -36,6 +37,7 @@ pub(crate) fn fields(revision: &Revision) -> Fields {
         Record::Note(it) => vec![
             ("note", it.id.clone()),
             ("author", it.author.clone()),
+            ("at", it.position_ms.map(Position).or_dash()),
             ("supersedes", it.supersedes.or_dash()),
             ("text", it.text.clone()),
         ],
@@ -132,6 +134,7 @@ fn grant(grant: &Grant) -> Fields {
         ("unit", grant.org_unit.or_dash()),
         ("applied", by(&grant.applied)),
         ("response due", grant.response_due.to_string()),
+        ("requested until", grant.requested_until.or_dash()),
         ("decided", grant.decided.as_ref().map(by).or_dash()),
         ("revoked", grant.revoked.as_ref().map(by).or_dash()),
         ("valid until", grant.valid_until.or_dash()),

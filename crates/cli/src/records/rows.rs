@@ -1,3 +1,4 @@
+use custos_core::media::Position;
 use custos_core::records::{Record, Revision};
 
 use super::state::{granted, held, state};
@@ -49,6 +50,7 @@ pub(crate) fn row(record: &Record) -> Row {
         Record::Note(it) => vec![
             left("NOTE", &it.id),
             left("AUTHOR", &it.author),
+            left("AT", it.position_ms.map(Position).or_dash()),
             left("SUPERSEDES", it.supersedes.or_dash()),
             left("TEXT", &it.text),
         ],

@@ -1,3 +1,4 @@
+use custos_core::media::Position;
 use custos_core::records::{
     Attribution, Case, CaseState, Classification, Disposition, DispositionState, EvidenceFilter,
     EvidenceMetadata, Grant, GrantState, Hold, Record, Recorder,
@@ -136,6 +137,10 @@ pub(super) fn granted(grant: &Grant) -> String {
     if let Some(range) = grant.range {
         text.push_str(&format!(", bytes {}-{}", range.start, range.end.saturating_sub(1)));
     }
+    if let Some(clip) = &grant.clip {
+        let [start, end] = [clip.covered_start_ms, clip.covered_end_ms].map(Position);
+        text.push_str(&format!(", clip {start}-{end}"));
+    }
     text
 }
 
@@ -187,6 +192,8 @@ mod tests {
     #[test]
     fn r18_the_state_of_a_grant_shows_its_end_and_uses() {
         let grant = Grant {
+            clip: None,
+            requested_until: None,
             id: "G1".to_owned(),
             holder: "zhao.min".to_owned(),
             external_party: None,

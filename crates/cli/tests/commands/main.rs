@@ -2,7 +2,8 @@
 
 mod cluster;
 mod fake;
-#[path = "../../src/cluster/fixture.rs"]
+#[allow(dead_code, reason = "other tests use the rest")]
+#[path = "../../../core/tests/health/fixture.rs"]
 mod fixture;
 mod import;
 mod records;

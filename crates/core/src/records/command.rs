@@ -1,6 +1,6 @@
 use super::{
-    ByteRange, CaseType, Classification, EvidenceFilter, ExternalParty, GrantScope, HoldReason,
-    OrgUnit, Party, Person, Recorder, RecordsPolicy, RelationKind, Station,
+    ByteRange, CaseType, Classification, Clip, EvidenceFilter, ExternalParty, GrantScope,
+    HoldReason, OrgUnit, Party, Person, Recorder, RecordsPolicy, RelationKind, Station,
 };
 use crate::{Blake3Hash, Descriptor, EvidenceId, Stage, Timestamp};
 
@@ -132,6 +132,8 @@ commands! {
         text: String,
         /// Number of the note that this one replaces.
         supersedes: Option<u32>,
+        /// The moment that the note is about, from the start of the recording.
+        position_ms: Option<u64>,
     }
 
     /// Replaces the descriptor of evidence. Earlier descriptors remain visible.
@@ -198,6 +200,10 @@ commands! {
         case: Option<String>,
         /// Limits the grant to a part of a single evidence item.
         range: Option<ByteRange>,
+        /// Limits the grant to a time range of a single evidence item.
+        clip: Option<Clip>,
+        /// The end of the validity that the applicant asks for.
+        requested_until: Option<Timestamp>,
         /// 1 to 512 bytes.
         purpose: String,
     }
@@ -205,7 +211,7 @@ commands! {
     ApproveGrant {
         grant: String,
         reason: String,
-        /// Defaults to the policy's maximum.
+        /// Defaults to the requested end, limited by the policy's maximum.
         valid_until: Option<Timestamp>,
         /// 0 sets the default of 1000.
         max_uses: u32,

@@ -43,6 +43,8 @@ pub struct Note {
     pub text: String,
     /// Number of the note that this one replaces.
     pub supersedes: Option<u32>,
+    /// The moment that the note is about, from the start of the recording.
+    pub position_ms: Option<u64>,
 }
 
 named_enum!(

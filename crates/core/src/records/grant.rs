@@ -1,3 +1,5 @@
+use std::ops::Range;
+
 use serde::Serialize;
 
 use super::Attribution;
@@ -31,6 +33,34 @@ pub struct ByteRange {
     pub end: u64,
 }
 
+impl ByteRange {
+    /// Whether all bytes of `other` are in this range.
+    #[must_use]
+    pub fn contains(self, other: Self) -> bool {
+        self.start <= other.start && other.end <= self.end
+    }
+}
+
+impl From<Range<u64>> for ByteRange {
+    fn from(Range { start, end }: Range<u64>) -> Self {
+        Self { start, end }
+    }
+}
+
+/// A time range of evidence, and the bytes that a player needs for it.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
+pub struct Clip {
+    /// From the start of the recording.
+    pub start_ms: u64,
+    /// Exclusive.
+    pub end_ms: u64,
+    /// What `ranges` disclose. It starts at the preceding key frame.
+    pub covered_start_ms: u64,
+    pub covered_end_ms: u64,
+    /// The index of the container and the media, in order. A gateway determines them.
+    pub ranges: Vec<ByteRange>,
+}
+
 /// An applicant outside the agency (rule R27).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ExternalParty {
@@ -56,6 +86,8 @@ pub struct Grant {
     pub case: Option<String>,
     /// The whole evidence if absent.
     pub range: Option<ByteRange>,
+    /// Replaces `range`.
+    pub clip: Option<Clip>,
     /// 1 to 512 bytes.
     pub purpose: String,
     /// The unit of the evidence.
@@ -63,6 +95,8 @@ pub struct Grant {
     pub applied: Attribution,
     /// Deadline for the approval or denial.
     pub response_due: Timestamp,
+    /// The end of the validity that the applicant asks for.
+    pub requested_until: Option<Timestamp>,
     pub state: GrantState,
     /// Who approved or denied the grant.
     pub decided: Option<Attribution>,

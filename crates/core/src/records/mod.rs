@@ -18,7 +18,7 @@ pub use case::{Case, CaseState, CaseType, Party};
 pub use command::*;
 pub use disposition::{Disposition, DispositionState, ExcludedEvidence};
 pub use evidence::{DestructionRecord, EvidenceMetadata, MediaCopy, Note, Relation, RelationKind};
-pub use grant::{ByteRange, ExternalParty, Grant, GrantScope, GrantState};
+pub use grant::{ByteRange, Clip, ExternalParty, Grant, GrantScope, GrantState};
 pub use hold::{EvidenceFilter, Hold, HoldReason};
 pub use policy::{
     CaseTypePolicy, ClassificationPolicy, IncompleteDescriptor, KindPolicy, RecordsPolicy,

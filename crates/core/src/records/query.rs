@@ -18,6 +18,8 @@ named_enum!(
         HoldsToReview = "holds-to-review",
         /// Applications without a decision, earliest deadline first (rule R27).
         GrantsPending = "grants-pending",
+        /// All grants, newest first.
+        GrantsNewest = "grants-newest",
         /// Dispositions that are neither done nor cancelled.
         DispositionsPending = "dispositions-pending",
         /// Recorders without recent evidence, longest silent first.
@@ -64,7 +66,8 @@ pub struct ListPage {
     pub kind: Option<RecordKind>,
     /// Only records of this unit and its departments.
     pub org_unit: Option<String>,
-    /// Only IDs with this prefix, for [`RecordList::All`].
+    /// Only IDs with this prefix, for [`RecordList::All`]. Only grants of this holder, for
+    /// [`RecordList::GrantsNewest`].
     pub prefix: Option<String>,
     /// `next` of the previous page.
     pub after: Option<String>,
@@ -162,6 +165,16 @@ pub struct ClockState {
 }
 
 impl ClockState {
+    /// Gateways advance cluster time at least this often: 10 minutes.
+    pub const ADVANCE_SECONDS: u64 = 600;
+
+    /// Estimates the current cluster time, so that a wrong clock of one machine neither ends nor
+    /// extends an access by much.
+    #[must_use]
+    pub fn estimate(&self, own_clock: Timestamp) -> Timestamp {
+        own_clock.clamp(self.time, self.time.plus_seconds(Self::ADVANCE_SECONDS))
+    }
+
     /// Checks that two persons have confirmed the last restore of the ledger.
     ///
     /// # Errors

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 use tracing::debug;
 
-use crate::{Gateway, GatewayError, disposition_controller::CLOCK_INTERVAL};
+use crate::{Gateway, GatewayError};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// A stream continues for this long while the ledger does not respond, such as during an election.
@@ -57,7 +57,7 @@ impl GrantWatch {
             Err(error) => return Err(error),
         };
         clock.check_restore_confirmed()?;
-        let now = cluster_time(clock.time, self.gateway.inner.deps.clock.now());
+        let now = clock.estimate(self.gateway.now());
         check(&grant, denial.as_deref(), now, self.evidence_id)?;
         *self.checked_at.lock() = Instant::now();
         Ok(())
@@ -83,14 +83,6 @@ impl GrantWatch {
             Err(error) => Err(error),
         }
     }
-}
-
-/// Estimates cluster time from that of the last command, so that a wrong clock of this machine
-/// neither ends nor extends a grant.
-fn cluster_time(last_command: Timestamp, own_clock: Timestamp) -> Timestamp {
-    let interval_ms = i64::try_from(CLOCK_INTERVAL.as_millis()).expect("some minutes");
-    let latest = Timestamp::from_millis(last_command.as_millis().saturating_add(interval_ms));
-    own_clock.clamp(last_command, latest)
 }
 
 /// Checks what can have changed since the ledger accepted the grant.
@@ -143,6 +135,8 @@ mod tests {
             evidence: Vec::new(),
             case: Some("C-1".to_owned()),
             range: None,
+            clip: None,
+            requested_until: None,
             purpose: "p".to_owned(),
             org_unit: None,
             applied,
@@ -159,13 +153,21 @@ mod tests {
     #[test]
     fn r18_a_wrong_clock_of_a_gateway_does_not_end_grants() {
         let (last, interval_ms) = (1_000_000_000, 600_000);
+        let clock = ClockState {
+            time: at(last),
+            compliance_time: at(last),
+            unconfirmed_ms: 0,
+            proposed_time: None,
+            restored: None,
+            confirmed_by: None,
+        };
         for (own, expected) in [
             (last + 5, last + 5),
             (last - 5, last),
             (i64::MAX, last + interval_ms),
             (i64::MIN, last),
         ] {
-            assert_eq!(cluster_time(at(last), at(own)), at(expected));
+            assert_eq!(clock.estimate(at(own)), at(expected));
         }
     }
 

@@ -1,11 +1,12 @@
 //! The read path: streams a byte range of evidence with proofs of its content.
 
+mod content;
 mod damage_reports;
 mod fetch;
 mod grant_watch;
 mod hedging;
+mod link_file;
 mod rebuild;
-
 mod shard_reads;
 mod source;
 mod view;
@@ -13,6 +14,8 @@ mod view;
 pub(crate) use damage_reports::DamageReports;
 pub use grant_watch::GrantWatch;
 pub(crate) use hedging::Hedging;
+pub(crate) use link_file::ParsedFiles;
+pub use link_file::{LinkFile, READ_BYTES_MAX};
 pub(crate) use rebuild::EncodedShard;
 pub(crate) use source::ChunkSource;
 pub use view::{StreamRequest, View};

@@ -1,19 +1,21 @@
-use std::{ops::Range, sync::Arc};
+use std::ops::Range;
 
 use bytes::Bytes;
-use custos_codec::{
-    ChainingValue, DataKey, EvidenceManifest, OpenError, RangeProver, evidence_hash,
-};
+use custos_codec::RangeProver;
 use custos_core::{
-    Actor, ChunkIndex, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection,
-    RejectionCode, Rule, ViewSession, units::FRAME_BYTES,
+    Actor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection, RejectionCode, Rule,
+    ViewSession,
 };
 use custos_ledger::{Command, GetEvidenceSummary, ViewRequest};
 use custos_wire::WireError;
 use tokio::task::JoinHandle;
 use tracing::Instrument;
 
-use super::{ChunkSource, fetch::OpenedChunk, grant_watch::GrantWatch};
+use super::{
+    content::{ChunkPart, Content, frames_of},
+    fetch::OpenedChunk,
+    grant_watch::GrantWatch,
+};
 use crate::{Gateway, GatewayError, metrics::RunningGuard};
 
 /// A request to stream evidence.
@@ -44,16 +46,10 @@ pub struct ProvenFrame {
 
 /// A stream of proven frames. The custody log has an entry for it.
 pub struct View {
-    gateway: Gateway,
-    record: EvidenceRecord,
-    key: DataKey,
-    manifest: Arc<EvidenceManifest>,
-    /// Chaining value of each chunk from the manifest; empty for a single chunk.
-    chunk_cvs: Vec<ChainingValue>,
+    pub(super) content: Content,
     /// Created with the first chunk.
     prover: Option<RangeProver>,
     range: Range<u64>,
-    log_index: LogIndex,
     /// Frames that were not returned yet, counted from the start of the evidence.
     frames: Range<u64>,
     /// Read of the next chunk.
@@ -95,32 +91,17 @@ impl Gateway {
         let mut envelope = self.envelope(actor, Command::RecordView(view));
         envelope.request_id = request_id.unwrap_or(envelope.request_id);
         let session: Box<ViewSession> = self.submit_envelope(envelope).await?.try_into()?;
-        let ViewSession { log_index, record, wrapped_key } = *session;
-        let range = resume_offset.unwrap_or(start)..end.unwrap_or(record.parts.size);
+        let range = resume_offset.unwrap_or(start)..end.unwrap_or(session.record.parts.size);
         if range.start < start || range.start > range.end {
             let reason = format!("is {}; must be within {start}..{}", range.start, range.end);
             return Err(WireError::invalid("resume_offset", reason).into());
         }
-        let key = self.inner.deps.key_ring.unwrap(&wrapped_key, evidence_id)?;
-        let manifest = Arc::new(self.fetch_manifest(&record).await?);
-        let chunk_cvs = chunk_cvs(&key, &record, &manifest)?;
-
-        let frame_bytes = FRAME_BYTES as u64;
-        let frames = match range.is_empty() {
-            true => 0..0,
-            false => range.start / frame_bytes..range.end.div_ceil(frame_bytes),
-        };
         let watch = grant.map(|grant| GrantWatch::new(self.clone(), grant, evidence_id));
         Ok(View {
-            gateway: self.clone(),
-            record,
-            key,
-            manifest,
-            chunk_cvs,
+            content: Content::open(self.clone(), *session).await?,
             prover: None,
+            frames: frames_of(&range),
             range,
-            log_index,
-            frames,
             ahead: None,
             watch,
             _running: RunningGuard::new(&self.metrics().streams_running),
@@ -128,29 +109,11 @@ impl Gateway {
     }
 }
 
-/// Decrypts the chaining values of the chunks, and verifies them against the sealed hash.
-fn chunk_cvs(
-    key: &DataKey,
-    record: &EvidenceRecord,
-    manifest: &EvidenceManifest,
-) -> Result<Vec<ChainingValue>, GatewayError> {
-    if manifest.root().chunks < 2 {
-        // The outboard of a single chunk proves the hash.
-        return Ok(Vec::new());
-    }
-    let reason = match manifest.chaining_values(key, record.evidence_id) {
-        Ok(cvs) if evidence_hash(&cvs) == record.parts.blake3 => return Ok(cvs),
-        Ok(_) => "it does not match the hash in the ledger".to_owned(),
-        Err(error) => error.to_string(),
-    };
-    Err(GatewayError::damaged(record.evidence_id, ChunkIndex::MANIFEST, reason))
-}
-
 impl View {
     /// Returns the record of the evidence.
     #[must_use]
     pub fn record(&self) -> &EvidenceRecord {
-        &self.record
+        self.content.record()
     }
 
     /// Returns the streamed range in bytes.
@@ -168,7 +131,7 @@ impl View {
     /// Returns the entry of the custody log that records the view.
     #[must_use]
     pub fn log_index(&self) -> LogIndex {
-        self.log_index
+        self.content.log_index()
     }
 
     /// Returns the requested frames of the next chunk, or `None` after the last chunk. Starts to
@@ -177,83 +140,28 @@ impl View {
     /// # Errors
     /// If the chunk cannot be read or verified, or the grant has ended (rule R18).
     pub async fn next_frames(&mut self) -> Result<Option<Vec<ProvenFrame>>, GatewayError> {
-        let Some((index, frames)) = self.next_span(self.frames.start) else { return Ok(None) };
-        let fetch = match self.ahead.take() {
-            Some(fetch) => fetch,
-            None => self.spawn_fetch(index, frames.clone()),
-        };
-        let first = self.first_frame_of(index);
-        let after = first + frames.end as u64;
-        if let Some((index, frames)) = self.next_span(after) {
-            self.ahead = Some(self.spawn_fetch(index, frames));
-        }
+        let Some(part) = self.content.first_part(self.frames.clone()) else { return Ok(None) };
+        let fetch = self.ahead.take().unwrap_or_else(|| self.spawn_fetch(part.clone()));
+        let next = self.content.first_part(part.end()..self.frames.end);
+        self.ahead = next.map(|next| self.spawn_fetch(next));
         let opened = fetch.await.map_err(GatewayError::internal)??;
-        self.check_chunk(index, &opened)?;
         if let Some(watch) = &self.watch {
             watch.check().await?;
         }
         let leaves = opened.outboard.leaves();
-        let prover = self.prover.get_or_insert_with(|| {
-            let only = [opened.outboard.cv()];
-            let cvs = if self.chunk_cvs.is_empty() { &only } else { self.chunk_cvs.as_slice() };
-            let EvidenceRecord { chunk_size, ref parts, .. } = self.record;
-            RangeProver::new(parts.size, chunk_size, cvs, self.range.clone())
-        });
-        let proven = frames.map(|frame| ProvenFrame {
-            parents: prover.parents_before(first + frame as u64, leaves).into(),
+        let prover =
+            self.prover.get_or_insert_with(|| self.content.prover(self.range.clone(), &opened));
+        self.frames.start = part.end();
+        let proven = part.frames.map(|frame| ProvenFrame {
+            parents: prover.parents_before(part.first + frame as u64, leaves).into(),
             data: opened.frame(frame),
         });
-        let proven = proven.collect();
-        self.frames.start = after;
-        Ok(Some(proven))
+        Ok(Some(proven.collect()))
     }
 
-    /// Checks the outboard of a chunk against the sealed hash. The frames match the outboard
-    /// already.
-    fn check_chunk(&self, index: u32, opened: &OpenedChunk) -> Result<(), GatewayError> {
-        let evidence_id = self.record.evidence_id;
-        let chunk = ChunkIndex(index);
-        let matches = match self.chunk_cvs.get(index as usize) {
-            Some(cv) => opened.outboard.cv() == *cv,
-            None => opened.hash_if_only() == self.record.parts.blake3,
-        };
-        if matches {
-            return Ok(());
-        }
-        let reason = OpenError::WrongChunk { evidence_id, chunk };
-        Err(GatewayError::damaged(evidence_id, chunk, reason))
-    }
-
-    fn first_frame_of(&self, chunk: u32) -> u64 {
-        u64::from(chunk) * self.record.chunk_size.frames() as u64
-    }
-
-    /// Returns the chunk that contains frame `from`, and its requested frames, counted from the
-    /// start of the chunk.
-    fn next_span(&self, from: u64) -> Option<(u32, Range<usize>)> {
-        if from >= self.frames.end {
-            return None;
-        }
-        let per_chunk = self.record.chunk_size.frames() as u64;
-        let index = u32::try_from(from / per_chunk).expect("evidence has at most 1 TiB");
-        let first = self.first_frame_of(index);
-        let end = self.frames.end.min(first + per_chunk);
-        let within = |frame: u64| usize::try_from(frame - first).expect("a chunk is small");
-        Some((index, within(from)..within(end)))
-    }
-
-    fn spawn_fetch(
-        &self,
-        index: u32,
-        frames: Range<usize>,
-    ) -> JoinHandle<Result<OpenedChunk, GatewayError>> {
-        let (gateway, key) = (self.gateway.clone(), self.key.clone());
-        let entry =
-            self.manifest.entry(ChunkIndex(index)).expect("the range is within the evidence");
-        let source = ChunkSource::of_evidence(&self.record, ChunkIndex(index), entry);
-        tokio::spawn(
-            async move { gateway.fetch_chunk(&key, source, frames).await }.in_current_span(),
-        )
+    fn spawn_fetch(&self, part: ChunkPart) -> JoinHandle<Result<OpenedChunk, GatewayError>> {
+        let content = self.content.clone();
+        tokio::spawn(async move { content.fetch(part).await }.in_current_span())
     }
 }
 

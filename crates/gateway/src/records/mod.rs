@@ -6,7 +6,7 @@ mod recording;
 
 use custos_core::{
     Actor, LogIndex, Rejection, RejectionCode, Rule,
-    records::{HistoryPage, RecordKind, RecordName, RecordPage, Revision},
+    records::{HistoryPage, RecordKind, RecordName, RecordPage, RecordsCommand, Revision},
 };
 use custos_ledger::{Command, Envelope, Outcome};
 use custos_wire::CommandParts;
@@ -27,7 +27,10 @@ impl Gateway {
         actor: &Actor,
         parts: CommandParts,
     ) -> Result<(LogIndex, Option<Revision>), GatewayError> {
-        let CommandParts { request_id, expected_revision, command } = parts;
+        let CommandParts { request_id, expected_revision, mut command } = parts;
+        if let RecordsCommand::CreateGrant(application) = &mut command {
+            self.complete_clip(actor, request_id, application).await?;
+        }
         let command = Command::Records { command: Box::new(command), expected_revision };
         let envelope = Envelope { request_id, ..self.envelope(actor, command) };
         match self.submit_envelope(envelope).await? {

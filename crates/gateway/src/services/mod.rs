@@ -6,6 +6,7 @@ mod custody_log;
 mod directory;
 mod evidence;
 mod grant;
+mod link;
 mod playback;
 mod retention;
 mod upload;
@@ -35,7 +36,7 @@ use custos_wire::{
         custody_log_service_server::CustodyLogServiceServer,
         directory_service_server::DirectoryServiceServer,
         evidence_service_server::EvidenceServiceServer, grant_service_server::GrantServiceServer,
-        playback_service_server::PlaybackServiceServer,
+        link_service_server::LinkServiceServer, playback_service_server::PlaybackServiceServer,
         retention_service_server::RetentionServiceServer,
         upload_service_server::UploadServiceServer,
     },
@@ -81,6 +82,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         DirectoryServiceServer,
         EvidenceServiceServer,
         GrantServiceServer,
+        LinkServiceServer,
         PlaybackServiceServer,
         RetentionServiceServer,
         UploadServiceServer,

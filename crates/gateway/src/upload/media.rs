@@ -4,20 +4,13 @@
 use std::collections::BTreeMap;
 
 use custos_core::{ChunkIndex, media::MediaInfo, units::FRAME_BYTES};
-use tokio::{
-    sync::{mpsc, oneshot},
-    task,
-};
 
 use super::Upload;
-use crate::{Gateway, GatewayError, playback::ChunkSource};
-
-/// Most memory that a parser needs.
-pub(crate) const PARSER_BYTES: usize = 32 << 20;
-/// Each has a thread. All clients together have twice as many.
-pub(crate) const PARSERS_PER_CLIENT_MAX: usize = 4;
-
-const _: () = assert!(custos_media::BLOCK_BYTES == FRAME_BYTES);
+use crate::{
+    Gateway, GatewayError,
+    parser::{PARSER_BYTES, Parser},
+    playback::ChunkSource,
+};
 
 /// The frames that parsers need most often, as far as this connection has received them.
 #[derive(Default)]
@@ -54,25 +47,27 @@ impl Upload {
         if custos_media::sniff(&first).is_none() {
             return Ok(None);
         }
-        let _memory = self.gateway.parser_memory.reserve(PARSER_BYTES).await?;
         let mut kept = BTreeMap::from([(size / FRAME_BYTES as u64, last), (0, first)]);
-        let (sender, mut requests) = mpsc::channel(1);
-        let parser = task::spawn_blocking(move || {
-            custos_media::probe(size, &mut |number| {
-                kept.remove(&number).or_else(|| {
-                    let (reply, frame) = oneshot::channel();
-                    sender.blocking_send((number, reply)).ok()?;
-                    frame.blocking_recv().ok()
-                })
-            })
+        // A short recording needs no other frames, and parsing it costs less than waking a thread.
+        let mut needs_more = false;
+        let info = custos_media::probe(size, &mut |number| {
+            needs_more = !kept.contains_key(&number);
+            kept.get(&number).cloned()
         });
-        while let Some((number, reply)) = requests.recv().await {
+        if !needs_more {
+            return Ok(info.filter(MediaInfo::is_valid));
+        }
+        let memory = self.gateway.parser_memory.reserve(PARSER_BYTES).await?;
+        let mut parser = Parser::spawn(memory, move |read| {
+            custos_media::probe(size, &mut |number| kept.remove(&number).or_else(|| read(number)))
+        });
+        while let Some((number, reply)) = parser.next_request().await {
             if number < size.div_ceil(FRAME_BYTES as u64) {
                 // The parser waits for the reply.
                 let _ = reply.send(self.read_frame(number).await?);
             }
         }
-        Ok(parser.await.ok().flatten().filter(MediaInfo::is_valid))
+        Ok(parser.result().await.flatten().filter(MediaInfo::is_valid))
     }
 
     async fn read_frame(&self, number: u64) -> Result<Vec<u8>, GatewayError> {

@@ -29,7 +29,6 @@ use tracing::{Instrument, info_span};
 pub(crate) use self::active::{ActiveUploads, Fenced};
 pub(crate) use self::cleanup::remove_from;
 use self::fanout::{ChunkTarget, WrittenChunk};
-pub(crate) use self::media::{PARSER_BYTES, PARSERS_PER_CLIENT_MAX};
 use crate::{Gateway, GatewayError, buffers::Buffer, playback::EncodedShard};
 
 /// A request to open or resume an upload.

@@ -144,6 +144,7 @@ impl ProtoField<Stored> for Command {
             Self::Repair(it) => {
                 Stored::Repair(proto::RepairCommand { command: Some(it.to_proto()) })
             }
+            Self::Token(it) => Stored::Token(proto::TokenCommand { command: Some(it.to_proto()) }),
             Self::RecordWatch { feed, from } => Stored::RecordWatch(proto::RecordWatch {
                 feed: feed.to_proto(),
                 from: from.to_proto(),
@@ -252,6 +253,7 @@ impl ProtoField<Stored> for Command {
                 Self::RecordWatch { feed: field("feed", it.feed)?, from: field("from", it.from)? }
             }
             Stored::Repair(it) => Self::Repair(required("command", it.command)?),
+            Stored::Token(it) => Self::Token(required("command", it.command)?),
             Stored::AdvanceClock(proto::AdvanceClock {}) => Self::AdvanceClock,
             Stored::RecordBackup(proto::RecordBackup {}) => Self::RecordBackup,
             Stored::RestoreLedger(it) => {

@@ -11,7 +11,8 @@ stored_enum!(CustodyAction => {
     CaseArchived, CaseReopened, Assigned, Noted, EvidenceUpdated, Related, Classified, RetentionExtended,
     CopyRegistered, HoldPlaced, HoldReleaseRequested, HoldReleased, GrantRequested, GrantApproved,
     GrantDenied, GrantRevoked, Copied, TakenOut, DispositionProposed, DispositionApproved,
-    DispositionCancelled, DispositionExecuted, Destroyed, WatchOpened,
+    DispositionCancelled, DispositionExecuted, Destroyed, WatchOpened, SignedIn, SignedOut,
+    LinkCreated, LinkRevoked,
 });
 
 stored_enum!(ParameterKey => {
@@ -22,7 +23,7 @@ stored_enum!(ParameterKey => {
     Role, Clearance, Holder, Active, Revision, Origin, Kind, Profile, PlacementGroup, Bytes,
     MissingShards, Range, Disk, Name, Weight, Node, PreviousNode, Endpoint, Zone, Rack, Host,
     FailureDomain, KeyId, Member, RemovedMember, Source, Chunk, Slot, Time, PreviousTime,
-    ComplianceTime, Approvals, Caller, PreviousDisk, BytesPerSecond, DelaySeconds,
+    ComplianceTime, Approvals, Caller, PreviousDisk, BytesPerSecond, DelaySeconds, Link, Recipient,
 });
 
 impl ProtoField<proto::Parameter> for (ParameterKey, String) {

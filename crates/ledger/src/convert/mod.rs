@@ -32,6 +32,7 @@ mod query;
 mod records;
 mod repair;
 mod response;
+mod tokens;
 
 use custos_wire::{FieldError, ProtoField};
 use prost::Message;

@@ -53,6 +53,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
                 record: record.to_proto(),
             }),
             Self::ClockAdvanced => Sent::ClockAdvanced(Nothing {}),
+            Self::TokenSaved => Sent::TokenSaved(Nothing {}),
         };
         LedgerOutcome { outcome: Some(outcome) }
     }
@@ -84,6 +85,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
                 record: field("record", it.record)?,
             },
             Sent::ClockAdvanced(Nothing {}) => Self::ClockAdvanced,
+            Sent::TokenSaved(Nothing {}) => Self::TokenSaved,
         })
     }
 }

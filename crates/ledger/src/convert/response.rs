@@ -8,7 +8,7 @@ use custos_core::{
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
-use super::{decode, field, required};
+use super::{decode, field, required, tokens::permissions_of};
 use crate::{
     ClusterInfo, ConsistencyProof, DamagePage, DecodeError, EntryPage, EvidencePage, QueryResponse,
     ShardPolicy,
@@ -80,6 +80,11 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::LedgerMembers(it) => {
                 Sent::LedgerMembers(internal::LedgerMembersResponse { members: it.to_proto() })
             }
+            Self::Token(it) => Sent::Token(it.to_proto()),
+            Self::Links(it) => Sent::Links(internal::LinksResponse { links: it.to_proto() }),
+            Self::Permissions(it) => Sent::Permissions(internal::PermissionsResponse {
+                names: it.iter().map(|it| format!("{it:?}")).collect(),
+            }),
             Self::Changes(it) => Sent::Changes(it.to_proto()),
             Self::Search(it) => Sent::Search(it.to_proto()),
             Self::Records(it) => {
@@ -110,6 +115,9 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             }
             Sent::Damage(it) => Self::Damage(field("damage", it)?),
             Sent::LedgerMembers(it) => Self::LedgerMembers(field("members", it.members)?),
+            Sent::Token(it) => Self::Token(field("token", it)?),
+            Sent::Links(it) => Self::Links(field("links", it.links)?),
+            Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),
             Sent::Changes(it) => Self::Changes(field("changes", it)?),
             Sent::Search(it) => Self::Search(field("search", it)?),
             Sent::Records(it) => Self::Records(required("response", it.response)?),

@@ -3,19 +3,21 @@
 
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    records::{ApproveGrant, CreateGrant, Grant, GrantState, Record, RecordKind},
+    limits::CLIP_RANGES_MAX,
+    records::{ApproveGrant, ByteRange, CreateGrant, Grant, GrantState, Record, RecordKind},
 };
 
 use super::{
     checks::{
-        ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX, check_optional, check_reason, check_text,
-        reject, within,
+        ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX, check_count, check_optional, check_reason,
+        check_text, reject, within,
     },
     context::{
         CommandContext, effective_classification, find_case, find_grant, known, known_case,
         metadata_of, sealed,
     },
     permissions::Permission,
+    principal::Principal,
 };
 use crate::{Kv, KvRead, Outcome, stored::revisions};
 
@@ -38,6 +40,10 @@ pub(super) fn create(
             .map_err(within("external_party"))?;
     }
     let org_unit = check_subject(kv, context, request)?;
+    if let Some(until) = request.requested_until.filter(|it| *it <= context.now) {
+        let reason = format!("is {until}; must be in the future");
+        return reject(RejectionCode::OutOfRange, Rule::R18, "requested_until", reason);
+    }
     let grant = Grant {
         id: revisions::next_id(kv, RecordKind::Grant),
         holder: context.principal.name().to_owned(),
@@ -46,6 +52,8 @@ pub(super) fn create(
         evidence: request.evidence.clone(),
         case: request.case.clone(),
         range: request.range,
+        clip: request.clip.clone(),
+        requested_until: request.requested_until,
         purpose: request.purpose.clone(),
         org_unit,
         applied: context.attribution(&request.purpose),
@@ -83,15 +91,15 @@ fn check_subject(
         return reject(RejectionCode::TooManyItems, Rule::R18, "evidence", reason);
     }
     if let Some(range) = request.range {
-        let [id] = request.evidence[..] else {
-            let reason = "requires a single evidence item";
-            return reject(RejectionCode::InvalidValue, Rule::R18, "range", reason);
-        };
-        let size = sealed(kv, id)?.parts.size;
-        if range.start >= range.end || range.end > size {
-            let reason = format!("{}..{} is not within {size} bytes", range.start, range.end);
-            return reject(RejectionCode::OutOfRange, Rule::R18, "range", reason);
+        check_ranges(kv, request, "range", &[range])?;
+    }
+    if let Some(clip) = &request.clip {
+        if request.range.is_some() || clip.ranges.is_empty() || clip.start_ms >= clip.end_ms {
+            let reason = "must end after its start, have byte ranges, and excludes `range`";
+            return reject(RejectionCode::InvalidValue, Rule::R18, "clip", reason);
         }
+        check_count("clip", clip.ranges.len(), CLIP_RANGES_MAX)?;
+        check_ranges(kv, request, "clip", &clip.ranges)?;
     }
     if let Some(case) = &request.case {
         let case = known_case(kv, case)?;
@@ -110,6 +118,26 @@ fn check_subject(
         _ => {
             let reason = "belongs to several units; request a grant for each unit";
             reject(RejectionCode::InvalidReference, Rule::R23, "evidence", reason)
+        }
+    }
+}
+
+fn check_ranges(
+    kv: &impl KvRead,
+    request: &CreateGrant,
+    field: &str,
+    ranges: &[ByteRange],
+) -> Result<(), Rejection> {
+    let [id] = request.evidence[..] else {
+        let reason = "requires a single evidence item";
+        return reject(RejectionCode::InvalidValue, Rule::R18, field, reason);
+    };
+    let size = sealed(kv, id)?.parts.size;
+    match ranges.iter().find(|range| range.start >= range.end || range.end > size) {
+        None => Ok(()),
+        Some(range) => {
+            let reason = format!("{}..{} is not within {size} bytes", range.start, range.end);
+            reject(RejectionCode::OutOfRange, Rule::R18, field, reason)
         }
     }
 }
@@ -166,7 +194,8 @@ pub(super) fn approve(
     }
     classification.map_or(Ok(()), |highest| context.principal.check_cleared(highest))?;
     let latest = context.now.plus_days(context.policy.max_grant_days);
-    let until = request.valid_until.unwrap_or(latest);
+    let until = request.valid_until.or(grant.requested_until.map(|it| it.min(latest)));
+    let until = until.unwrap_or(latest);
     if until <= context.now || until > latest {
         let reason = format!("is {until}; must be between now and {latest}");
         return reject(RejectionCode::OutOfRange, Rule::R18, "valid_until", reason);
@@ -191,7 +220,7 @@ pub(super) fn revoke(
     reason: &str,
 ) -> Result<Outcome, Rejection> {
     let mut grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
-    if !is_holder(context, &grant) {
+    if !is_holder(&context.principal, &grant) {
         context.principal.check(kv, Permission::Revoke, grant.org_unit.as_deref())?;
     }
     check_reason(reason)?;
@@ -202,6 +231,6 @@ pub(super) fn revoke(
     context.save(kv, CustodyAction::GrantRevoked, parameters, Record::Grant(grant))
 }
 
-pub(super) fn is_holder(context: &CommandContext<'_>, grant: &Grant) -> bool {
-    grant.holder == context.principal.name() && grant.applied.role == context.principal.role()
+pub(super) fn is_holder(principal: &Principal<'_>, grant: &Grant) -> bool {
+    grant.holder == principal.name() && grant.applied.role == principal.role()
 }

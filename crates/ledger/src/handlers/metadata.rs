@@ -34,6 +34,8 @@ use crate::{
 
 /// Longest note: 4 KiB.
 const NOTE_BYTES_MAX: usize = 4096;
+/// No recording lasts a year. The duration that a file states can be too short.
+const POSITION_MS_END: u64 = 365 * 86_400_000;
 /// Most notes on an evidence item.
 const NOTES_MAX: usize = 999;
 
@@ -118,7 +120,19 @@ pub(super) fn create_note(
     context: &CommandContext<'_>,
     request: &CreateNote,
 ) -> Result<Outcome, Rejection> {
-    permitted(kv, context, Permission::Note, request.evidence)?;
+    let (record, _) = permitted(kv, context, Permission::Note, request.evidence)?;
+    // Players and the file can differ slightly about its end.
+    let duration = record.parts.media.and_then(|it| it.duration_ms.filter(|_| !it.incomplete));
+    if let Some((position, duration)) = request.position_ms.zip(duration)
+        && position > duration.saturating_add(1000)
+    {
+        let reason = format!("is {position}; the recording ends at {duration}");
+        return reject(RejectionCode::OutOfRange, Rule::R6, "position_ms", reason);
+    }
+    if let Some(position @ POSITION_MS_END..) = request.position_ms {
+        let reason = format!("is {position}; must be less than a year");
+        return reject(RejectionCode::OutOfRange, Rule::R6, "position_ms", reason);
+    }
     if request.text.trim().is_empty() {
         return reject(RejectionCode::FieldRequired, Rule::R26, "text", "is empty");
     }
@@ -145,6 +159,7 @@ pub(super) fn create_note(
         author: context.principal.name().to_owned(),
         text: request.text.clone(),
         supersedes: request.supersedes,
+        position_ms: request.position_ms,
     };
     let parameters = Parameters::default().with_all(ParameterKey::Supersedes, request.supersedes);
     context.save(kv, CustodyAction::Noted, parameters, Record::Note(note))

@@ -36,6 +36,7 @@ mod restore;
 pub(crate) mod retention_status;
 mod revoke_node;
 mod seal;
+pub(crate) mod tokens;
 mod uploads;
 mod views;
 
@@ -45,7 +46,7 @@ use custos_core::{
 };
 
 pub(crate) use self::checks::reject;
-pub use self::ledger_members::check_retire_ledger_member;
+pub use self::{ledger_members::check_retire_ledger_member, permissions::Permission};
 
 use self::{context::CommandContext, repeat::Repeat, uploads::RequestedUpload};
 use crate::{
@@ -174,6 +175,9 @@ fn execute<K: Kv>(
             dispatch::execute(kv, &context, clock, command)
         }
         Command::Repair(command) => repair::execute(kv, envelope, now, command),
+        Command::Token(command) => {
+            tokens::execute(kv, &CommandContext::new(kv, envelope, clock)?, command)
+        }
         Command::AdvanceClock => {
             operation::check_operator(&envelope.actor)?;
             Ok(Outcome::ClockAdvanced)
@@ -280,6 +284,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
         }
         Command::RecordView(view) => Some(("record_view", Some(view.evidence_id), None)),
         Command::RecordWatch { .. } => Some(("record_watch", None, None)),
+        Command::Token(command) => tokens::attempted(command).map(|(name, id)| (name, id, None)),
         Command::Records { command, .. } => Some(dispatch::attempted(command)),
     }
 }

@@ -20,9 +20,11 @@ macro_rules! permissions {
     ($($(#[$doc:meta])* $permission:ident = $text:literal: $($role:ident $scope:ident),*;)+) => {
         /// A permission on the records of a unit.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        pub(super) enum Permission { $($(#[$doc])* $permission),+ }
+        pub enum Permission { $(#[doc = concat!("To ", $text, ".")] $(#[$doc])* $permission),+ }
 
         impl Permission {
+            pub(crate) const ALL: &[Self] = &[$(Self::$permission),+];
+
             /// Returns the units in which a role has this permission.
             pub(super) fn scope(self, role: Role) -> PermissionScope {
                 match (self, role) {

@@ -13,7 +13,7 @@ use super::{
 use crate::{KvRead, custody};
 
 pub(crate) struct Principal<'a> {
-    actor: &'a Actor,
+    pub(super) actor: &'a Actor,
     pub(super) person: Option<Person>,
     pub(super) org_unit: Option<String>,
 }

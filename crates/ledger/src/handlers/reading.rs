@@ -11,9 +11,12 @@ use super::{
     checks::reject,
     context::{
         agency_of, effective_classification, find_case, find_person, find_station, metadata_of,
+        sealed,
     },
+    grants::is_holder,
     permissions::{Permission, PermissionScope},
     principal::Principal,
+    views,
 };
 use crate::{
     KvRead, custody,
@@ -21,6 +24,7 @@ use crate::{
         evidence::{self, EvidenceLifecycle},
         revisions,
     },
+    tokens::GetPermissions,
 };
 
 /// What a reader may read, as plain data for the filters of a search.
@@ -70,6 +74,32 @@ impl<'a> Reader<'a> {
             includes_own: has_own_evidence(principal.role()),
             certificate_no: principal.person.as_ref().and_then(|it| it.certificate_no.clone()),
         })
+    }
+
+    pub(crate) fn actor(&self) -> &Actor {
+        self.principal.actor
+    }
+
+    /// Returns the permissions of the reader. For evidence, `View` means that it needs no grant.
+    pub(crate) fn permissions(
+        &self,
+        kv: &impl KvRead,
+        query: &GetPermissions,
+    ) -> Result<Vec<Permission>, Rejection> {
+        let mut org_unit = query.org_unit.clone();
+        let mut may_view = None;
+        if let Some(id) = query.evidence_id {
+            let record = sealed(kv, id)?;
+            self.check_evidence(kv, &record)?;
+            let metadata = metadata_of(kv, &record);
+            may_view = Some(views::check_viewer(kv, &self.principal, &record, &metadata).is_ok());
+            org_unit = metadata.org_unit;
+        }
+        let has = |permission: &Permission| match (permission, may_view) {
+            (Permission::View, Some(may_view)) => may_view,
+            _ => self.principal.check(kv, *permission, org_unit.as_deref()).is_ok(),
+        };
+        Ok(Permission::ALL.iter().copied().filter(has).collect())
     }
 
     pub(crate) fn check_watches(&self, kv: &impl KvRead) -> Result<(), Rejection> {
@@ -157,6 +187,13 @@ impl<'a> Reader<'a> {
                 self.principal.check(kv, Permission::Read, Some(&it.org_unit))?;
                 self.principal.check_cleared(it.classification)
             }
+            // Its purpose and recipient describe what it covers.
+            Record::Grant(it) if !is_holder(&self.principal, it) => {
+                self.principal.check(kv, Permission::Read, it.org_unit.as_deref())?;
+                let case = it.case.as_deref().and_then(|id| find_case(kv, id));
+                case.map_or(Ok(()), |it| self.principal.check_cleared(it.classification))?;
+                it.evidence.iter().try_for_each(|id| self.check_evidence_id(kv, *id))
+            }
             Record::OrgUnit(_)
             | Record::Person(_)
             | Record::Recorder(_)
@@ -190,7 +227,13 @@ impl<'a> Reader<'a> {
             (Some(found), _) => self.check_record(kv, &found.record),
             // The entry is about a person, whom leaves do not name, or about a nonexistent record.
             // It belongs to the unit of its actor.
-            (None, CustodyAction::DirectoryChanged | CustodyAction::Rejected) => {
+            (
+                None,
+                CustodyAction::DirectoryChanged
+                | CustodyAction::Rejected
+                | CustodyAction::SignedIn
+                | CustodyAction::SignedOut,
+            ) => {
                 let org_unit = entry.actor.as_deref().and_then(|name| unit_of_named(kv, name));
                 match org_unit {
                     Some(org_unit) => self.principal.check(kv, Permission::Read, Some(&org_unit)),

@@ -73,7 +73,12 @@ pub(super) fn update_person(
         .with(ParameterKey::Clearance, person.clearance)
         .with(ParameterKey::Active, person.active);
     let record = Record::Person(person.clone());
-    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
+    let outcome = context.save(kv, CustodyAction::DirectoryChanged, parameters, record)?;
+    // A later reactivation must not revive them.
+    if !person.active {
+        super::tokens::delete_of_owner(kv, &person.id, |_| true);
+    }
+    Ok(outcome)
 }
 
 fn check_certificate(kv: &impl KvRead, person: &Person) -> Result<(), Rejection> {

@@ -14,6 +14,7 @@ use crate::{
         clock::Clock,
         evidence::{self, EvidenceLifecycle},
     },
+    tokens::TokenCommand,
 };
 
 /// Rejects suspended commands.
@@ -33,7 +34,8 @@ pub(super) fn check_confirmed(
 fn is_suspended(kv: &impl KvRead, restored: &Attribution, command: &Command) -> bool {
     match command {
         // The actor or the holder of the grant may have lost access since.
-        Command::RecordView { .. } => true,
+        Command::RecordView { .. }
+        | Command::Token(TokenCommand::CreateLink(_) | TokenCommand::OpenLink(_)) => true,
         // The upload may have been sealed since.
         Command::AbortUpload { evidence_id, .. } => matches!(
             evidence::load(kv, *evidence_id),

@@ -1,14 +1,13 @@
 //! Access to the content of evidence, with or without a grant (rules R18, R19, R20, R23).
 
-use std::ops::Range;
-
 use custos_core::{
     CustodyAction, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
-    Role, Rule, ViewSession,
+    Role, Rule, Timestamp, ViewSession,
     feed::Feed,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{
-        EvidenceMetadata, Grant, GrantScope, GrantState, Record, RecordKind, RecordName, Revision,
+        ByteRange, EvidenceMetadata, Grant, GrantScope, GrantState, Record, RecordKind, RecordName,
+        Revision,
     },
 };
 
@@ -19,6 +18,7 @@ use super::{
     metadata::check_not_being_destroyed,
     no_such_evidence,
     permissions::Permission,
+    principal::Principal,
     reading::is_own,
 };
 use crate::{
@@ -29,53 +29,71 @@ use crate::{
         record_index::{self, SecondaryIndex},
         revisions,
     },
+    tokens::LinkTarget,
 };
 
 /// The evidence that the actor may access now.
-struct Access {
+pub(super) struct Access {
     record: EvidenceRecord,
     metadata: EvidenceMetadata,
-    range: Range<u64>,
+    ranges: Vec<ByteRange>,
 }
 
 impl Access {
     /// Releases the data key. The custody log must have the view.
-    fn session(self, kv: &impl KvRead, log_index: LogIndex) -> Outcome {
+    pub(super) fn session(self, kv: &impl KvRead, log_index: LogIndex) -> ViewSession {
         let wrapped_key = data_key::load(kv, self.record.evidence_id);
-        let record = self.record;
-        Outcome::ViewRecorded(Box::new(ViewSession { log_index, record, wrapped_key }))
+        ViewSession { log_index, record: self.record, wrapped_key }
+    }
+
+    /// Enters the view of a link in the custody log.
+    pub(super) fn enter_link(
+        &self,
+        kv: &mut impl Kv,
+        context: &CommandContext<'_>,
+        target: &LinkTarget,
+        parameters: Parameters,
+    ) -> Result<LogIndex, Rejection> {
+        self.enter(kv, context, &view_of(target), parameters)
+    }
+
+    /// Enters the access in the custody log, and counts the use of the grant.
+    fn enter(
+        &self,
+        kv: &mut impl Kv,
+        context: &CommandContext<'_>,
+        request: &ViewRequest,
+        parameters: Parameters,
+    ) -> Result<LogIndex, Rejection> {
+        if let Some(id) = &request.grant {
+            count_use(kv, id)?;
+        }
+        // As in HTTP, the second number is the last byte. An empty range has no such form.
+        let ranges = self.ranges.iter().filter(|it| it.start < it.end);
+        let parameters = parameters
+            .with_all(ParameterKey::Range, ranges.map(|it| format!("{}-{}", it.start, it.end - 1)))
+            .with(ParameterKey::Bytes, self.record.parts.size)
+            .with_all(ParameterKey::Purpose, request.purpose.as_deref());
+        let action = match request.scope {
+            GrantScope::View => CustodyAction::Viewed,
+            GrantScope::Copy => CustodyAction::Copied,
+            GrantScope::Original => CustodyAction::TakenOut,
+        };
+        let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
+        Ok(context.enter(kv, action, Some(request.evidence_id), grant, parameters, 0))
     }
 }
 
-/// Enters a view, a copy, or the handover of the original in the custody log, and counts the use of
-/// the grant.
+/// Enters a view, a copy, or the handover of the original in the custody log.
 pub(super) fn record(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     request: &ViewRequest,
 ) -> Result<Outcome, Rejection> {
-    let purpose = request.purpose.as_deref();
-    check_line("purpose", purpose.unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
-    let access = check(kv, context, request)?;
-    if let Some(id) = &request.grant {
-        count_use(kv, id)?;
-    }
-
-    // As in HTTP, the second number is the last byte. An empty range has no such form.
-    let Range { start, end } = access.range;
-    let range = (start < end).then(|| format!("{start}-{}", end - 1));
-    let parameters = Parameters::default()
-        .with_all(ParameterKey::Range, range)
-        .with(ParameterKey::Bytes, access.record.parts.size)
-        .with_all(ParameterKey::Purpose, purpose);
-    let action = match request.scope {
-        GrantScope::View => CustodyAction::Viewed,
-        GrantScope::Copy => CustodyAction::Copied,
-        GrantScope::Original => CustodyAction::TakenOut,
-    };
-    let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
-    let log_index = context.enter(kv, action, Some(request.evidence_id), grant, parameters, 0);
-    Ok(access.session(kv, log_index))
+    check_line("purpose", request.purpose.as_deref().unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
+    let access = check(kv, &context.principal, context.now, request)?;
+    let log_index = access.enter(kv, context, request, Parameters::default())?;
+    Ok(Outcome::ViewRecorded(Box::new(access.session(kv, log_index))))
 }
 
 /// Enters a stream of changes in the custody log.
@@ -100,12 +118,46 @@ pub(super) fn resume(
     request: &ViewRequest,
     log_index: LogIndex,
 ) -> Result<Outcome, Rejection> {
-    Ok(check(kv, context, request)?.session(kv, log_index))
+    let access = check(kv, &context.principal, context.now, request)?;
+    Ok(Outcome::ViewRecorded(Box::new(access.session(kv, log_index))))
+}
+
+/// Checks that the owner of a link may view its target.
+pub(super) fn check_link(
+    kv: &impl KvRead,
+    principal: &Principal<'_>,
+    now: Timestamp,
+    target: &LinkTarget,
+) -> Result<Access, Rejection> {
+    let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
+    let granted = grant.map(|it| granted_ranges(&it)).filter(|_| target.range.is_none());
+    let Some(ranges @ [first, ..]) = granted.as_deref() else {
+        return check(kv, principal, now, &view_of(target));
+    };
+    let request = ViewRequest { start: first.start, end: Some(first.end), ..view_of(target) };
+    Ok(Access { ranges: ranges.to_vec(), ..check(kv, principal, now, &request)? })
+}
+
+fn view_of(target: &LinkTarget) -> ViewRequest {
+    ViewRequest {
+        evidence_id: target.evidence_id,
+        start: target.range.map_or(0, |it| it.start),
+        end: target.range.map(|it| it.end),
+        purpose: Some(target.purpose.clone()),
+        scope: GrantScope::View,
+        grant: target.grant.clone(),
+    }
+}
+
+/// Returns no ranges if a grant is for whole evidence.
+fn granted_ranges(grant: &Grant) -> Vec<ByteRange> {
+    grant.range.iter().chain(grant.clip.iter().flat_map(|it| &it.ranges)).copied().collect()
 }
 
 fn check(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
+    principal: &Principal<'_>,
+    now: Timestamp,
     request: &ViewRequest,
 ) -> Result<Access, Rejection> {
     let evidence_id = request.evidence_id;
@@ -126,29 +178,26 @@ fn check(
     let metadata = metadata_of(kv, &record);
     check_not_being_destroyed(&metadata)
         .map_err(|rejection| Rejection { field: "evidence".into(), ..rejection })?;
-    context.principal.check_cleared(effective_classification(kv, &metadata))?;
-    let access = Access { record, metadata, range };
+    principal.check_cleared(effective_classification(kv, &metadata))?;
+    let access = Access { record, metadata, ranges: vec![range.into()] };
     match &request.grant {
-        Some(id) => check_grant(kv, context, &access, request.scope, id)?,
-        None => check_ungranted(kv, context, &access, request.scope)?,
+        Some(id) => check_grant(kv, principal, now, &access, request.scope, id)?,
+        None if request.scope != GrantScope::View && principal.role() != Role::Developer => {
+            let reason = "is required; apply for one";
+            return reject(RejectionCode::GrantRequired, Rule::R18, "grant", reason);
+        }
+        None => check_viewer(kv, principal, &access.record, &access.metadata)?,
     }
     Ok(access)
 }
 
-fn check_ungranted(
+/// Checks that an actor may view evidence without a grant.
+pub(super) fn check_viewer(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
-    Access { record, metadata, .. }: &Access,
-    scope: GrantScope,
+    principal: &Principal<'_>,
+    record: &EvidenceRecord,
+    metadata: &EvidenceMetadata,
 ) -> Result<(), Rejection> {
-    let principal = &context.principal;
-    if principal.role() == Role::Developer {
-        return Ok(());
-    }
-    if scope != GrantScope::View {
-        let reason = "is required; apply for one";
-        return reject(RejectionCode::GrantRequired, Rule::R18, "grant", reason);
-    }
     if is_own(kv, principal, record, metadata) {
         return Ok(());
     }
@@ -162,8 +211,9 @@ fn check_ungranted(
 /// Checks that a grant permits the access.
 fn check_grant(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
-    Access { record, metadata, range }: &Access,
+    principal: &Principal<'_>,
+    now: Timestamp,
+    Access { record, metadata, ranges }: &Access,
     scope: GrantScope,
     id: &str,
 ) -> Result<(), Rejection> {
@@ -171,14 +221,14 @@ fn check_grant(
     let Some(grant) = find_grant(kv, id) else {
         return rejected(RejectionCode::NotFound, format!("there is no grant {id:?}"));
     };
-    if !is_holder(context, &grant) && context.principal.role() != Role::Playback {
+    if !is_holder(principal, &grant) && principal.role() != Role::Playback {
         return rejected(RejectionCode::NotOwner, format!("{id} belongs to another person"));
     }
     check_holder(kv, &grant, metadata)?;
     if grant.state != GrantState::Approved {
         return rejected(RejectionCode::GrantInactive, format!("{id} is {}", grant.state));
     }
-    if grant.valid_until.is_none_or(|until| context.now >= until) {
+    if grant.valid_until.is_none_or(|until| now >= until) {
         return rejected(RejectionCode::GrantExpired, format!("{id} has expired"));
     }
     let covers = match &grant.case {
@@ -192,10 +242,13 @@ fn check_grant(
         let reason = format!("{id} permits {}, not {scope}", grant.scope);
         return rejected(RejectionCode::GrantScopeExceeded, reason);
     }
-    if let Some(granted) = grant.range
-        && (range.start < granted.start || range.end > granted.end)
+    let granted = granted_ranges(&grant);
+    if !granted.is_empty()
+        && !ranges.iter().all(|range| granted.iter().any(|it| it.contains(*range)))
     {
-        let reason = format!("exceeds the bytes {}..{} of grant {id}", granted.start, granted.end);
+        let granted: Vec<_> =
+            granted.iter().map(|it| format!("{}..{}", it.start, it.end)).collect();
+        let reason = format!("exceeds the bytes {} of grant {id}", granted.join(", "));
         return reject(RejectionCode::GrantScopeExceeded, Rule::R18, "range", reason);
     }
     if scope == GrantScope::Original

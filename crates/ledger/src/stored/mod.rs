@@ -23,6 +23,7 @@ pub(crate) mod recorder_seen;
 pub(crate) mod request_memory;
 pub(crate) mod revisions;
 pub(crate) mod successor;
+pub(crate) mod tokens;
 pub(crate) mod uploads;
 
 use std::any::type_name;
@@ -74,6 +75,8 @@ mod prefix {
     pub(super) const RECORD_INDEX: u8 = 0x72;
     pub(super) const RECORD_NUMBER: u8 = 0x73;
     pub(super) const RECORDER_SEEN: u8 = 0x74;
+    pub(super) const TOKEN: u8 = 0x80;
+    pub(super) const TOKEN_OF_OWNER: u8 = 0x81;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

@@ -105,6 +105,7 @@ fn stored_result(result: &Result<Outcome, Rejection>) -> Option<Done> {
         Ok(Outcome::ViewRecorded(session)) => Done::ViewRecorded(session.log_index.0),
         Ok(Outcome::MapChanged(epoch)) => Done::MapChanged(epoch.0),
         Ok(Outcome::DamageNoted) => Done::DamageNoted(true),
+        Ok(Outcome::TokenSaved) => Done::TokenSaved(true),
         Ok(Outcome::LedgerMemberAdmitted(it)) => Done::LedgerMemberAdmitted(it.to_proto()),
         Ok(Outcome::LedgerMemberRetired(it)) => Done::LedgerMemberRetired(it.to_proto()),
         Ok(Outcome::RecordsChanged { log_index, record }) => {
@@ -125,6 +126,7 @@ fn result_of(kv: &impl KvRead, done: Done) -> Result<RememberedResult, FieldErro
         Done::ViewRecorded(index) => return Ok(RememberedResult::View(LogIndex(index))),
         Done::MapChanged(epoch) => Outcome::MapChanged(ProtoField::from_proto(epoch)?),
         Done::DamageNoted(_) => Outcome::DamageNoted,
+        Done::TokenSaved(_) => Outcome::TokenSaved,
         Done::LedgerMemberAdmitted(it) => {
             Outcome::LedgerMemberAdmitted(ProtoField::from_proto(it)?)
         }

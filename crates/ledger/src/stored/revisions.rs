@@ -159,6 +159,17 @@ pub(crate) fn next_id(kv: &impl KvRead, kind: RecordKind) -> String {
     format!("{letter}{}", load_number(kv, &number_key(kind)) + 1)
 }
 
+/// Returns the numbers below `end` and the IDs of a numbered kind, newest first.
+pub(crate) fn ids_before(
+    kv: &impl KvRead,
+    kind: RecordKind,
+    end: u64,
+) -> impl Iterator<Item = (u64, String)> {
+    let letter = letter(kind).expect("the kind is numbered");
+    let end = end.min(load_number(kv, &number_key(kind)) + 1);
+    (1..end).rev().map(move |number| (number, format!("{letter}{number}")))
+}
+
 fn number_key(kind: RecordKind) -> [u8; 2] {
     [prefix::RECORD_NUMBER, number(kind)]
 }

@@ -134,6 +134,8 @@ impl<K: KvRead> States<'_, K> {
             | prefix::INCOMPLETE_ITEM
             | prefix::INCOMPLETE_TOTAL
             | prefix::GROUP_USAGE
+            | prefix::TOKEN
+            | prefix::TOKEN_OF_OWNER
             | prefix::DAMAGE_COUNT
             | prefix::DAMAGE => true,
             // All other keys are written once, such as the origin and the custody log.

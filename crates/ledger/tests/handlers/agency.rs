@@ -489,7 +489,7 @@ pub(crate) fn reassign(evidence: EvidenceId, case: &str, stage: Stage) -> Assign
 }
 
 pub(crate) fn note(evidence: EvidenceId, text: &str) -> CreateNote {
-    CreateNote { evidence, text: text.to_owned(), supersedes: None }
+    CreateNote { evidence, text: text.to_owned(), supersedes: None, position_ms: None }
 }
 
 pub(crate) fn describe(evidence: EvidenceId, descriptor: Descriptor) -> UpdateEvidence {
@@ -559,6 +559,8 @@ pub(crate) fn release(hold: &str) -> ReleaseHold {
 
 pub(crate) fn application(evidence: EvidenceId) -> CreateGrant {
     CreateGrant {
+        clip: None,
+        requested_until: None,
         external_party: None,
         scope: GrantScope::View,
         evidence: vec![evidence],

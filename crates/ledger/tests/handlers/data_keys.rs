@@ -37,6 +37,7 @@ fn queries(evidence: EvidenceId, log_size: u64) -> Vec<Query> {
         Query::ClusterMap { newer_than: Epoch(0) },
         Query::ListDamage(ListDamage { after: None, limit: 0 }),
         Query::LedgerMembers,
+        Query::Links,
         Query::Records(RecordsQuery::Record(RecordName { kind: RecordKind::Evidence, id: name })),
         Query::Records(RecordsQuery::History(history)),
         Query::Records(RecordsQuery::RetentionStatus(item.clone())),

@@ -6,7 +6,8 @@ use custos_core::{
     EvidenceSummary, FailureDomain, InclusionProof, Labels, LedgerMember, LedgerMemberId,
     LedgerMemberState, LogIndex, NodeId, NodeIdentity, NodeRecord, NodeRole, ParameterKey,
     Parameters, PlacementGroupId, PlacementGroupRecord, RevokedNode, RunId, Salt, SealedParts,
-    Sha256Hash, ShardDamage, ShardKey, ShardSlot, Timestamp, UploadKey, UploadSession, ViewSession,
+    Sha256Hash, ShardDamage, ShardKey, ShardSlot, Timestamp, TokenId, UploadKey, UploadSession,
+    ViewSession,
     feed::Feed,
     media::{Area, Container, MediaInfo},
     records::{
@@ -35,6 +36,7 @@ use custos_ledger::{
         BeginMoves, CancelMoves, DrainDisks, FinishMoves, RemoveNode, RepairCommand, ReportAbsence,
         ReportSlot, SetMaintenance, SlotCondition, UpdateSettings,
     },
+    tokens::*,
 };
 use proptest::{collection::vec, prelude::*};
 
@@ -63,6 +65,9 @@ generate_values!(
     Salt => any::<[u8; 16]>().prop_map(Salt),
     NodeId => any::<[u8; 16]>().prop_map(NodeId),
     DiskId => any::<[u8; 16]>().prop_map(DiskId),
+    TokenId => any::<[u8; 16]>().prop_map(TokenId),
+    [u8; 65] => any::<u8>().prop_map(|byte| [byte; 65]),
+    Permission => one_of(&[Permission::View, Permission::Decide]),
     RunId => any::<[u8; 16]>().prop_map(RunId),
     DiskGeneration => any::<u64>().prop_map(DiskGeneration),
     Epoch => any::<u64>().prop_map(Epoch),
@@ -118,6 +123,20 @@ generate_structs! {
         chunk_size, placement_group, retain_until,
     }
     ViewRequest { evidence_id, start, end, purpose, scope, grant }
+    Token { id, owner, expires_at, kind }
+    Session { key, active_at }
+    Link { target, log_index, wrong_codes, last_wrong_code }
+    LinkTarget { evidence_id, range, purpose, grant, session, code }
+    CreateSignInLink { id, valid_seconds }
+    SignIn { link, session, key }
+    RenewSession { session }
+    SignOut { session }
+    CreateLink { id, target, valid_seconds }
+    OpenLink { link, code }
+    RevokeLink { link }
+    GetToken { secret, now }
+    GetPermissions { org_unit, evidence_id }
+    TokenAccess { token, session, grant, view }
     ViewSession { log_index, record, wrapped_key }
     Checkpoint { origin, size, root }
     CustodyEntry { index, time, action, evidence_id, actor, parameters, record, leaf }
@@ -263,6 +282,7 @@ impl Generate for Command {
                 .prop_map(|(feed, from)| Self::RecordWatch { feed, from })
                 .boxed(),
             RepairCommand::generate(source).prop_map(Self::Repair).boxed(),
+            TokenCommand::generate(source).prop_map(Self::Token).boxed(),
             ViewRequest::generate(source).prop_map(RecordView).boxed(),
             records_commands(source).prop_map(records).boxed(),
         ];
@@ -288,6 +308,28 @@ impl Generate for RepairCommand {
     }
 }
 
+impl Generate for TokenCommand {
+    fn generate(source: &Source) -> BoxedStrategy<Self> {
+        union(values!(
+            source:
+            Self::CreateSignInLink,
+            Self::SignIn,
+            Self::RenewSession,
+            Self::SignOut,
+            Self::CreateLink,
+            Self::OpenLink,
+            Self::RevokeLink,
+        ))
+    }
+}
+
+impl Generate for TokenKind {
+    fn generate(source: &Source) -> BoxedStrategy<Self> {
+        let sign_in_link = Just(Self::SignInLink(SignInLink {})).boxed();
+        union(values!(source: Self::Session, Self::Link).into_iter().chain([sign_in_link]))
+    }
+}
+
 impl Generate for Outcome {
     fn generate(source: &Source) -> BoxedStrategy<Self> {
         let values = values!(
@@ -309,6 +351,7 @@ impl Generate for Outcome {
             }),
             Just(Self::Initialised).boxed(),
             Just(Self::DamageNoted).boxed(),
+            Just(Self::TokenSaved).boxed(),
             made!(RecordsChanged {
                 log_index: LogIndex::generate(source),
                 record: Option::<Revision>::generate(source).prop_map(|it| it.map(Box::new)),
@@ -334,9 +377,11 @@ impl Generate for Query {
             |old| Self::ProveConsistency { old },
             |newer_than| Self::ClusterMap { newer_than },
             Self::ListDamage,
+            Self::Token,
+            Self::Permissions,
             Self::Records,
         );
-        let others = [Self::Cluster, Self::Checkpoint, Self::LedgerMembers];
+        let others = [Self::Cluster, Self::Checkpoint, Self::LedgerMembers, Self::Links];
         let plain = union(values.into_iter().chain(others.map(|it| Just(it).boxed())));
         let by = |(reader, query)| Self::By { reader, query: Box::new(query) };
         prop_oneof![4 => plain.clone(), 1 => (Actor::generate(source), plain).prop_map(by)].boxed()
@@ -358,6 +403,9 @@ impl Generate for QueryResponse {
             Self::Consistency,
             |map: Option<ClusterMap>| Self::ClusterMap(map.map(Box::new)),
             Self::Damage,
+            |access| Self::Token(Box::new(access)),
+            Self::Links,
+            Self::Permissions,
             Self::LedgerMembers,
             |response| Self::Records(Box::new(response)),
         ))

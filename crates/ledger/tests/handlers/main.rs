@@ -25,5 +25,6 @@ mod retention;
 mod sequences;
 mod stored_text;
 mod successor;
+mod tokens;
 mod uploads;
 mod world;

@@ -184,7 +184,7 @@ fn evidence() -> Vec<(Actor, Command)> {
     }
     all.extend([
         dev(AssignEvidence { evidence: id(2), case: "C-2".to_owned(), stage, reason: None }),
-        dev(CreateNote { evidence, text, supersedes: None }),
+        dev(CreateNote { evidence, text, supersedes: None, position_ms: None }),
         dev(UpdateEvidence { evidence, descriptor: corrected, reason: reason() }),
         dev(CreateRelation { evidence, kind: relation, related_evidence: id(2) }),
         dev(ClassifyEvidence { evidence, classification: to, reason: reason() }),
@@ -198,6 +198,8 @@ fn use_and_holds() -> Vec<(Actor, Command)> {
     let reason = || "a reason".to_owned();
     let none = EvidenceFilter::default;
     let application = CreateGrant {
+        clip: None,
+        requested_until: None,
         external_party: Some(ExternalParty {
             name: "张三".to_owned(),
             contact: Some("Lane 3".to_owned()),

@@ -5,17 +5,17 @@
 
 use std::ops::Range;
 
-use custos_core::media::MediaInfo;
 use mp4_atom::{Tfdt, Tfhd, Trex, Trun, TrunSamples};
 
 use super::positions::CAMM_POSITION_BYTES;
 use super::{Track, child, decode, next_box, seek, value};
 use crate::BLOCK_BYTES;
+use crate::Properties;
 use crate::fields::{be, duration_ms};
 use crate::reader::{BLOCK, FIELD_BYTES_MAX, Reader, Span};
 
 /// The decoded entries take up to ten times as much.
-const RUN_BYTES_MAX: usize = 512 << 10;
+pub(super) const RUN_BYTES_MAX: usize = 512 << 10;
 
 /// What the fragments read so far say about a track.
 pub(super) struct Timeline {
@@ -34,7 +34,7 @@ impl Timeline {
 
 pub(super) fn parse(
     file: &mut Reader,
-    info: &mut MediaInfo,
+    info: &mut Properties,
     tracks: &mut [Track],
     mut extends: Span,
     mut rest: Span,
@@ -48,7 +48,8 @@ pub(super) fn parse(
     let start = rest.start;
     next_fragment(file, info, tracks, &mut rest);
     let mut index = Vec::new();
-    if !rest.is_empty() && tracks.iter().any(|track| track.timeline.is_absolute) {
+    let can_skip = !file.is_for_playback && tracks.iter().any(|track| track.timeline.is_absolute);
+    if !rest.is_empty() && can_skip {
         index = read_index(file).unwrap_or_default();
         let fragment_bytes = rest.start - start;
         if let Some(&last) = index.last() {
@@ -85,7 +86,7 @@ fn read_index(file: &mut Reader) -> Option<Vec<u64>> {
 
 fn next_fragment(
     file: &mut Reader,
-    info: &mut MediaInfo,
+    info: &mut Properties,
     tracks: &mut [Track],
     rest: &mut Span,
 ) -> Option<()> {
@@ -100,7 +101,7 @@ fn next_fragment(
 
 fn track_fragment(
     file: &mut Reader,
-    info: &mut MediaInfo,
+    info: &mut Properties,
     tracks: &mut [Track],
     mut body: Span,
     fragment_start: u64,

@@ -1,8 +1,7 @@
 //! Finds the samples of GPS tracks through the sample tables or the Novatek index.
 
-use custos_core::media::MediaInfo;
-
 use super::{Track, child};
+use crate::Properties;
 use crate::fields::be;
 use crate::reader::{FIELD_BYTES_MAX, READ_BYTES_MAX, Reader, Span};
 use crate::{BLOCK_BYTES, gps};
@@ -13,7 +12,7 @@ const CAMM_SEARCH_SAMPLES: u64 = 2048;
 
 pub(super) fn sample(
     file: &mut Reader,
-    info: &mut MediaInfo,
+    info: &mut Properties,
     tracks: &[Track],
     novatek: Option<Span>,
 ) -> Option<()> {

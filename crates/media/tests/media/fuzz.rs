@@ -2,7 +2,7 @@
 
 use fastrand::Rng;
 
-use crate::{check, check_sparse, constructed, fixture, real};
+use crate::{check, check_sparse, constructed, fixture, playback, real};
 
 const ROUNDS: usize = 5000;
 
@@ -73,8 +73,8 @@ fn mutated_files_stay_within_the_limits() {
         if rng.u8(..) == 0 {
             // Huge sizes and offsets are plausible in a huge file.
             check_sparse(u64::MAX >> rng.u8(..40), &[(0, &bytes)]);
-        } else {
-            check(&bytes);
+        } else if let Some(info) = check(&bytes) {
+            playback::check_any(&bytes, &info, rng.u64(..2000));
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod constructed;
 mod fuzz;
+mod playback;
 mod real;
 
 use std::cell::Cell;
@@ -65,4 +66,9 @@ fn check_sparse(size: u64, parts: &[(u64, &[u8])]) -> (Option<MediaInfo>, usize)
 
 fn check(bytes: &[u8]) -> Option<MediaInfo> {
     check_sparse(bytes.len() as u64, &[(0, bytes)]).0
+}
+
+/// Returns a reader of the blocks of a file.
+fn blocks(bytes: &[u8]) -> impl FnMut(u64) -> Option<Vec<u8>> {
+    |index| bytes.chunks(BLOCK_BYTES).nth(index as usize).map(<[u8]>::to_vec)
 }

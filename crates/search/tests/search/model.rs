@@ -57,7 +57,12 @@ fn change(world: &mut World, people: &[Actor], ids: &mut Vec<EvidenceId>) {
             stage: pick(r, Stage::ALL),
             reason: Some(reason),
         }),
-        4 => world.must(CreateNote { evidence, text: pick(r, &TEXTS).into(), supersedes: None }),
+        4 => world.must(CreateNote {
+            evidence,
+            text: pick(r, &TEXTS).into(),
+            supersedes: None,
+            position_ms: None,
+        }),
         5 => {
             let sealed = world
                 .read(&developer(), GetEvidenceSummary(evidence))

@@ -32,6 +32,7 @@ pub(crate) fn effective(process: &Process) -> String {
         cluster_name: ledger.as_ref().map(|it| it.cluster_name.clone()),
         expect_nodes: ledger.as_ref().map(|it| it.expect_nodes),
         chunk_size_mib: gateway.as_ref().map(|it| 1 << (it.chunk_size.log2() - 20)),
+        console: gateway.as_ref().and_then(|it| it.console.clone()),
         key_file: gateway.map(|it| it.key_file),
         backup_key_file: ledger.as_ref().and_then(|it| it.backup_key_file.clone()),
         disks,

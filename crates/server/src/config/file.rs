@@ -11,7 +11,9 @@ use custos_core::records::IncompleteDescriptor;
 use custos_ledger::RETENTION_DAYS_MIN;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
 
-use super::{BucketConfig, LogOptions, RaftConfig, ScrubConfig, TelemetryOptions, TlsFiles};
+use super::{
+    BucketConfig, ConsoleConfig, LogOptions, RaftConfig, ScrubConfig, TelemetryOptions, TlsFiles,
+};
 
 /// The whole file. TOML requires the tables after the plain values.
 #[derive(Debug, Serialize, Deserialize)]
@@ -36,6 +38,7 @@ pub(super) struct ConfigFile {
     pub(super) scrub: Option<ScrubConfig>,
     pub(super) buckets: Option<BTreeMap<String, BucketConfig>>,
     pub(super) tls: TlsFiles,
+    pub(super) console: Option<ConsoleConfig>,
     pub(super) policy: Option<PolicyTable>,
     pub(super) raft: Option<RaftConfig>,
     #[serde(default)]

@@ -12,8 +12,8 @@ use custos_ledger::RETENTION_DAYS_MIN;
 use tracing_subscriber::EnvFilter;
 
 use super::{
-    BucketConfig, ColdConfig, DiskConfig, GatewayConfig, LedgerConfig, Process, RaftConfig,
-    ServerConfig, StorageConfig, TlsFiles,
+    BucketConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, Process,
+    RaftConfig, ServerConfig, StorageConfig, TlsFiles,
     file::{ConfigFile, DiskEntry, NodeTable, Role},
 };
 
@@ -78,7 +78,7 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
 /// Rejects keys of roles that the process does not have.
 fn check_roles(file: &ConfigFile) -> Result<(), String> {
     use Role::{Gateway, Ledger, Storage};
-    let keys: [(&str, bool, &[Role]); 13] = [
+    let keys: [(&str, bool, &[Role]); 14] = [
         ("ledger", file.ledger.is_some() && file.roles.contains(&Ledger), &[]),
         ("profile", file.profile.is_some(), &[Ledger, Gateway]),
         ("cluster_name", file.cluster_name.is_some(), &[Ledger]),
@@ -91,6 +91,7 @@ fn check_roles(file: &ConfigFile) -> Result<(), String> {
         ("scrub", file.scrub.is_some(), &[Storage]),
         ("buckets", file.buckets.is_some(), &[Storage]),
         ("chunk_size_mib", file.chunk_size_mib.is_some(), &[Gateway]),
+        ("console", file.console.is_some(), &[Gateway]),
         ("key_file", file.key_file.is_some(), &[Gateway]),
     ];
     let unused = keys.into_iter().find(|(_, is_given, roles)| {
@@ -158,7 +159,43 @@ fn gateway(file: &ConfigFile, dir: &Path) -> Result<GatewayConfig, String> {
         profile: file.profile.unwrap_or(ErasureProfile::P4_2),
         chunk_size,
         key_file: path(dir, "key_file", key_file)?,
+        console: file.console.as_ref().map(|it| console(it, dir)).transpose()?,
     })
+}
+
+fn console(table: &ConsoleConfig, dir: &Path) -> Result<ConsoleConfig, String> {
+    let url = table.url.as_deref().map(|it| it.trim_end_matches('/'));
+    if url.is_some() || table.has_tls() {
+        let expected = "the address that people open, such as \"https://evidence.example\"";
+        let url = required(url, "console.url", expected)?;
+        let is_local = !table.has_tls() && url.starts_with("http://localhost:");
+        let is_valid = origin_of(url) == Some(url) && (url.starts_with("https:") || is_local);
+        ensure(is_valid, "console.url", url, expected)?;
+    }
+    if let Some(tiles) = &table.tile_url {
+        let is_valid =
+            origin_of(tiles).is_some() && ["{z}", "{x}", "{y}"].iter().all(|it| tiles.contains(it));
+        let expected = "a URL such as \"https://maps.example/{z}/{x}/{y}.png\"";
+        ensure(is_valid, "console.tile_url", tiles, expected)?;
+    }
+    if table.certificate.is_some() != table.key.is_some() {
+        return Err("console.certificate and console.key must be given together".to_owned());
+    }
+    let file = |key, file: &Option<PathBuf>| file.as_ref().map(|it| path(dir, key, it)).transpose();
+    Ok(ConsoleConfig {
+        url: url.map(str::to_owned),
+        certificate: file("console.certificate", &table.certificate)?,
+        key: file("console.key", &table.key)?,
+        ..table.clone()
+    })
+}
+
+/// Returns scheme, host and port of an HTTP URL.
+fn origin_of(url: &str) -> Option<&str> {
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"))?;
+    let host = rest.split('/').next().filter(|it| !it.is_empty())?;
+    let is_host = host.bytes().all(|it| it.is_ascii_alphanumeric() || b".-:[]".contains(&it));
+    is_host.then(|| &url[..url.len() - rest.len() + host.len()])
 }
 
 fn storage(file: &ConfigFile, dir: &Path) -> Result<StorageConfig, String> {

@@ -30,6 +30,10 @@ pub(crate) struct ServerConfig {
 }
 
 impl ServerConfig {
+    pub(crate) fn console(&self) -> Option<&ConsoleConfig> {
+        self.gateway.as_ref()?.console.as_ref()
+    }
+
     /// Returns the roles of the process, and the names that their certificates must have. Any name is
     /// valid for a role without one.
     pub(crate) fn nodes(&self) -> Vec<(NodeRole, Option<&str>)> {
@@ -167,6 +171,28 @@ pub(crate) struct GatewayConfig {
     pub(crate) chunk_size: ChunkSize,
     /// File of the key-encryption key, which all gateways share.
     pub(crate) key_file: PathBuf,
+    pub(crate) console: Option<ConsoleConfig>,
+}
+
+/// The console and playback over HTTP.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ConsoleConfig {
+    pub(crate) listen: SocketAddr,
+    /// Where browsers reach it; `http://localhost:PORT` if `None`.
+    pub(crate) url: Option<String>,
+    /// A certificate that browsers trust; that of the process if `None`.
+    pub(crate) certificate: Option<PathBuf>,
+    pub(crate) key: Option<PathBuf>,
+    /// Map tiles, with `{z}`, `{x}` and `{y}`.
+    pub(crate) tile_url: Option<String>,
+}
+
+impl ConsoleConfig {
+    /// Only a loopback address can be without TLS, for a browser or a proxy on this machine.
+    pub(crate) fn has_tls(&self) -> bool {
+        self.certificate.is_some() || !self.listen.ip().is_loopback()
+    }
 }
 
 /// PEM files for connections with clients and with the other processes of the cluster.

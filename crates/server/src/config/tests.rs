@@ -183,3 +183,32 @@ fn strings_can_have_environment_variables() {
     check(COMPLETE, "/c", "${EMPTY}", &["line 6:", "\"EMPTY\" is not set or empty"]);
     check(COMPLETE, "/c", "${CUSTOS_NAME", &["line 6:", "has no `}`"]);
 }
+
+#[test]
+fn the_console_has_tls_and_needs_its_address_unless_it_is_local() {
+    let console = |table: &str| {
+        let process = parse(&format!("{COMPLETE}[console]\n{table}"), Path::new("/etc"))?;
+        Ok::<_, String>(process.server.gateway.and_then(|it| it.console).expect("has the table"))
+    };
+    assert!(!console("listen = '127.0.0.1:7480'").expect("valid").has_tls());
+    let public = "listen = '0.0.0.0:7480'\nurl = 'https://evidence.example/'\n";
+    let valid = console(public).expect("valid");
+    assert!(valid.has_tls() && valid.url.as_deref() == Some("https://evidence.example"));
+    for (table, expected) in [
+        ("listen = '0.0.0.0:7480'".to_owned(), "console.url"),
+        (public.replace("https://evidence.example/", "http://localhost:7480"), "console.url"),
+        (public.replace("example/", "example/custos"), "console.url"),
+        (format!("{public}certificate = 'a.pem'"), "must be given together"),
+        (format!("{public}tile_url = 'https://maps.example/map.png'"), "console.tile_url"),
+        (format!("{public}tile_url = 'https://a; script-src */{{z}}/{{x}}/{{y}}'"), "tile_url"),
+    ] {
+        let problem = console(&table).expect_err(&table);
+        assert!(problem.contains(expected), "{problem}");
+    }
+    check(
+        STORAGE,
+        "[tls]",
+        "[console]\nlisten = '127.0.0.1:7480'\n[tls]",
+        &["console is not used"],
+    );
+}

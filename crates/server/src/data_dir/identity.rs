@@ -162,10 +162,16 @@ pub(crate) fn create_key(
 mod tests {
     use std::fs;
 
+    use clap::Parser;
     use custos_core::ErasureProfile;
 
     use super::*;
-    use crate::{data_dir::ForeignFiles, dev, entropy::SystemEntropy};
+    use crate::{
+        cli::{Cli, Command},
+        data_dir::ForeignFiles,
+        dev,
+        entropy::SystemEntropy,
+    };
 
     struct Case {
         _tempdir: tempfile::TempDir,
@@ -177,8 +183,9 @@ mod tests {
         fn new() -> Self {
             let tempdir = tempfile::tempdir().expect("tempdir");
             let data_dir = DataDir::lock(tempdir.path(), ForeignFiles::Reject).expect("free");
-            let listen = "127.0.0.1:0".parse().expect("valid");
-            let config = dev::configuration(data_dir.path(), listen, None, ErasureProfile::P2_1);
+            let line = ["custosd", "dev", "--data", "unused", "--profile", "2+1"];
+            let Command::Dev(args) = Cli::parse_from(line).command else { panic!("{line:?}") };
+            let config = dev::configuration(data_dir.path(), &args);
             Self { _tempdir: tempdir, data_dir, config }
         }
 

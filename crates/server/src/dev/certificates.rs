@@ -15,7 +15,7 @@ use crate::{
 /// Certificates are renewed this long before they expire.
 const RENEW_BEFORE_SECONDS: i64 = 30 * 86_400;
 /// Client certificates of development mode: file name and common name, and role.
-const CLIENTS: [(&str, Role); 2] = [("dev-user", Role::Developer), ("dev-station", Role::Station)];
+const CLIENTS: [(&str, Role); 2] = [(super::USER, Role::Developer), ("dev-station", Role::Station)];
 const SERVER: &str = "server";
 
 /// Creates the certificates in `dir` that are missing, expire soon or have another address. Writes

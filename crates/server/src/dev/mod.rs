@@ -6,16 +6,23 @@
 mod certificates;
 mod client_config;
 
-use std::{net::SocketAddr, path::Path, sync::Arc};
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    path::Path,
+    sync::Arc,
+};
 
-use custos_core::{ChunkSize, ErasureProfile, Labels, records::RecordsPolicy};
-use custos_gateway::CertificateAuthority;
+use custos_core::{Actor, ChunkSize, Labels, Role, records::RecordsPolicy};
+use custos_gateway::{CertificateAuthority, Gateway};
+use custos_ledger::tokens::SESSION_SECONDS_MAX;
 use custos_ports::Clock;
 
 use crate::{
     ServerError,
+    cli::DevArgs,
     config::{
-        DiskConfig, GatewayConfig, LedgerConfig, ScrubConfig, ServerConfig, StorageConfig, TlsFiles,
+        ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, ScrubConfig, ServerConfig,
+        StorageConfig, TlsFiles,
     },
 };
 
@@ -23,14 +30,22 @@ use crate::{
 const RETENTION_DAYS: u32 = 365;
 const CLUSTER_NAME: &str = "custos.dev";
 const NODE_NAME: &str = "dev";
+const USER: &str = "dev-user";
+const DEFAULT_PORT: u16 = 7400;
+const CONSOLE_PORT: u16 = 7480;
 
 /// Returns the configuration of a development cluster in the directory `dir`.
-pub(crate) fn configuration(
-    dir: &Path,
-    listen: SocketAddr,
-    metrics_listen: Option<SocketAddr>,
-    profile: ErasureProfile,
-) -> ServerConfig {
+pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
+    let DevArgs { listen, metrics: metrics_listen, profile, .. } = *args;
+    // Clusters on other ports run beside each other.
+    let port = if listen.port() == DEFAULT_PORT { CONSOLE_PORT } else { 0 };
+    let console = ConsoleConfig {
+        listen: args.console.unwrap_or((Ipv4Addr::LOCALHOST, port).into()),
+        url: None,
+        certificate: None,
+        key: None,
+        tile_url: None,
+    };
     let disk =
         |number| DiskConfig::Directory { path: dir.join(format!("disks/{number}")), cold: None };
     ServerConfig {
@@ -66,6 +81,7 @@ pub(crate) fn configuration(
             profile,
             chunk_size: ChunkSize::DEFAULT,
             key_file: dir.join("keys/kek"),
+            console: Some(console),
         }),
     }
 }
@@ -80,4 +96,11 @@ pub(crate) fn prepare(
     let authority = certificates::prepare(&dir.join("tls"), address.ip(), clock)?;
     client_config::write(&dir.join("client.toml"), address)?;
     Ok(Arc::new(authority))
+}
+
+/// Returns a link that signs a browser in as the user of `client.toml`.
+pub(crate) async fn sign_in_link(gateway: &Gateway) -> Result<String, ServerError> {
+    let user = Actor { name: USER.to_owned(), role: Role::Developer, ..Actor::system() };
+    let link = gateway.create_sign_in_link(&user, SESSION_SECONDS_MAX).await;
+    link.map_err(|error| ServerError::new(error.kind(), error.to_string()))
 }

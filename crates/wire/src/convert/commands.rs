@@ -176,7 +176,7 @@ proto_message!(ClassifyEvidence => v1::ClassifyEvidenceRequest {
 command!(ClassifyEvidence(ClassifyEvidenceRequest [etag]) -> ClassifyEvidenceResponse { metadata: EvidenceMetadata });
 
 proto_message!(CreateNote => v1::CreateNoteRequest {
-    evidence, text, supersedes,
+    evidence, text, supersedes, position_ms,
 } header { request_id });
 command!(CreateNote(CreateNoteRequest) -> CreateNoteResponse { note: Note });
 
@@ -204,7 +204,7 @@ proto_message!(ReleaseHold => v1::ReleaseHoldRequest { hold, reason } header { r
 command!(ReleaseHold(ReleaseHoldRequest [etag]) -> ReleaseHoldResponse { hold: Hold });
 
 proto_message!(CreateGrant => v1::CreateGrantRequest {
-    external_party, scope, evidence, case, range, purpose,
+    external_party, scope, evidence, case, range, clip, purpose, requested_until,
 } header { request_id });
 command!(CreateGrant(CreateGrantRequest) -> CreateGrantResponse { grant: Grant });
 

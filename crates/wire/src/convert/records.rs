@@ -56,7 +56,9 @@ proto_message!(EvidenceMetadata => v1::EvidenceMetadata {
     id, org_unit, case, stage, classification, requested_classification, classification_request,
     descriptor, disposition, authorized_at, reason,
 } required { retain_until } header { revision });
-proto_message!(Note => v1::Note { id, evidence, author, text, supersedes } header { revision });
+proto_message!(Note => v1::Note {
+    id, evidence, author, text, supersedes, position_ms,
+} header { revision });
 proto_message!(Relation => v1::Relation { id, evidence, kind, related_evidence } header { revision });
 proto_message!(MediaCopy => v1::MediaCopy {
     id, evidence, blake3, medium, location,
@@ -68,9 +70,10 @@ proto_message!(Hold => v1::Hold {
     id, reason, text, reference, org_unit, release_requested, released,
 } required { target, placed, review_at } header { revision });
 proto_message!(ExternalParty => v1::ExternalParty { name, contact, relationship });
+proto_message!(Clip => v1::Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges });
 proto_message!(Grant => v1::Grant {
     id, holder, external_party, scope, evidence, case, range, purpose, org_unit, state, decided,
-    revoked, valid_until, max_uses, uses,
+    revoked, valid_until, max_uses, uses, clip, requested_until,
 } required { applied, response_due } header { revision });
 proto_message!(ExcludedEvidence => v1::ExcludedEvidence { evidence, holds, retain_until });
 proto_message!(Disposition => v1::Disposition {

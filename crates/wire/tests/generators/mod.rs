@@ -165,17 +165,18 @@ generate_structs! {
         released,
     }
     ByteRange { start, end }
+    Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges }
     ExternalParty { name, contact, relationship }
     Grant {
         id, holder, external_party, scope, evidence, case, range, purpose, org_unit, applied,
-        response_due, state, decided, revoked, valid_until, max_uses, uses,
+        response_due, state, decided, revoked, valid_until, max_uses, uses, clip, requested_until,
     }
     ExcludedEvidence { evidence, holds, retain_until }
     Disposition {
         id, org_unit, evidence, proposed, approvals, state, grace_until, cancelled, authorized_at,
         destroyed, excluded,
     }
-    Note { id, evidence, author, text, supersedes }
+    Note { id, evidence, author, text, supersedes, position_ms }
     Relation { id, evidence, kind, related_evidence }
     MediaCopy { id, evidence, blake3, medium, location, created }
     UpdateOrgUnit { org_unit }
@@ -197,7 +198,7 @@ generate_structs! {
     ReopenCase { case, stage, reason }
     ClassifyCase { case, classification, reason }
     AssignEvidence { evidence, case, stage, reason }
-    CreateNote { evidence, text, supersedes }
+    CreateNote { evidence, text, supersedes, position_ms }
     UpdateEvidence { evidence, descriptor, reason }
     CreateRelation { evidence, kind, related_evidence }
     ClassifyEvidence { evidence, classification, reason }
@@ -205,7 +206,7 @@ generate_structs! {
     CreateMediaCopy { evidence, blake3, medium, location, reason }
     CreateHold { reason, text, reference, target, review_at }
     ReleaseHold { hold, reason }
-    CreateGrant { external_party, scope, evidence, case, range, purpose }
+    CreateGrant { external_party, scope, evidence, case, range, clip, purpose, requested_until }
     ApproveGrant { grant, reason, valid_until, max_uses }
     DenyGrant { grant, reason }
     RevokeGrant { grant, reason }

@@ -3,16 +3,18 @@
 //! Uses the programs as a user does. Stops the cluster and removes all files at the end, also after
 //! an error.
 
+mod agency;
 mod cluster;
 mod damage;
 mod files;
 mod story;
 mod viewer;
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::time::Instant;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 
@@ -23,6 +25,7 @@ use self::story::Story;
 
 const NEXT: &str = "
 Next steps
+  use the console              cargo xtask demo --open
   start a permanent cluster    target/debug/custosd dev --data ./custos-data
   upload and download          README.md, \"Quick start\"
   architecture                 ARCHITECTURE.md
@@ -39,11 +42,14 @@ impl Drop for DemoDir {
     }
 }
 
-/// Builds Custos and runs the demo with `files`, or with downloaded footage if there are none.
+/// Builds Custos and runs the demo with the files in `arguments`, or with downloaded footage if
+/// there are none.
 ///
 /// # Errors
 /// The build fails, or a step does not behave as described.
-pub(crate) fn run(workspace: &Workspace, files: Vec<PathBuf>) -> Result<()> {
+pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
+    let files: Vec<_> = arguments.iter().filter(|it| *it != "--open").map(PathBuf::from).collect();
+    let stays_open = files.len() < arguments.len();
     let mut bytes = 0;
     for file in &files {
         let metadata = file.metadata().with_context(|| format!("{}", file.display()))?;
@@ -73,11 +79,21 @@ pub(crate) fn run(workspace: &Workspace, files: Vec<PathBuf>) -> Result<()> {
     // Fails if the directory exists, because it then belongs to another program.
     std::fs::create_dir(&dir).with_context(|| format!("cannot create {}", dir.display()))?;
     let dir = DemoDir(dir);
-    Story::new(workspace, &dir.0, interrupted, clips)?.tell()?;
+    Story::new(workspace, &dir.0, Arc::clone(&interrupted), clips.clone())?.tell()?;
+    let seconds = started.elapsed().as_secs();
+    let cluster = agency::start(workspace, &dir.0, &clips)?;
+    if stays_open {
+        console::say("\nOpen a link. Ctrl-C stops the cluster and removes its files.");
+        while !interrupted.load(Ordering::Relaxed) {
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    }
+    drop(cluster);
     std::fs::remove_dir_all(&dir.0)
         .with_context(|| format!("cannot remove {}", dir.0.display()))?;
-    let seconds = started.elapsed().as_secs();
-    console::say(&format!("\nThe demo took {seconds} seconds and has removed its files."));
+    console::say(&format!(
+        "\nThe steps took {seconds} seconds. The demo has stopped and removed its files."
+    ));
     console::say(NEXT);
     Ok(())
 }

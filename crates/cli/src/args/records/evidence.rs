@@ -3,6 +3,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use custos_core::{
     EvidenceId, Stage, Timestamp,
+    media::Position,
     records::{Classification, RelationKind},
 };
 
@@ -105,6 +106,9 @@ pub(crate) enum NoteCommand {
         /// Number of the note that this one supersedes
         #[arg(long, value_name = "N")]
         supersedes: Option<u32>,
+        /// Moment of the recording that the note is about, such as 1:05
+        #[arg(long, value_name = "POSITION")]
+        at: Option<Position>,
     },
     /// List the notes on evidence, including superseded ones
     #[command(after_help = NOTE_HELP)]

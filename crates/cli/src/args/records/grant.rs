@@ -1,5 +1,9 @@
 use clap::{Args, Subcommand};
-use custos_core::{EvidenceId, Timestamp, records::GrantScope};
+use custos_core::{
+    EvidenceId, Timestamp,
+    media::Position,
+    records::{Clip, GrantScope},
+};
 
 use super::{ReasonedArgs, RecordArgs, RecordLsArgs, help, named};
 use crate::args::ByteRange;
@@ -9,6 +13,8 @@ const HELP: &str = help!(
     "    --evidence 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20",
     "custos grant apply --scope view --case C-2026-17 --purpose \"to be shown the record\" \\",
     "    --for \"Wei Ming\" --relationship respondent --contact \"by post\"",
+    "custos grant apply --scope view --evidence 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 \\",
+    "    --clip 1:05-1:35 --purpose \"hearing\" --for \"Wei Ming\" --relationship respondent",
     "custos tasks --list grants-pending",
     "custos grant approve G1 --reason \"party to the case\" --uses 1",
     "custos get 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --grant G1 -o copy.mp4",
@@ -26,7 +32,7 @@ pub(crate) enum GrantCommand {
     Approve {
         #[command(flatten)]
         grant: ReasonedArgs,
-        /// End of its validity (RFC 3339) [default: the policy's maximum]
+        /// End of its validity (RFC 3339) [default: as requested, at most the policy's maximum]
         #[arg(long, value_name = "TIME")]
         until: Option<Timestamp>,
         /// Maximum number of uses [default: 1000]
@@ -57,6 +63,12 @@ pub(crate) struct GrantApplyArgs {
     /// Only this byte range of a single evidence item, as in HTTP: A-B (inclusive), A- or -N
     #[arg(long, value_name = "A-B", allow_hyphen_values = true, conflicts_with = "case")]
     pub(crate) bytes: Option<ByteRange>,
+    /// Only this time range of a single evidence item, such as 1:05-1:35
+    #[arg(long, value_name = "FROM-TO", value_parser = clip, conflicts_with_all = ["case", "bytes"])]
+    pub(crate) clip: Option<Clip>,
+    /// End of the validity that you ask for (RFC 3339)
+    #[arg(long, value_name = "TIME")]
+    pub(crate) until: Option<Timestamp>,
     /// Purpose
     #[arg(long, value_name = "TEXT")]
     pub(crate) purpose: String,
@@ -81,4 +93,15 @@ pub(crate) struct GrantedArgs {
     /// All evidence of this case
     #[arg(long, value_name = "CASE")]
     pub(crate) case: Option<String>,
+}
+
+fn clip(text: &str) -> Result<Clip, &'static str> {
+    let positions =
+        text.split_once('-').and_then(|(from, to)| from.parse().ok().zip(to.parse().ok()));
+    match positions {
+        Some((Position(start_ms), Position(end_ms))) if start_ms < end_ms => {
+            Ok(Clip { start_ms, end_ms, ..Clip::default() })
+        }
+        _ => Err("write a start and a later end, such as 1:05-1:35"),
+    }
 }

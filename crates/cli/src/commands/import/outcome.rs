@@ -1,7 +1,7 @@
 use std::path::Path;
 
 use custos_client::ClientError;
-use custos_core::{LogIndex, records::RecordKind};
+use custos_core::{LogIndex, records::RecordKind, text};
 use serde::Serialize;
 
 use crate::{
@@ -9,7 +9,7 @@ use crate::{
     error::{CliError, Result},
     import::{Fault, Planned},
     output::{Console, OutputFormat},
-    printable, units,
+    printable,
 };
 
 /// Outcome of a line. In a dry run there is no entry of the custody log.
@@ -95,7 +95,7 @@ impl<'a> Outcomes<'a> {
         if self.console.format() == OutputFormat::Json {
             self.print_summary()?;
         }
-        let faults = units::count(count as u64, "error", "errors");
+        let faults = text::count(count as u64, "error", "errors");
         Err(CliError::InvalidLines { path: self.path.to_owned(), faults })
     }
 

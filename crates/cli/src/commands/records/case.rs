@@ -6,6 +6,7 @@ use custos_core::{
         ArchiveCase, CaseReport, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase, Record,
         RecordKind, ReopenCase, Revision, StageReport, UpdateCase,
     },
+    text,
 };
 use custos_wire::v1::{GetCaseRequest, ListCasesRequest, ListEvidenceRequest};
 use futures::TryStreamExt;
@@ -19,7 +20,6 @@ use crate::{
     json::EvidenceObject,
     printable, records,
     table::{self, OrDash, Row, left, right},
-    units,
 };
 
 pub(super) async fn run(session: &Session<'_>, command: CaseCommand) -> Result<()> {
@@ -150,7 +150,7 @@ fn timeline(report: &CaseReport, evidence: &[EvidenceSummary]) -> Vec<String> {
 }
 
 fn stage_heading(report: &StageReport) -> String {
-    let items = units::count(report.items.into(), "item", "items");
+    let items = text::count(report.items.into(), "item", "items");
     let audio_visual = match (report.audio_visual, report.audio_visual_required) {
         (0, true) => ", none of them audio-visual; rule R9 requires it".to_owned(),
         (0, false) => String::new(),
@@ -169,7 +169,7 @@ fn evidence_row(evidence: &EvidenceSummary) -> Row {
         left("CAPTURED AT", descriptor.captured_at.or_dash()),
         left("EVIDENCE", evidence.evidence_id),
         left("KIND", descriptor.kind),
-        right("SIZE", units::size(evidence.size)),
+        right("SIZE", text::size(evidence.size)),
         left("RECORDING", recording),
         left("FILE", descriptor.file_name.or_dash()),
     ]

@@ -3,6 +3,7 @@ use custos_core::records::{
     AssignEvidence, ClassifyEvidence, CreateMediaCopy, CreateNote, CreateRelation, Record,
     UpdateEvidence,
 };
+use custos_core::text;
 use custos_wire::v1::{ListMediaCopiesRequest, ListNotesRequest};
 
 use super::Session;
@@ -12,7 +13,6 @@ use crate::{
     descriptor::DescriptorFields,
     error::{CliError, Result},
     table::{self, OrDash},
-    units,
 };
 
 pub(super) async fn run(session: &Session<'_>, command: EvidenceCommand) -> Result<()> {
@@ -50,8 +50,9 @@ async fn update(session: &Session<'_>, args: EvidenceUpdateArgs) -> Result<()> {
 
 pub(super) async fn note(session: &Session<'_>, command: NoteCommand) -> Result<()> {
     match command {
-        NoteCommand::Add { evidence, text, supersedes } => {
-            session.execute(CreateNote { evidence, text, supersedes }).await
+        NoteCommand::Add { evidence, text, supersedes, at } => {
+            let position_ms = at.map(|it| it.0);
+            session.execute(CreateNote { evidence, text, supersedes, position_ms }).await
         }
         NoteCommand::Ls { evidence } => {
             let evidence = evidence.to_string();
@@ -97,7 +98,7 @@ pub(super) async fn check_recording(
 fn lines(RecordingReport { recording, report, truncated }: &RecordingReport) -> Vec<String> {
     let mut fields = vec![
         ("recording", recording.clone()),
-        ("segments", units::grouped(report.segments.into())),
+        ("segments", text::grouped(report.segments.into())),
         ("captured from", report.captured_from.or_dash()),
         ("captured until", report.captured_until.or_dash()),
     ];

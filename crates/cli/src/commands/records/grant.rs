@@ -1,5 +1,6 @@
+use custos_core::media::Position;
 use custos_core::records::{
-    ApproveGrant, ByteRange, CreateGrant, DenyGrant, ExternalParty, RevokeGrant,
+    ApproveGrant, ByteRange, CreateGrant, DenyGrant, ExternalParty, Record, RevokeGrant,
 };
 use custos_wire::v1::{GetGrantRequest, ListGrantsRequest};
 
@@ -59,7 +60,19 @@ async fn apply(session: &Session<'_>, args: GrantApplyArgs) -> Result<()> {
         evidence: args.what.evidence,
         case: args.what.case,
         range,
+        clip: args.clip,
+        requested_until: args.until,
         purpose: args.purpose,
     };
-    session.execute(application).await
+    let executed = session.submit(session.client.execute(application)).await?;
+    let clip = executed.1.as_ref().and_then(|it| match &it.record {
+        Record::Grant(grant) => grant.clip.clone(),
+        _ => None,
+    });
+    session.print_executed(executed)?;
+    if let Some(clip) = clip {
+        let (start, end) = (Position(clip.covered_start_ms), Position(clip.covered_end_ms));
+        session.note(&format!("the clip starts at a key frame, and shows {start}-{end}"));
+    }
+    Ok(())
 }

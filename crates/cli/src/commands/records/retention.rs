@@ -5,6 +5,7 @@ use custos_core::{
         EvidenceFilter, ExecuteDisposition, ExtendRetention, RecordKind, ReleaseHold,
         RetentionStatus,
     },
+    text,
 };
 use custos_wire::v1::{
     GetDispositionRequest, GetHoldRequest, ListDispositionsRequest, ListHoldsRequest,
@@ -17,7 +18,7 @@ use crate::{
     commands::{proof, session::page_size},
     error::{CliError, Result},
     json::ProofObject,
-    records, table, units,
+    records, table,
 };
 
 pub(super) async fn run(session: &Session<'_>, command: RetentionCommand) -> Result<()> {
@@ -146,7 +147,7 @@ async fn show_certificate(session: &Session<'_>, evidence: EvidenceId) -> Result
 
     let mut lines = table::fields(&[
         ("evidence", evidence.to_string()),
-        ("size", units::exact_size(*size)),
+        ("size", text::exact_size(*size)),
         ("blake3", blake3.to_string()),
         ("sha256", sha256.to_string()),
         ("disposition", record.disposition.clone()),

@@ -168,13 +168,13 @@ fn pages_of(
         }),
         RecordList::Unassigned => evidence(true, org_unit),
         RecordList::RetentionExpired => evidence(false, org_unit),
-        RecordList::All => unreachable!("`--list` does not accept it"),
+        RecordList::All | RecordList::GrantsNewest => unreachable!("`--list` does not accept it"),
     }
 }
 
 fn heading(list: RecordList) -> &'static str {
     match list {
-        RecordList::All => "All",
+        RecordList::All | RecordList::GrantsNewest => "All",
         RecordList::Unassigned => "Unassigned evidence",
         RecordList::ArchiveDue => "Closed cases to be archived",
         RecordList::ArchiveOverdue => "Closed cases whose archiving is overdue",

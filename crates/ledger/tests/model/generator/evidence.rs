@@ -130,7 +130,7 @@ impl Generator {
             _ => Some(self.rng.one(&[0, notes + 1])),
         };
         let text = "seen on the square\n\tby both officers".to_owned();
-        Some((actor, CreateNote { evidence, text, supersedes }.into()))
+        Some((actor, CreateNote { evidence, text, supersedes, position_ms: None }.into()))
     }
 
     pub(super) fn update_evidence(&mut self, model: &Model) -> Option<Sent> {

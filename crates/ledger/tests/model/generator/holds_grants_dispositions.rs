@@ -123,6 +123,8 @@ impl Generator {
             relationship: "party of the case".to_owned(),
         };
         let command = CreateGrant {
+            clip: None,
+            requested_until: None,
             external_party: self.rng.chance(20).then_some(outside),
             scope: self.rng.one(GrantScope::ALL),
             evidence,

@@ -170,6 +170,7 @@ impl Model {
 
     pub(super) fn do_create_note(&mut self, actor: &Actor, it: &CreateNote) -> Note {
         let note = Note {
+            position_ms: it.position_ms,
             id: format!("{}/{:04}", it.evidence, self.notes_of(it.evidence) + 1),
             evidence: it.evidence,
             author: actor.name.clone(),

@@ -116,6 +116,8 @@ impl Model {
         units.dedup();
         let org_unit = units.first().cloned().flatten();
         let grant = Grant {
+            clip: it.clip.clone(),
+            requested_until: it.requested_until,
             id: format!("G{}", self.grants.len() + 1),
             holder: actor.name.clone(),
             external_party: it.external_party.clone(),

@@ -2,12 +2,13 @@
 
 use custos_core::{
     ClusterStatus, DiskGeneration, DiskId, DiskKind, DiskReport, DiskState, DiskStatus, Epoch,
-    ErasureProfile, FailureDomain, NodeId, NodeStatus, PlacementGroupSummary, ScrubStatus,
+    ErasureProfile, FailureDomain, LedgerMemberId, LedgerMemberReport, LedgerMemberState,
+    LedgerMemberStatus, NodeId, NodeStatus, PlacementGroupSummary, RaftRole, RaftVote, ScrubStatus,
     Timestamp, records::ClockState, repair::RepairStatus,
 };
 
 /// A cluster of these nodes with some placement groups.
-pub(super) fn cluster(nodes: Vec<NodeStatus>) -> ClusterStatus {
+pub(crate) fn cluster(nodes: Vec<NodeStatus>) -> ClusterStatus {
     ClusterStatus {
         origin: "custos.test/1".to_owned(),
         epoch: Epoch(7),
@@ -33,7 +34,7 @@ pub(super) fn cluster(nodes: Vec<NodeStatus>) -> ClusterStatus {
 }
 
 /// A reachable node; its ID is derived from its name.
-pub(super) fn node(name: &str, disks: Vec<DiskStatus>) -> NodeStatus {
+pub(crate) fn node(name: &str, disks: Vec<DiskStatus>) -> NodeStatus {
     let mut id = [0xee; 16];
     let from_name = name.bytes().rev().take(16);
     for (byte, letter) in id.iter_mut().zip(from_name) {
@@ -54,7 +55,7 @@ pub(super) fn node(name: &str, disks: Vec<DiskStatus>) -> NodeStatus {
 }
 
 /// A healthy disk; its ID is `first` and sevens.
-pub(super) fn disk(name: &str, first: u8) -> DiskStatus {
+pub(crate) fn disk(name: &str, first: u8) -> DiskStatus {
     let mut id = [0x77; 16];
     id[0] = first;
     DiskStatus {
@@ -69,7 +70,7 @@ pub(super) fn disk(name: &str, first: u8) -> DiskStatus {
 }
 
 /// The report of a healthy disk.
-pub(super) fn report() -> DiskReport {
+pub(crate) fn report() -> DiskReport {
     DiskReport {
         kind: Some(DiskKind::Local),
         shards: 1200,
@@ -91,4 +92,33 @@ pub(super) fn report() -> DiskReport {
         }),
         ..DiskReport::default()
     }
+}
+
+pub(crate) fn member(number: u64) -> LedgerMemberStatus {
+    LedgerMemberStatus {
+        id: LedgerMemberId(number),
+        name: Some(format!("ledger-{number}")),
+        endpoint: format!("https://ledger-{number}:7402"),
+        vote: RaftVote::Voter,
+        state: Some(LedgerMemberState::Admitted),
+        unreachable: None,
+        report: Some(LedgerMemberReport {
+            role: if number == 1 { RaftRole::Leader } else { RaftRole::Follower },
+            term: 3,
+            leader: Some(LedgerMemberId(1)),
+            last_log: Some(1_000),
+            applied: Some(1_000),
+            snapshot: None,
+            clock: Timestamp::from_millis(1_000_000),
+        }),
+    }
+}
+
+pub(crate) fn group(voters: u64) -> Vec<LedgerMemberStatus> {
+    (1..=voters).map(member).collect()
+}
+
+pub(crate) fn fail(member: &mut LedgerMemberStatus) {
+    member.report = None;
+    member.unreachable = Some("connection refused".to_owned());
 }

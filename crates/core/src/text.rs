@@ -5,7 +5,8 @@ use std::time::Duration;
 const STEPS: [&str; 5] = ["KiB", "MiB", "GiB", "TiB", "PiB"];
 
 /// Formats a size in the largest suitable unit, such as `7.8 MiB`.
-pub(crate) fn size(bytes: u64) -> String {
+#[must_use]
+pub fn size(bytes: u64) -> String {
     if bytes < 1024 {
         return format!("{bytes} B");
     }
@@ -20,7 +21,8 @@ pub(crate) fn size(bytes: u64) -> String {
 }
 
 /// Formats a number with thousands separators, such as `8,131,690`.
-pub(crate) fn grouped(number: u64) -> String {
+#[must_use]
+pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
     for (at, digit) in digits.chars().enumerate() {
@@ -33,7 +35,8 @@ pub(crate) fn grouped(number: u64) -> String {
 }
 
 /// Formats a size exactly and readably, such as `8,131,690 bytes (7.8 MiB)`.
-pub(crate) fn exact_size(bytes: u64) -> String {
+#[must_use]
+pub fn exact_size(bytes: u64) -> String {
     match bytes {
         0 => "0 bytes (empty)".to_owned(),
         1 => "1 byte".to_owned(),
@@ -43,12 +46,14 @@ pub(crate) fn exact_size(bytes: u64) -> String {
 }
 
 /// Formats a number with its noun, such as `1 disk` or `1,200 disks`.
-pub(crate) fn count(number: u64, one: &str, many: &str) -> String {
+#[must_use]
+pub fn count(number: u64, one: &str, many: &str) -> String {
     format!("{} {}", grouped(number), if number == 1 { one } else { many })
 }
 
 /// Formats a time span in tenths of a second.
-pub(crate) fn seconds(time: Duration) -> String {
+#[must_use]
+pub fn seconds(time: Duration) -> String {
     format!("{:.1} s", time.as_secs_f64())
 }
 

@@ -1,0 +1,139 @@
+// Dialogs, and forms that are sent without leaving the page, so that a player goes on.
+
+import { post, request, text } from './session.js';
+import { inputValue, localize } from './times.js';
+
+const DAY_MS = 86_400_000;
+let noticeTimer;
+
+export function notify(message) {
+  const notice = document.getElementById('notice');
+  notice.textContent = message;
+  clearTimeout(noticeTimer);
+  noticeTimer = setTimeout(() => { notice.textContent = ''; }, 8000);
+}
+
+// Replaces the parts of the page that have `data-region` with their current state.
+export async function refresh(options) {
+  const response = await request(location.href, options);
+  const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+  for (const region of document.querySelectorAll('[data-region]')) {
+    const current = page.getElementById(region.id);
+    if (!current) continue;
+    localize(current);
+    if (current.innerHTML !== region.innerHTML) region.replaceChildren(...current.childNodes);
+  }
+  document.dispatchEvent(new Event('refreshed'));
+}
+
+export function showFailure(form, failure) {
+  const output = form.querySelector('.failure');
+  const detail = document.createElement('small');
+  const label = form.elements[failure.field]?.labels?.[0]?.firstChild.textContent;
+  const textContent = (failure.detail ?? '').replace(`${failure.field}:`, (name) => (label ? `${label}:` : name));
+  Object.assign(detail, { lang: 'en', textContent });
+  if (output) output.replaceChildren(failure.message, detail);
+  else notify(`${failure.message} ${detail.textContent}`);
+  form.elements[failure.field]?.focus?.();
+}
+
+export function openDialog(id, values = {}) {
+  const dialog = document.getElementById(id);
+  const form = dialog.querySelector('form');
+  form.reset();
+  form.querySelector('.failure')?.replaceChildren();
+  delete form.dataset.requestId;
+  for (const input of form.querySelectorAll('[data-days-ahead]')) {
+    input.value = inputValue(new Date(Date.now() + input.dataset.daysAhead * DAY_MS));
+  }
+  for (const [name, value] of Object.entries(values)) {
+    for (const field of form.querySelectorAll(`[name="${name}"]`)) {
+      field.value = field.type === 'datetime-local' ? inputValue(new Date(value)) : value;
+    }
+  }
+  dialog.showModal();
+}
+
+// Returns the fields that are not empty, with local times as instants.
+function fieldsOf(form, submitter) {
+  const fields = new URLSearchParams();
+  for (const [name, value] of new FormData(form)) {
+    const isTime = form.elements[name].type === 'datetime-local';
+    if (value) fields.append(name, isTime ? new Date(value).toISOString() : value);
+  }
+  if (submitter?.name) fields.set(submitter.name, submitter.value);
+  return fields;
+}
+
+async function perform(form, submitter) {
+  if (form.ariaBusy === 'true') return;
+  const { action } = form.dataset;
+  const fields = fieldsOf(form, submitter);
+  // If the outcome is unknown, the next attempt has the same ID and no second effect.
+  fields.set('request_id', form.dataset.requestId ??= crypto.randomUUID());
+  form.ariaBusy = 'true';
+  let result;
+  try {
+    result = await post(`/actions/${action}`, fields);
+  } catch (failure) {
+    if (failure.isFinal) delete form.dataset.requestId;
+    showFailure(form, failure);
+    return;
+  } finally {
+    form.ariaBusy = 'false';
+  }
+  delete form.dataset.requestId;
+  form.querySelector('.failure')?.replaceChildren();
+  form.closest('dialog')?.close();
+  form.reset();
+  form.dispatchEvent(new Event('performed'));
+  if (action === 'sign-out') {
+    sessionStorage.clear();
+    location.assign('/');
+    return;
+  }
+  if (result.url) openDialog(result.code ? 'shared-link' : 'player-link', result);
+  else notify(result.message);
+  await refresh().catch((failure) => notify(failure.message));
+}
+
+function choosePeriod(form, daysAgo, days) {
+  const midnight = (offset) => {
+    const date = new Date();
+    return inputValue(new Date(date.getFullYear(), date.getMonth(), date.getDate() + offset));
+  };
+  form.elements.since.value = daysAgo ? midnight(-daysAgo) : '';
+  form.elements.until.value = days ? midnight(days - daysAgo) : '';
+  form.requestSubmit();
+}
+
+async function copy(field) {
+  field.select();
+  await navigator.clipboard.writeText(field.value);
+  field.form.querySelector('[role=status]').textContent = text('copied');
+}
+
+export function startForms() {
+  for (const input of document.querySelectorAll('input[data-instant]')) {
+    input.value = inputValue(new Date(input.dataset.instant));
+  }
+  document.addEventListener('submit', (event) => {
+    const form = event.target;
+    if (form.dataset.action) perform(form, event.submitter);
+    else if (form.id === 'filters') location.assign(`/search?${fieldsOf(form)}`);
+    else return;
+    event.preventDefault();
+  });
+  document.addEventListener('click', (event) => {
+    const button = event.target.closest('button');
+    const { opens, closes, copies, daysAgo, days, language, ...values } = button?.dataset ?? {};
+    if (opens) openDialog(opens, values);
+    if (closes !== undefined) button.closest('dialog').close();
+    if (copies) copy(button.form.elements[copies]);
+    if (daysAgo !== undefined) choosePeriod(button.form, daysAgo, Number(days));
+    if (language) {
+      document.cookie = `custos-language=${language}; Path=/; Max-Age=31536000; SameSite=Lax`;
+      location.reload();
+    }
+  });
+}

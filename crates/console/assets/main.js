@@ -1,0 +1,91 @@
+// Starts what a page needs.
+
+import { refresh, showFailure, startForms } from './forms.js';
+import { keepProven, prove, signIn } from './session.js';
+import { localize } from './times.js';
+
+const element = (id) => document.getElementById(id);
+
+function startSignIn(form) {
+  const link = location.hash.slice(1);
+  history.replaceState(null, '', location.pathname);
+  addEventListener('hashchange', () => location.reload());
+  form.addEventListener('submit', async (event) => {
+    event.preventDefault();
+    try {
+      await signIn(link);
+      location.replace('/search');
+    } catch (failure) {
+      showFailure(form, failure);
+      element('signing-in').hidden = true;
+      element('how-to-sign-in').hidden = false;
+    }
+  });
+  element('signing-in').hidden = !link;
+  element('how-to-sign-in').hidden = Boolean(link);
+  if (link && !form.querySelector('button')) form.requestSubmit();
+}
+
+// The proof of the session is too old. A new one is tried once.
+async function resume() {
+  const isRepeated = Date.now() - sessionStorage.getItem('resumed') < 5000;
+  sessionStorage.setItem('resumed', Date.now());
+  if (!isRepeated && await prove()) location.reload();
+  else document.querySelector('main > .message').classList.remove('waiting');
+}
+
+// A control with `data-key` is used with that key.
+function onKey(event) {
+  const { target } = event;
+  const isTyping = target.matches('textarea, select, input:not([type=range], [type=checkbox])');
+  if (isTyping && event.key === 'Escape' && !event.isComposing) target.blur();
+  if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (document.querySelector('dialog[open]')) return;
+  if (event.key === ' ' && target.matches('button, summary, [type=checkbox]')) return;
+  const key = event.key === ' ' ? 'space' : event.key.toLowerCase();
+  const control = [...document.querySelectorAll('[data-key]')].find((it) => it.dataset.key === key);
+  if (!control || control.disabled) return;
+  event.preventDefault();
+  if (control.matches('input, textarea')) control.focus();
+  else control.click();
+}
+
+// The arrow keys move between the rows of a table.
+function moveInTable(event) {
+  const row = event.target.closest('tbody tr');
+  const next = { ArrowDown: row?.nextElementSibling, ArrowUp: row?.previousElementSibling }[event.key];
+  const link = next?.querySelector('a');
+  if (!link) return;
+  event.preventDefault();
+  link.focus();
+}
+
+function startSelection(form) {
+  const update = () => {
+    const count = form.querySelectorAll(':checked').length;
+    form.querySelector('button').disabled = count < 2;
+    for (const box of form.querySelectorAll('input')) box.disabled = count >= 4 && !box.checked;
+  };
+  form.addEventListener('change', update);
+  addEventListener('pageshow', update);
+  update();
+}
+
+localize(document);
+startForms();
+document.addEventListener('keydown', onKey);
+document.addEventListener('keydown', moveInTable);
+keepProven();
+setInterval(keepProven, 15_000);
+if (element('sign-in')) startSignIn(element('sign-in'));
+if (element('PROOF_MISSING')) resume();
+if (element('selection')) startSelection(element('selection'));
+if (element('player')) import('./player.js').then(({ Player }) => new Player(element('player')));
+if (element('cluster')) {
+  const update = async () => {
+    const isCurrent = await refresh({ isBackground: true }).then(() => true, () => false);
+    element('outdated').hidden = isCurrent;
+    setTimeout(update, 5000);
+  };
+  setTimeout(update, 5000);
+}

@@ -1,0 +1,93 @@
+// The key of this browser, and requests that prove its possession.
+
+const PROOF_RENEWAL_MS = 60_000;
+const { now, proofCookie, csrf } = document.body.dataset;
+const clockOffset = Number(now) - Date.now();
+let provenAt = -Infinity;
+
+// A failed request. `code` is absent if the server did not respond.
+export class Failure extends Error {
+  constructor({ code, message, detail, field }, status) {
+    super(message ?? text('offline'));
+    Object.assign(this, { code, detail, field, isFinal: status < 500 && status !== 429 });
+  }
+}
+
+// Returns a text of the page in its language.
+export function text(name) {
+  return document.querySelector(`#texts [data-text="${name}"]`).textContent;
+}
+
+function done(request) {
+  return new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+}
+
+async function keys(use) {
+  const opening = indexedDB.open('custos');
+  opening.onupgradeneeded = () => opening.result.createObjectStore('keys');
+  const database = await done(opening);
+  const transaction = database.transaction('keys', 'readwrite');
+  const committed = new Promise((resolve) => { transaction.oncomplete = resolve; });
+  const result = await done(use(transaction.objectStore('keys')));
+  await committed;
+  database.close();
+  return result;
+}
+
+function hex(buffer) {
+  return Array.from(new Uint8Array(buffer), (byte) => byte.toString(16).padStart(2, '0')).join('');
+}
+
+async function proofBy(key) {
+  const time = Date.now() + clockOffset;
+  const message = new TextEncoder().encode(`custos session ${time}`);
+  return `${time}.${hex(await crypto.subtle.sign({ name: 'ECDSA', hash: 'SHA-256' }, key, message))}`;
+}
+
+// Sets the cookie that proves the key. Returns false if this browser has none.
+export async function prove() {
+  const key = await keys((store) => store.get('session'));
+  if (!key) return false;
+  const secure = proofCookie.startsWith('__Host-') ? '; Secure' : '';
+  document.cookie = `${proofCookie}=${await proofBy(key)}; Path=/; SameSite=Lax${secure}`;
+  provenAt = Date.now();
+  return true;
+}
+
+export async function keepProven() {
+  if (csrf && Math.abs(Date.now() - provenAt) > PROOF_RENEWAL_MS) await prove();
+}
+
+export async function signIn(link) {
+  const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign']);
+  const key = hex(await crypto.subtle.exportKey('raw', pair.publicKey));
+  await post('/sign-in', { link, key, proof: await proofBy(pair.privateKey) });
+  await keys((store) => store.put(pair.privateKey, 'session'));
+  await prove();
+  sessionStorage.clear();
+}
+
+// Returns a successful response, or throws a `Failure`. A request in the background does not keep
+// the session from becoming idle.
+export async function request(url, { isBackground, headers, timeout = 60_000, ...options } = {}) {
+  await keepProven();
+  headers = { accept: 'application/json', ...headers };
+  if (isBackground) headers['x-custos-background'] = '1';
+  let response;
+  try {
+    response = await fetch(url, { ...options, headers, signal: AbortSignal.timeout(timeout) });
+  } catch {
+    throw new Failure({});
+  }
+  if (response.ok) return response;
+  const failure = await response.json().catch(() => null);
+  throw failure ? new Failure(failure, response.status) : new Failure({});
+}
+
+export async function post(url, fields) {
+  const headers = { 'x-custos-csrf': csrf ?? 'none' };
+  return (await request(url, { method: 'POST', headers, body: new URLSearchParams(fields) })).json();
+}

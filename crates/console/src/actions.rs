@@ -1,0 +1,147 @@
+//! What the forms of the console do. Each action is one command of the ledger.
+
+use axum::{
+    Extension,
+    extract::{Path, State},
+    response::Response,
+};
+use bytes::Bytes;
+use custos_core::{
+    media::Position,
+    records::{
+        ApproveGrant, AssignEvidence, Clip, CreateGrant, CreateHold, CreateNote, DenyGrant,
+        EvidenceFilter, ExternalParty, GrantScope, Record, RecordsCommand, ReleaseHold,
+        RevokeGrant,
+    },
+};
+use custos_ledger::tokens::{LinkTarget, RevokeLink, SignOut};
+use custos_wire::{CommandParts, parse_request_id};
+use serde_json::json;
+
+use crate::{Console, failure::Failure, form::Form, links::to_json, page::Page, session::Viewer};
+
+pub(crate) async fn perform(
+    State(Console { gateway, .. }): State<Console>,
+    Extension(page): Extension<Page>,
+    Extension(Viewer { actor, session, .. }): Extension<Viewer>,
+    Path(name): Path<String>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    let form = Form::decode(&body);
+    let result = match name.as_str() {
+        // A link for the player of this session, or for any player.
+        "view" | "link" => {
+            let target = LinkTarget {
+                evidence_id: form.required("evidence")?,
+                range: None,
+                purpose: form.text("purpose"),
+                grant: form.optional("grant"),
+                session: (name == "view").then_some(session),
+                code: None,
+            };
+            let link = gateway.create_link(&actor, target, 0).await?;
+            json!({ "secret": link.secret, "url": link.url, "code": link.code })
+        }
+        "revoke-link" => {
+            gateway.change_token(&actor, RevokeLink { link: form.required("link")? }).await?;
+            json!({ "message": page.t("The link is revoked.", "链接已撤销。") })
+        }
+        "sign-out" => {
+            let session = (!form.has("everywhere")).then_some(session);
+            gateway.change_token(&actor, SignOut { session }).await?;
+            json!({})
+        }
+        _ => {
+            let (command, request_id) = (command(&name, &form)?, form.text("request_id"));
+            let request_id = parse_request_id(&request_id)?;
+            let parts = CommandParts { request_id, expected_revision: None, command };
+            let (_, revision) = gateway.execute(&actor, parts).await?;
+            json!({ "message": revision.map(|it| confirmation(&page, &it.record)) })
+        }
+    };
+    Ok(to_json(&result))
+}
+
+fn command(name: &str, form: &Form) -> Result<RecordsCommand, Failure> {
+    let (grant, reason) = (form.text("grant"), form.text("reason"));
+    let position = |name| Ok::<_, Failure>(form.parse::<Position>(name)?.map(|it| it.0));
+    Ok(match name {
+        "note" => CreateNote {
+            evidence: form.required("evidence")?,
+            text: form.text("text"),
+            supersedes: None,
+            position_ms: position("position")?,
+        }
+        .into(),
+        "assign" => AssignEvidence {
+            evidence: form.required("evidence")?,
+            case: form.text("case"),
+            stage: form.required("stage")?,
+            reason: None,
+        }
+        .into(),
+        "hold" => CreateHold {
+            reason: form.required("reason")?,
+            text: form.optional("text"),
+            reference: form.optional("reference"),
+            target: EvidenceFilter {
+                evidence: form.parse("evidence")?,
+                case: form.optional("case"),
+                ..EvidenceFilter::default()
+            },
+            review_at: None,
+        }
+        .into(),
+        "release" => ReleaseHold { hold: form.text("hold"), reason }.into(),
+        "apply" => CreateGrant {
+            external_party: form.has("external").then(|| ExternalParty {
+                name: form.text("name"),
+                contact: form.optional("contact"),
+                relationship: form.text("relationship"),
+            }),
+            scope: form.parse("scope")?.unwrap_or(GrantScope::View),
+            evidence: Vec::from_iter(form.parse("evidence")?),
+            case: form.optional("case"),
+            range: None,
+            clip: match form.has("start") || form.has("end") {
+                true => Some(Clip {
+                    start_ms: position("start")?.unwrap_or(0),
+                    end_ms: form.required::<Position>("end")?.0,
+                    ..Clip::default()
+                }),
+                false => None,
+            },
+            purpose: form.text("purpose"),
+            requested_until: form.parse("requested_until")?,
+        }
+        .into(),
+        "approve" => {
+            let max_uses = form.parse("max_uses")?.unwrap_or(0);
+            ApproveGrant { grant, reason, valid_until: form.parse("valid_until")?, max_uses }.into()
+        }
+        "deny" => DenyGrant { grant, reason }.into(),
+        "revoke" => RevokeGrant { grant, reason }.into(),
+        _ => return Err(Failure::not_found()),
+    })
+}
+
+/// Says what a command has changed, and what happens next.
+fn confirmation(page: &Page, record: &Record) -> String {
+    let text = match record {
+        Record::Note(_) => page.t("The note is saved.", "备注已保存。"),
+        Record::Hold(it) if it.released.is_some() => {
+            page.t("Hold {} is released.", "保全 {} 已解除。")
+        }
+        Record::Hold(it) if it.release_requested.is_some() => {
+            page.t("A second person must also release hold {}.", "解除保全 {} 还须第二人确认。")
+        }
+        Record::Hold(_) => page.t("Hold {} is placed.", "已设置保全 {}。"),
+        Record::Grant(it) if it.decided.is_none() && it.revoked.is_none() => page.t(
+            "Application {} waits for the approval of the unit head.",
+            "申请 {} 已提交，等待部门负责人审批。",
+        ),
+        Record::Grant(it) => return format!("{}: {}", it.id, page.name(it.state)),
+        _ => page.t("The change is saved.", "更改已保存。"),
+    };
+    text.replace("{}", record.id())
+}

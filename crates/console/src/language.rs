@@ -1,0 +1,117 @@
+//! The languages of the console. Texts are written in both where they are used; this file has the
+//! names of values.
+
+/// English or simplified Chinese.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Language {
+    English,
+    Chinese,
+}
+
+impl Language {
+    /// Returns the first known language of a list, as in the header `Accept-Language`.
+    pub(crate) fn first_of(tags: &str) -> Self {
+        let known = tags.split(',').find_map(|tag| match tag.trim().get(..2)? {
+            "zh" => Some(Self::Chinese),
+            "en" => Some(Self::English),
+            _ => None,
+        });
+        known.unwrap_or(Self::English)
+    }
+
+    pub(crate) fn choose<T>(self, english: T, chinese: T) -> T {
+        match self {
+            Self::English => english,
+            Self::Chinese => chinese,
+        }
+    }
+
+    /// Translates the name of a value, such as `unit-head`.
+    pub(crate) fn name(self, name: &str) -> String {
+        let chinese =
+            CHINESE.split_whitespace().find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
+        match chinese.filter(|_| self == Self::Chinese) {
+            Some(chinese) => chinese.to_owned(),
+            None => {
+                let (first, rest) = name.split_at_checked(1).unwrap_or_default();
+                first.to_uppercase() + &rest.replace('-', " ")
+            }
+        }
+    }
+}
+
+const CHINESE: &str = "
+    developer=开发者 station=采集站 playback=回放服务 system=系统 officer=执法人员 auxiliary=辅助人员
+    custodian=保管员 unit-head=部门负责人 reviewer=审查员 auditor=审计员 administrator=管理员
+    integration=对接系统
+
+    video=视频 audio=音频 photo=照片 document=文书 electronic=电子记录
+    ordinary=普通 privacy=个人隐私 trade-secret=商业秘密 state-secret=国家秘密
+
+    initiation=启动受理 investigation=调查取证 review=审查决定 service=送达执行 archiving=归档
+    licence=许可 penalty=处罚 compulsion=强制 inspection=检查 expropriation=征收 fee=收费
+    mediation=调解 adjudication=裁决 information-disclosure=信息公开 complaint=投诉举报
+    open=办理中 closed=已结案 archived=已归档
+
+    objection=异议 petition=信访 resistance=抗拒 flight=逃避 obstruction=阻碍 insult=侮辱 attack=殴打
+    mass-incident=群体性事件 emergency=突发事件 litigation=复议诉讼 other=其他
+
+    view=查阅 copy=复制 original=调取原件
+    pending=待审批 approved=已批准 denied=已驳回 revoked=已撤销 expired=已过期 used-up=次数已用完
+    proposed=已提议 executing=执行中 done=已完成 cancelled=已取消
+
+    gap=中断 overlap=重叠 repeated-number=编号重复 missing-number=编号缺失 clock-jump=时钟跳变
+    out-of-order=顺序错乱 late-upload=逾期上传 clock-offset=时钟偏差 no-capture-time=无拍摄时间
+    no-number=无编号 no-notice=未告知 equal-content=内容雷同 two-places=同时出现在两地
+    media-mismatch=文件与描述不符 damaged-media=文件损坏
+
+    genesis=创建日志 upload-opened=开始上传 sealed=封存 upload-aborted=中止上传 viewed=查阅
+    rejected=拒绝 cluster-changed=集群变更 damage-found=发现损坏 damage-repaired=修复损坏
+    directory-changed=名录变更 policy-set=设定规则 clock-confirmed=确认时钟 case-opened=立案
+    case-changed=案件变更 case-closed=结案 case-archived=案件归档 case-reopened=重新办理 assigned=归入案件
+    noted=添加备注 evidence-updated=更正描述 related=建立关联 classified=定密 retention-extended=延长保存期
+    copy-registered=登记副本 hold-placed=设置保全 hold-release-requested=申请解除保全 hold-released=解除保全
+    grant-requested=申请许可 grant-approved=批准许可 grant-denied=驳回许可 grant-revoked=撤销许可
+    copied=复制 taken-out=调取原件 disposition-proposed=提议销毁 disposition-approved=批准销毁
+    disposition-cancelled=取消销毁 disposition-executed=执行销毁 destroyed=已销毁 watch-opened=订阅变更
+    signed-in=登录 signed-out=退出登录 link-created=创建链接 link-revoked=撤销链接
+
+    in-service=运行中 released=已释放 removed=已移除 offline=离线 suspect=可疑 unreachable=无法连接
+    leader=领导者 follower=跟随者 candidate=候选者 learner=学习者 stopped=已停止
+    error=故障 notice=提示
+";
+
+#[cfg(test)]
+mod tests {
+    use custos_core::{
+        CustodyAction, DiskState, EvidenceKind, RaftRole, Role, Stage,
+        continuity::FindingKind,
+        records::{
+            CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState,
+            HoldReason,
+        },
+    };
+
+    use super::*;
+
+    #[test]
+    fn all_shown_values_have_a_chinese_name() {
+        macro_rules! check {
+            ($($kind:ty),+) => {$(
+                for value in <$kind>::ALL {
+                    assert!(!Language::Chinese.name(value.name()).is_ascii(), "{value}");
+                }
+            )+};
+        }
+        check!(CustodyAction, DiskState, EvidenceKind, RaftRole, Role, Stage, FindingKind);
+        check!(CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState);
+        check!(HoldReason);
+        assert_eq!(Language::English.name("unit-head"), "Unit head");
+    }
+
+    #[test]
+    fn the_first_known_language_is_used() {
+        assert_eq!(Language::first_of("de, zh-CN;q=0.9, en;q=0.8"), Language::Chinese);
+        assert_eq!(Language::first_of("é,"), Language::English);
+    }
+}

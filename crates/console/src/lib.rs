@@ -1,0 +1,132 @@
+//! The console for browsers, and playback over HTTP (`docs/console.md`, ADR 22).
+//!
+//! Owns URLs, cookies, HTML, and the scripts in `assets/`. Must not know sockets and TLS, and
+//! decides nothing about access: each request asks the ledger through the gateway.
+//!
+//! Start reading at [`Console::router`].
+
+mod actions;
+mod assets;
+mod failure;
+mod form;
+mod language;
+mod links;
+mod page;
+mod pages;
+mod range;
+mod session;
+mod throughput;
+
+use std::sync::Arc;
+
+use axum::{
+    Router,
+    extract::{DefaultBodyLimit, Request, State},
+    http::{HeaderName, HeaderValue, header},
+    middleware::{Next, from_fn_with_state},
+    response::{Redirect, Response},
+    routing::{get, post},
+};
+use custos_gateway::Gateway;
+
+use crate::{failure::Failure, page::Page, throughput::Throughput};
+
+/// Longest body of a request. A note can have 12 KiB in the encoding of forms.
+const BODY_BYTES_MAX: usize = 32 << 10;
+
+/// Options of the console.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConsoleOptions {
+    /// Where browsers reach it: scheme, host and port.
+    pub url: String,
+    /// URL of map tiles with `{z}`, `{x}` and `{y}`. Without it, a GPS track has no background.
+    pub tile_url: Option<String>,
+}
+
+/// The console of a gateway. Clones share their state.
+#[derive(Clone)]
+pub struct Console {
+    gateway: Gateway,
+    options: Arc<ConsoleOptions>,
+    throughput: Arc<Throughput>,
+}
+
+impl Console {
+    /// Creates a console.
+    #[must_use]
+    pub fn new(gateway: Gateway, options: ConsoleOptions) -> Self {
+        Self { gateway, options: Arc::new(options), throughput: Arc::default() }
+    }
+
+    /// Samples the throughput of the gateway for its plots. Never returns.
+    pub async fn record_throughput(self) {
+        self.throughput.record(self.gateway.metrics()).await;
+    }
+
+    /// Returns the handler of all requests.
+    pub fn router(self) -> Router {
+        let signed_in = Router::new()
+            .route("/", get(async || Redirect::to("/search")))
+            .route("/tasks", get(pages::tasks::show))
+            .route("/search", get(pages::search::show))
+            .route("/evidence/{id}", get(pages::evidence::show))
+            .route("/side-by-side", get(pages::side_by_side::show))
+            .route("/case", get(pages::case::show))
+            .route("/grants", get(pages::grants::show))
+            .route("/cluster", get(pages::cluster::show))
+            .route("/actions/{name}", post(actions::perform))
+            .route_layer(from_fn_with_state(self.clone(), session::require));
+        Router::new()
+            .route("/sign-in", get(session::sign_in_page).post(session::sign_in))
+            .route("/share/{secret}", get(pages::share::show).post(pages::share::enter_code))
+            .route("/links/{secret}/{resource}", get(links::serve))
+            .route("/assets/{version}/{name}", get(assets::serve))
+            .route("/worker.js", get(assets::worker))
+            .merge(signed_in)
+            .fallback(async || Failure::not_found())
+            .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+            .layer(from_fn_with_state(self.clone(), frame))
+            .with_state(self)
+    }
+
+    fn is_https(&self) -> bool {
+        self.options.url.starts_with("https:")
+    }
+
+    fn content_security_policy(&self) -> String {
+        let tiles = self.options.tile_url.as_deref().unwrap_or_default();
+        let tile_origin: Vec<_> = tiles.split('/').take(3).collect();
+        format!(
+            "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
+             worker-src 'self'; media-src 'self' blob:; form-action 'self'; base-uri 'none'; \
+             frame-ancestors 'none'; img-src 'self' {}",
+            tile_origin.join("/")
+        )
+    }
+}
+
+/// Gives each request its [`Page`], formats failures, and adds the headers of all responses.
+async fn frame(State(console): State<Console>, mut request: Request, next: Next) -> Response {
+    let page = Page::new(&console, request.headers());
+    let accept = request.headers().get(header::ACCEPT).cloned();
+    request.extensions_mut().insert(page.clone());
+    let mut response = next.run(request).await;
+    if let Some(failure) = response.extensions_mut().remove::<Failure>() {
+        let page = response.extensions_mut().remove().unwrap_or(page);
+        failure.describe(page, accept.as_ref(), &mut response);
+    }
+    let policy = console.content_security_policy();
+    let defaults = [
+        ("content-security-policy", policy.trim_end()),
+        ("cache-control", "no-store"),
+        ("referrer-policy", "no-referrer"),
+        ("x-content-type-options", "nosniff"),
+        ("cross-origin-opener-policy", "same-origin"),
+        ("cross-origin-resource-policy", "same-origin"),
+    ];
+    for (name, value) in defaults {
+        let value = HeaderValue::from_str(value).expect("the configuration has valid URLs");
+        response.headers_mut().entry(HeaderName::from_static(name)).or_insert(value);
+    }
+    response
+}

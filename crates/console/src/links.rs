@@ -1,0 +1,305 @@
+//! What a link serves: its content for any player, and what the player of the console needs besides.
+
+use std::{fmt::Write, ops::Range, time::Duration};
+
+use axum::{
+    body::Body,
+    extract::{Path, State},
+    http::{
+        HeaderMap, HeaderValue, Method, StatusCode,
+        header::{
+            ACCEPT_RANGES, AUTHORIZATION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY,
+            CONTENT_TYPE, ETAG, WWW_AUTHENTICATE,
+        },
+    },
+    response::{IntoResponse, Response},
+};
+use custos_core::{Descriptor, EvidenceRecord, RejectionCode, media::Container};
+use custos_gateway::{
+    Gateway, GatewayError,
+    playback::{LinkFile, READ_BYTES_MAX},
+};
+use custos_ledger::tokens::{TokenAccess, id_of};
+use custos_media::Playlist;
+use data_encoding::BASE64;
+use futures::{StreamExt, stream};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use crate::{
+    Console,
+    failure::Failure,
+    form::Form,
+    range::{self, Selection},
+    session::cookie,
+};
+
+/// A stream asks the ledger again before it reads, if it has not done so for this long.
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// The first read of a response. Players close most responses early.
+const FIRST_READ_BYTES: u64 = 128 << 10;
+const BINARY: &str = "application/octet-stream";
+/// Types that an uploader can claim, with their extensions. Browsers run no scripts in them.
+const PASSIVE_TYPES: [(&str, &[&str]); 9] = [
+    ("image/jpeg", &["jpg", "jpeg"]),
+    ("image/png", &["png"]),
+    ("image/gif", &["gif"]),
+    ("image/webp", &["webp"]),
+    ("audio/mpeg", &["mp3"]),
+    ("audio/wav", &["wav"]),
+    ("audio/flac", &["flac"]),
+    ("audio/ogg", &["ogg", "opus"]),
+    ("video/mpeg", &["mpg", "mpeg", "vob"]),
+];
+
+impl Console {
+    /// Each link has its own cookie for its code.
+    pub(crate) fn code_cookie(secret: &str) -> String {
+        format!("code-{:.12}", id_of(secret).to_string())
+    }
+
+    /// Checks the link of a request, and its session or code.
+    pub(crate) async fn link(
+        &self,
+        secret: &str,
+        headers: &HeaderMap,
+    ) -> Result<TokenAccess, Failure> {
+        let name = self.cookie_name(&Self::code_cookie(secret));
+        let code = cookie(headers, &name).map(str::to_owned).or_else(|| password(headers));
+        let access = self.gateway.link(secret, code.as_deref()).await.map_err(link_failure)?;
+        if let Some(session) = &access.session {
+            self.check_session(headers, session).await?;
+        }
+        Ok(access)
+    }
+}
+
+pub(crate) fn link_failure(error: GatewayError) -> Failure {
+    match Failure::from(error) {
+        failure if failure.is(RejectionCode::CodeRequired) => failure,
+        failure => failure.rejected_as(Failure::LinkEnded),
+    }
+}
+
+/// Returns the password of basic authentication, in which players send the code.
+fn password(headers: &HeaderMap) -> Option<String> {
+    let encoded = headers.get(AUTHORIZATION)?.as_bytes().strip_prefix(b"Basic ")?;
+    let credentials = String::from_utf8(BASE64.decode(encoded).ok()?).ok()?;
+    Some(credentials.split_once(':')?.1.to_owned()).filter(|it| !it.is_empty())
+}
+
+pub(crate) async fn serve(
+    State(console): State<Console>,
+    Path((secret, resource)): Path<(String, String)>,
+    method: Method,
+    headers: HeaderMap,
+    query: Form,
+) -> Result<Response, Failure> {
+    let access = match console.link(&secret, &headers).await {
+        // Browsers would show a dialog instead of the page that asks for the code.
+        Err(failure)
+            if failure.is(RejectionCode::CodeRequired)
+                && !headers.contains_key("sec-fetch-mode") =>
+        {
+            let challenge = "Basic realm=\"The password is the code of the link\"";
+            return Ok(([(WWW_AUTHENTICATE, challenge)], failure).into_response());
+        }
+        access => access?,
+    };
+    if resource == "status" {
+        return Ok(to_json(&json!({})));
+    }
+    let file = console.gateway.open_link_file(&access).await?;
+    Ok(match resource.as_str() {
+        "content" | "content.ts" | "content.mp4" => {
+            content(console.gateway, secret, file, &method, &headers).await?
+        }
+        "proof" => {
+            let proof = file.prove(query.required("start")?..query.required("end")?).await?;
+            ([(CONTENT_TYPE, BINARY)], proof).into_response()
+        }
+        "playlist.m3u8" => {
+            let playlist = file.playlist().await?.ok_or_else(Failure::not_found)?;
+            let name = if media_type(&file) == "video/mp2t" { "content.ts" } else { "content.mp4" };
+            let media_type = [(CONTENT_TYPE, "application/vnd.apple.mpegurl")];
+            (media_type, playlist_text(&playlist, name)).into_response()
+        }
+        "layout" => to_json(&layout(&file).await?),
+        "track" => to_json(&json!(file.gps_track().await?)),
+        _ => return Err(Failure::not_found()),
+    })
+}
+
+pub(crate) fn to_json(value: &Value) -> Response {
+    ([(CONTENT_TYPE, "application/json")], value.to_string()).into_response()
+}
+
+/// Describes the file for the service worker, which assembles it from verified parts.
+async fn layout(file: &LinkFile) -> Result<Value, Failure> {
+    let layout = file.layout();
+    let media = file.record().parts.media.as_deref();
+    let keeps_times = media.is_some_and(|it| it.container == Container::Matroska);
+    let codecs: Vec<_> =
+        media.iter().flat_map(|it| it.video_codec.iter().chain(&it.audio_codec)).collect();
+    let playlist = file.playlist().await?.map(|it| {
+        json!({ "header": it.header.as_ref().map(|it| [it.start, it.end]), "boundaries": it.boundaries })
+    });
+    Ok(json!({
+        "type": media_type(file),
+        "size": file.size(),
+        "evidence_size": file.record().parts.size,
+        "header_size": layout.header.len(),
+        "header_blake3": blake3::hash(&layout.header).to_hex().as_str(),
+        "ranges": layout.media.iter().map(|it| [it.start, it.end]).collect::<Vec<_>>(),
+        "first_ms": if keeps_times { layout.covered_ms.start } else { 0 },
+        "codecs": codecs,
+        "has_audio": media.is_some_and(|it| it.audio_codec.is_some()),
+        "playlist": playlist,
+        "log_index": file.log_index(),
+    }))
+}
+
+async fn content(
+    gateway: Gateway,
+    secret: String,
+    file: LinkFile,
+    method: &Method,
+    headers: &HeaderMap,
+) -> Result<Response, Failure> {
+    let (etag, size) = (etag(&file), file.size());
+    let (status, range, content_range) = match range::select(method, headers, &etag, size) {
+        Selection::Whole => (StatusCode::OK, 0..size, None),
+        Selection::Part(range) => {
+            let text = format!("bytes {}-{}/{size}", range.start, range.end - 1);
+            (StatusCode::PARTIAL_CONTENT, range, Some(text))
+        }
+        Selection::Unsatisfiable => {
+            (StatusCode::RANGE_NOT_SATISFIABLE, 0..0, Some(format!("bytes */{size}")))
+        }
+        Selection::PreconditionFailed => (StatusCode::PRECONDITION_FAILED, 0..0, None),
+        Selection::NotModified => {
+            return Ok((StatusCode::NOT_MODIFIED, [(ETAG, etag)]).into_response());
+        }
+    };
+    let length = (range.end - range.start).to_string();
+    let fixed = [
+        (CONTENT_TYPE, media_type(&file)),
+        (ACCEPT_RANGES, "bytes"),
+        // The content comes from an uploader, and must not act as a page of the console.
+        (CONTENT_SECURITY_POLICY, "default-src 'none'; media-src 'self'; img-src 'self'"),
+    ];
+    let body = match method == Method::HEAD || range.is_empty() {
+        true => Body::empty(),
+        false => {
+            let (length, checked_at) = (FIRST_READ_BYTES, Instant::now());
+            ContentStream { gateway, secret, file, rest: range, length, checked_at }.start().await?
+        }
+    };
+    let mut response =
+        (status, fixed, [(ETAG, etag), (CONTENT_LENGTH, length)], body).into_response();
+    if let Some(text) = content_range {
+        response.headers_mut().insert(CONTENT_RANGE, HeaderValue::from_str(&text).expect("ASCII"));
+    }
+    Ok(response)
+}
+
+/// Reads only when the client takes data, so that a paused player holds no buffers of chunks.
+struct ContentStream {
+    gateway: Gateway,
+    secret: String,
+    file: LinkFile,
+    rest: Range<u64>,
+    /// Of the next read.
+    length: u64,
+    checked_at: Instant,
+}
+
+impl ContentStream {
+    /// Reads the first bytes at once, so that a failure still has a status.
+    async fn start(mut self) -> Result<Body, GatewayError> {
+        let first = self.next().await?;
+        let rest = stream::try_unfold(self, async |mut it| {
+            let bytes =
+                it.next().await.inspect_err(|error| tracing::warn!(%error, "stream stopped"))?;
+            Ok::<_, GatewayError>(bytes.map(|bytes| (bytes, it)))
+        });
+        Ok(Body::from_stream(stream::iter(first.map(Ok)).chain(rest)))
+    }
+
+    async fn next(&mut self) -> Result<Option<bytes::Bytes>, GatewayError> {
+        if self.rest.is_empty() {
+            return Ok(None);
+        }
+        if self.checked_at.elapsed() >= CHECK_INTERVAL {
+            self.gateway.token(&self.secret).await?;
+            self.checked_at = Instant::now();
+        }
+        // Aligned reads decrypt no frame twice.
+        let end = (self.rest.start + 1).next_multiple_of(self.length).min(self.rest.end);
+        let bytes = self.file.read(self.rest.start..end).await?;
+        (self.rest.start, self.length) = (end, READ_BYTES_MAX.min(2 * self.length));
+        Ok(Some(bytes))
+    }
+}
+
+/// The tag of the original is its BLAKE3 hash.
+fn etag(file: &LinkFile) -> String {
+    let (hash, layout) = (file.record().parts.blake3, file.layout());
+    if file.is_original() {
+        return format!("\"{hash}\"");
+    }
+    let mut part = blake3::Hasher::new();
+    part.update(&layout.header).update(format!("{:?}", layout.media).as_bytes());
+    format!("\"{hash}-{:.16}\"", part.finalize().to_hex().as_str())
+}
+
+fn media_type(file: &LinkFile) -> &'static str {
+    let is_playable = file.is_original() || !file.layout().header.is_empty();
+    if is_playable { media_type_of(file.record()) } else { BINARY }
+}
+
+/// Goes by the content if its container is known.
+fn media_type_of(record: &EvidenceRecord) -> &'static str {
+    let Descriptor { media_type, file_name, .. } = &record.descriptor;
+    let extension = file_name.as_deref().and_then(|it| Some(it.rsplit_once('.')?.1.to_lowercase()));
+    let is_claimed = |name: &str, extensions: &[&str]| {
+        media_type.as_deref() == Some(name)
+            || extension.as_deref().is_some_and(|it| extensions.contains(&it))
+    };
+    let Some(media) = &record.parts.media else {
+        return PASSIVE_TYPES
+            .into_iter()
+            .find(|it| is_claimed(it.0, it.1))
+            .map_or(BINARY, |it| it.0);
+    };
+    match (media.container, media.video_codec.as_deref(), media.audio_codec.as_deref()) {
+        (Container::Mp4, None, Some(_)) => "audio/mp4",
+        (Container::Mp4, ..) if is_claimed("video/quicktime", &["mov"]) => "video/quicktime",
+        (Container::Mp4, ..) => "video/mp4",
+        (Container::Matroska, None, Some("opus" | "vorbis")) => "audio/webm",
+        (Container::Matroska, Some("vp8" | "vp9" | "av1"), None | Some("opus" | "vorbis")) => {
+            "video/webm"
+        }
+        (Container::Matroska, ..) => "video/x-matroska",
+        (Container::MpegTs, ..) => "video/mp2t",
+        (Container::Avi, ..) => "video/x-msvideo",
+    }
+}
+
+/// Writes a media playlist (RFC 8216) whose segments are byte ranges of the file `name`.
+fn playlist_text(playlist: &Playlist, name: &str) -> String {
+    let segments = playlist.boundaries.windows(2).map(|it| (it[0].0..it[1].0, it[1].1 - it[0].1));
+    let longest = segments.clone().map(|(_, ms)| ms.div_ceil(1000)).max().unwrap_or(1);
+    let bytes = |range: &Range<u64>| format!("{}@{}", range.end - range.start, range.start);
+    let mut text = format!(
+        "#EXTM3U\n#EXT-X-VERSION:6\n#EXT-X-PLAYLIST-TYPE:VOD\n#EXT-X-TARGETDURATION:{longest}\n"
+    );
+    if let Some(header) = &playlist.header {
+        let _ = writeln!(text, "#EXT-X-MAP:URI=\"{name}\",BYTERANGE=\"{}\"", bytes(header));
+    }
+    for (range, ms) in segments {
+        let _ = writeln!(text, "#EXTINF:{}.{:03},", ms / 1000, ms % 1000);
+        let _ = writeln!(text, "#EXT-X-BYTERANGE:{}\n{name}", bytes(&range));
+    }
+    text + "#EXT-X-ENDLIST\n"
+}

@@ -1,0 +1,116 @@
+use askama::Template;
+use axum::response::Response;
+use custos_core::{
+    CustodyEntry, LogIndex, Stage,
+    continuity::FindingKind,
+    records::{
+        Case, CaseName, CaseReport, Hold, HoldReason, ListPage, Record, RecordKind, RecordList,
+    },
+    search::SearchFilter,
+};
+use custos_ledger::{ListEntries, ListEvidence, tokens::Permission};
+
+use super::{
+    Permissions, Visit,
+    evidence::search,
+    item::{Item, Officers},
+    list,
+};
+use crate::{
+    failure::Failure,
+    page::{Page, render},
+};
+
+const PAGE_ITEMS: usize = 200;
+/// Pages of active holds that are searched for those of the case.
+const HOLD_PAGES_MAX: usize = 20;
+
+#[derive(Template)]
+#[template(path = "case.html")]
+struct CaseScreen {
+    page: Page,
+    case: Case,
+    officers: String,
+    report: CaseReport,
+    permissions: Permissions,
+    holds: Vec<Hold>,
+    items: Vec<Item>,
+    next: Option<String>,
+    entries: Vec<CustodyEntry>,
+    next_entry: Option<String>,
+}
+
+impl CaseScreen {
+    /// Evidence of a later stage is not due yet.
+    fn has_reached(&self, stage: &Stage) -> bool {
+        *stage <= self.case.stage || self.case.closed_at.is_some()
+    }
+}
+
+pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+    let id: String = visit.query.required("id")?;
+    let found = visit.console.gateway.record(&visit.actor, RecordKind::Case, &id).await?;
+    let Record::Case(case) = found.record else { return Err(Failure::not_found()) };
+    let (after, from) = (visit.query.parse("after")?, visit.query.parse("entry")?.unwrap_or(0));
+    let record = Some(format!("case/{id}"));
+    let (officers, report, permissions, holds, evidence, log) = tokio::try_join!(
+        Officers::read(&visit),
+        visit.read(CaseName { case: id.clone() }),
+        visit.permissions_in(Some(case.org_unit.clone())),
+        holds(&visit, &case),
+        visit.read(ListEvidence {
+            after,
+            limit: PAGE_ITEMS,
+            case: Some(id.clone()),
+            recording: None
+        }),
+        visit.read(ListEntries {
+            from: LogIndex(from),
+            limit: PAGE_ITEMS,
+            evidence_id: None,
+            record
+        }),
+    )?;
+    let mut items: Vec<_> = evidence.items.into_iter().map(|it| Item::new(it, &officers)).collect();
+    items.sort_by_key(Item::captured_at);
+    let findings = FindingKind::ALL.to_vec();
+    let filter = SearchFilter { case: Some(id), findings, ..SearchFilter::default() };
+    for found in search(&visit, filter, PAGE_ITEMS, &officers).await? {
+        let id = found.evidence.evidence_id;
+        if let Some(item) = items.iter_mut().find(|it| it.evidence.evidence_id == id) {
+            item.findings = found.findings;
+        }
+    }
+    Ok(render(&CaseScreen {
+        officers: officers.names(&case.officers),
+        next: evidence.resume_after.map(|it| visit.query.with("after", &it.to_string())),
+        next_entry: log.next.map(|it| visit.query.with("entry", &it.to_string())),
+        page: visit.page,
+        case,
+        report,
+        permissions,
+        holds,
+        items,
+        entries: log.items,
+    }))
+}
+
+/// Returns the active holds that name the case.
+async fn holds(visit: &Visit, case: &Case) -> Result<Vec<Hold>, Failure> {
+    let (mut holds, mut after) = (Vec::new(), None);
+    for _ in 0..HOLD_PAGES_MAX {
+        let org_unit = Some(case.org_unit.clone());
+        let page = visit
+            .read(ListPage { after, org_unit, ..list(RecordList::HoldsToReview, 1000) })
+            .await?;
+        holds.extend(page.items.into_iter().filter_map(|it| match it.record {
+            Record::Hold(hold) if hold.target.case.as_ref() == Some(&case.id) => Some(hold),
+            _ => None,
+        }));
+        after = page.next;
+        if after.is_none() {
+            break;
+        }
+    }
+    Ok(holds)
+}

@@ -1,0 +1,57 @@
+//! Entries of the custody log as people read them. `custos log show` has all parameters.
+
+use custos_core::{CustodyAction, CustodyEntry, ParameterKey as Key};
+
+use crate::page::Page;
+
+pub(super) struct EntryRow {
+    pub(super) action: String,
+    pub(super) detail: String,
+    pub(super) by: String,
+    pub(super) role: String,
+}
+
+impl EntryRow {
+    pub(super) fn new(page: &Page, entry: &CustodyEntry) -> Self {
+        let parameters = &entry.parameters.0;
+        let actor = entry.actor.as_deref().unwrap_or_default();
+        let (name, role) = actor.trim_end_matches(')').rsplit_once(" (").unwrap_or((actor, ""));
+        let texts = parameters.iter().filter(|it| matches!(it.0, Key::Purpose | Key::Reason));
+        let record = entry.record.as_deref().and_then(|it| it.split_once('/'));
+        let record = record.filter(|it| matches!(it.0, "grant" | "hold" | "disposition"));
+        let mut parts: Vec<_> = record.iter().map(|it| it.1.to_owned()).collect();
+        parts.extend(texts.map(|it| it.1.clone()));
+        parts.extend(parameters.iter().filter_map(|(key, value)| describe(page, *key, value)));
+        let (action, detail) = (page.name(entry.action), parts.join(" · "));
+        let row = Self { action, detail, by: name.to_owned(), role: page.name(role) };
+
+        // The owner of a link is the actor of what others do with it.
+        let recipient = parameters.iter().find(|it| it.0 == Key::Recipient);
+        let role = format!("{} {name}", page.t("With a link of", "链接创建人："));
+        match (recipient, entry.action) {
+            (Some((_, by)), CustodyAction::Viewed) => Self { by: by.clone(), role, ..row },
+            (Some(_), CustodyAction::Rejected) => {
+                let action = page.t("Wrong code entered", "提取码输入错误").to_owned();
+                Self { action, by: page.t("Unknown", "未知").to_owned(), role, ..row }
+            }
+            _ => row,
+        }
+    }
+}
+
+/// Leaves out texts and technical parameters.
+fn describe(page: &Page, key: Key, value: &str) -> Option<String> {
+    let label = match key {
+        Key::Scope | Key::HoldReason | Key::Stage | Key::Classification | Key::CaseType => {
+            return Some(page.name(value));
+        }
+        Key::Case => page.t("case", "案件"),
+        Key::PreviousCase => page.t("previously case", "原案件"),
+        Key::Recipient => page.t("for", "接收人"),
+        Key::Rule => page.t("rule", "规则"),
+        Key::Command => page.t("command", "命令"),
+        Key::Medium => page.t("medium", "介质"),
+        _ => return None,
+    };
+    Some(format!("{label} {value}"))
+}

@@ -1,0 +1,150 @@
+use askama::Template;
+use axum::{extract::Path, response::Response};
+use custos_core::{
+    CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Stage, Timestamp,
+    media::Container,
+    records::{Hold, HoldReason, Note, Record, RecordKind},
+    search::{Search, SearchFilter},
+};
+use custos_ledger::{GetRetentionStatus, ListEntries, tokens::Permission};
+
+use super::{
+    Permissions, Visit,
+    grants::{self, GrantRow},
+    item::{Item, Officers, Screen},
+};
+use crate::{
+    failure::Failure,
+    form,
+    page::{Page, render},
+};
+
+const ENTRIES_MAX: usize = 200;
+/// Other videos of the same time that are offered.
+const CONCURRENT_MAX: usize = 6;
+
+#[derive(Template)]
+#[template(path = "evidence.html")]
+struct EvidenceScreen {
+    page: Page,
+    item: Item,
+    screens: Vec<Screen>,
+    permissions: Permissions,
+    notes: Vec<NoteRow>,
+    retain_until: Timestamp,
+    holds: Vec<Hold>,
+    grants: Vec<GrantRow>,
+    concurrent: Vec<Item>,
+    entries: Vec<CustodyEntry>,
+    next_entry: Option<LogIndex>,
+    tile_url: String,
+}
+
+pub(super) struct NoteRow {
+    pub(super) note: Note,
+    pub(super) at: Timestamp,
+    pub(super) is_superseded: bool,
+}
+
+impl EvidenceScreen {
+    /// The gateway can cut the file, and the viewer can choose the part.
+    fn can_clip(&self) -> bool {
+        let media = self.item.evidence.media.as_ref();
+        media.is_some_and(|it| it.container != Container::Avi)
+            && self.permissions.has(Permission::View)
+    }
+}
+
+pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure> {
+    let id: EvidenceId = form::parse("evidence", &id)?;
+    let permissions = visit.permissions_for(id).await?;
+    let from = LogIndex(visit.query.parse("entry")?.unwrap_or(0));
+    let (evidence, officers, notes, status, grants, log) = tokio::try_join!(
+        async { Ok(visit.console.gateway.evidence(&visit.actor, id).await?) },
+        Officers::read(&visit),
+        notes(&visit, id),
+        visit.read(GetRetentionStatus(id)),
+        grants::own(&visit),
+        visit.read(ListEntries { from, limit: ENTRIES_MAX, evidence_id: Some(id), record: None }),
+    )?;
+    let mut item = Item::new(evidence, &officers);
+    let filter = SearchFilter { evidence: Some(id), ..SearchFilter::default() };
+    item.findings =
+        search(&visit, filter, 1, &officers).await?.pop().map(|it| it.findings).unwrap_or_default();
+    let concurrent = concurrent(&visit, &item, &officers).await?;
+    let usable = grants.iter().filter(|it| grants::is_usable(it, visit.page.now));
+    let screens = vec![item.screen(&permissions, usable)];
+    let grants = grants.into_iter().filter(|it| item.is_in(it)).collect();
+    let mut grants = grants::rows(&visit, grants).await?;
+    grants.iter_mut().for_each(|it| it.link_evidence = Some(id));
+    let holds = status.holds.into_iter().filter_map(|it| match it.record {
+        Record::Hold(hold) => Some(hold),
+        _ => None,
+    });
+    Ok(render(&EvidenceScreen {
+        grants,
+        tile_url: visit.console.options.tile_url.clone().unwrap_or_default(),
+        page: visit.page,
+        item,
+        screens,
+        permissions,
+        notes,
+        retain_until: status.retain_until,
+        holds: holds.collect(),
+        concurrent,
+        entries: log.items,
+        next_entry: log.next,
+    }))
+}
+
+/// Returns the notes in the order of their moments.
+pub(super) async fn notes(visit: &Visit, id: EvidenceId) -> Result<Vec<NoteRow>, Failure> {
+    let mut rows: Vec<NoteRow> = Vec::new();
+    for revision in visit.all(RecordKind::Note, Some(format!("{id}/"))).await?.items {
+        let Record::Note(note) = revision.record else { continue };
+        let earlier = note.supersedes.and_then(|number| (number as usize).checked_sub(1));
+        if let Some(earlier) = earlier.and_then(|at| rows.get_mut(at)) {
+            earlier.is_superseded = true;
+        }
+        rows.push(NoteRow { note, at: revision.changed_at, is_superseded: false });
+    }
+    rows.sort_by_key(|it| it.note.position_ms);
+    Ok(rows)
+}
+
+/// Returns other videos of the same time; those of the same case or place first.
+async fn concurrent(visit: &Visit, item: &Item, officers: &Officers) -> Result<Vec<Item>, Failure> {
+    let Some(since) = item.captured_at().filter(|_| item.is_video()) else { return Ok(Vec::new()) };
+    let until = since.plus_seconds(item.duration_ms().unwrap_or(0).div_ceil(1000).max(1));
+    let (since, until, kind) = (Some(since), Some(until), Some(EvidenceKind::Video));
+    let any = SearchFilter { since, until, kind, ..SearchFilter::default() };
+    let location = item.descriptor.location.clone().filter(|it| it.contains(char::is_alphanumeric));
+    let filters = [
+        item.case().map(|it| SearchFilter { case: Some(it.clone()), ..any.clone() }),
+        location.map(|it| SearchFilter { location: Some(it), ..any.clone() }),
+        Some(any),
+    ];
+    let mut found: Vec<Item> = Vec::new();
+    for filter in filters.into_iter().flatten() {
+        for other in search(visit, filter, CONCURRENT_MAX + 1, officers).await? {
+            let is_known = |it: &Item| it.evidence.evidence_id == other.evidence.evidence_id;
+            if found.len() < CONCURRENT_MAX && !is_known(item) && !found.iter().any(is_known) {
+                found.push(other);
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// The evidence can be watched while the index is being rebuilt.
+pub(super) async fn search(
+    visit: &Visit,
+    filter: SearchFilter,
+    limit: usize,
+    officers: &Officers,
+) -> Result<Vec<Item>, Failure> {
+    match visit.read(Search { filter, limit, ..Search::default() }).await {
+        Err(failure) if failure.is(RejectionCode::IndexRebuilding) => Ok(Vec::new()),
+        found => Ok(Item::of_results(found?.results, officers)),
+    }
+}

@@ -1,0 +1,172 @@
+use std::collections::BTreeMap;
+
+use askama::Template;
+use axum::response::Response;
+use custos_core::{
+    EvidenceId, Timestamp, TokenId,
+    records::{Grant, GrantState, ListPage, Record, RecordList, RecordPage},
+};
+use custos_ledger::tokens::{Link, ListLinks, Permission, TokenKind};
+
+use super::{
+    Permissions, Visit, case_url,
+    item::{Item, Officers},
+    list,
+};
+use crate::{
+    failure::Failure,
+    page::{Page, render},
+};
+
+const PAGE_ITEMS: u32 = 50;
+const EXCESS_MS_MAX: u64 = 5000;
+
+#[derive(Template)]
+#[template(path = "grants.html")]
+struct GrantsScreen {
+    page: Page,
+    to_decide: Vec<GrantRow>,
+    own: Vec<GrantRow>,
+    others: Vec<GrantRow>,
+    next: Option<String>,
+    links: Vec<LinkRow>,
+}
+
+struct LinkRow {
+    id: TokenId,
+    link: Link,
+    expires_at: Timestamp,
+}
+
+/// A grant, and what the viewer may do with it.
+pub(super) struct GrantRow {
+    pub(super) grant: Grant,
+    /// The name of its state, or why an approved grant has ended.
+    pub(super) state: &'static str,
+    pub(super) may_decide: bool,
+    pub(super) may_revoke: bool,
+    pub(super) may_link: bool,
+    /// What a link would stream, if that is unambiguous.
+    pub(super) link_evidence: Option<EvidenceId>,
+    /// Its only evidence item, for those who decide.
+    pub(super) item: Option<Item>,
+}
+
+impl GrantRow {
+    /// Whether distant key frames make the clip show much more than was marked.
+    pub(super) fn exceeds_marks(&self) -> bool {
+        self.grant.clip.as_ref().is_some_and(|it| {
+            let before = it.start_ms.saturating_sub(it.covered_start_ms);
+            before + it.covered_end_ms.saturating_sub(it.end_ms) > EXCESS_MS_MAX
+        })
+    }
+
+    /// Says in one line who gets what.
+    pub(super) fn summary(&self, page: &Page) -> String {
+        let Grant { id, external_party, holder, scope, case, clip, purpose, .. } = &self.grant;
+        let person = external_party.as_ref().map_or(holder, |it| &it.name);
+        let clip = clip.as_ref().map(|it| page.interval(&it.covered_start_ms, &it.covered_end_ms));
+        let subject = self.item.as_ref().map(Item::title).or(case.clone());
+        let parts = [Some(page.name(scope)), subject, clip, Some(purpose.clone())];
+        parts.into_iter().flatten().fold(format!("{id}: {person}"), |a, b| format!("{a} · {b}"))
+    }
+
+    pub(super) fn case_url(&self) -> String {
+        case_url(self.grant.case.as_deref().unwrap_or_default())
+    }
+}
+
+pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+    let after = visit.query.optional("after");
+    let (mut to_decide, officers, own, newest, links) = tokio::try_join!(
+        to_decide(&visit),
+        Officers::read(&visit),
+        own(&visit),
+        visit.read(ListPage { after, ..list(RecordList::GrantsNewest, PAGE_ITEMS) }),
+        visit.read(ListLinks),
+    )?;
+    let next = newest.next.as_ref().map(|it| visit.query.with("after", it));
+    for row in &mut to_decide {
+        let [id] = row.grant.evidence[..] else { continue };
+        // The evidence can have been destroyed since.
+        let evidence = visit.console.gateway.evidence(&visit.actor, id).await.ok();
+        row.item = evidence.map(|it| Item::new(it, &officers));
+    }
+    let mut others = rows(&visit, grants_of(newest)).await?;
+    others.retain(|it| !it.may_decide && it.grant.holder != visit.actor.name);
+    let links = links.into_iter().filter_map(|token| match token.kind {
+        TokenKind::Link(link) => Some(LinkRow { id: token.id, link, expires_at: token.expires_at }),
+        _ => None,
+    });
+    let own = rows(&visit, own).await?;
+    Ok(render(&GrantsScreen {
+        page: visit.page,
+        to_decide,
+        own,
+        others,
+        next,
+        links: links.collect(),
+    }))
+}
+
+/// Returns the applications about which the viewer may decide.
+pub(super) async fn to_decide(visit: &Visit) -> Result<Vec<GrantRow>, Failure> {
+    let pending = visit.read(list(RecordList::GrantsPending, 200)).await?;
+    let mut rows = rows(visit, grants_of(pending)).await?;
+    rows.retain(|it| it.may_decide);
+    Ok(rows)
+}
+
+/// Returns the newest grants of the viewer.
+pub(super) async fn own(visit: &Visit) -> Result<Vec<Grant>, Failure> {
+    let prefix = Some(visit.actor.name.clone());
+    visit.read(ListPage { prefix, ..list(RecordList::GrantsNewest, 100) }).await.map(grants_of)
+}
+
+pub(super) fn is_usable(grant: &Grant, now: Timestamp) -> bool {
+    state(grant, now) == GrantState::Approved.name()
+}
+
+fn state(grant: &Grant, now: Timestamp) -> &'static str {
+    match grant.state {
+        GrantState::Approved if grant.valid_until.is_some_and(|it| it <= now) => "expired",
+        GrantState::Approved if grant.uses >= grant.max_uses => "used-up",
+        state => state.name(),
+    }
+}
+
+pub(super) async fn rows(visit: &Visit, grants: Vec<Grant>) -> Result<Vec<GrantRow>, Failure> {
+    let mut by_unit: BTreeMap<Option<String>, Permissions> = BTreeMap::new();
+    let mut rows = Vec::new();
+    for grant in grants {
+        if !by_unit.contains_key(&grant.org_unit) {
+            by_unit.insert(
+                grant.org_unit.clone(),
+                visit.permissions_in(grant.org_unit.clone()).await?,
+            );
+        }
+        let (permissions, is_own) = (&by_unit[&grant.org_unit], grant.holder == visit.actor.name);
+        let (is_pending, state) =
+            (grant.state == GrantState::Pending, state(&grant, visit.page.now));
+        let is_active = is_pending || (grant.state == GrantState::Approved && state != "expired");
+        let may_decide = is_pending && !is_own && permissions.has(Permission::Decide);
+        rows.push(GrantRow {
+            state,
+            may_decide,
+            may_revoke: is_active && !may_decide && (is_own || permissions.has(Permission::Revoke)),
+            may_link: is_own && grant.external_party.is_some() && is_usable(&grant, visit.page.now),
+            link_evidence: grant.evidence.first().copied().filter(|_| grant.evidence.len() == 1),
+            item: None,
+            grant,
+        });
+    }
+    Ok(rows)
+}
+
+fn grants_of(page: RecordPage) -> Vec<Grant> {
+    let grants = page.items.into_iter().filter_map(|it| match it.record {
+        Record::Grant(grant) => Some(grant),
+        _ => None,
+    });
+    grants.collect()
+}

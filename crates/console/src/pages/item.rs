@@ -1,0 +1,203 @@
+//! Evidence as tables and players show it.
+
+use custos_core::{
+    Descriptor, EvidenceKind, EvidenceSummary, Timestamp,
+    continuity::{Finding, FindingKind},
+    records::{Classification, EvidenceMetadata, Grant, Person, Record, RecordKind},
+    search::SearchResult,
+};
+use custos_ledger::tokens::Permission;
+
+use super::{Permissions, Visit, case_url};
+use crate::failure::Failure;
+
+/// The first thousand persons. Others are shown by their certificate number.
+pub(super) struct Officers(pub(super) Vec<Person>);
+
+impl Officers {
+    pub(super) async fn read(visit: &Visit) -> Result<Self, Failure> {
+        let persons = visit.all(RecordKind::Person, None).await?.items.into_iter();
+        let officers = persons.filter_map(|it| match it.record {
+            Record::Person(person) if person.certificate_no.is_some() => Some(person),
+            _ => None,
+        });
+        Ok(Self(officers.collect()))
+    }
+
+    /// Returns names with certificate numbers.
+    pub(super) fn names(&self, numbers: &[String]) -> String {
+        let name = |number: &String| match self
+            .0
+            .iter()
+            .find(|it| it.certificate_no.as_ref() == Some(number))
+        {
+            Some(person) => format!("{} {number}", person.title.as_ref().unwrap_or(&person.id)),
+            None => number.clone(),
+        };
+        numbers.iter().map(name).collect::<Vec<_>>().join(", ")
+    }
+
+    /// Returns the certificate number of the only officer whose name has the text, or else the text.
+    pub(super) fn number(&self, text: String) -> String {
+        let plain = |it: &str| it.to_lowercase().replace([' ', '.'], "");
+        let wanted = plain(&text);
+        let mut found = self
+            .0
+            .iter()
+            .filter(|it| it.title.iter().chain([&it.id]).any(|name| plain(name).contains(&wanted)));
+        let is_number = text.bytes().all(|it| it.is_ascii_digit());
+        match (found.next(), found.next()) {
+            (Some(only), None) if !is_number => only.certificate_no.clone().unwrap_or(text),
+            _ => text,
+        }
+    }
+}
+
+pub(super) struct Item {
+    pub(super) evidence: EvidenceSummary,
+    /// With all corrections.
+    pub(super) descriptor: Descriptor,
+    pub(super) metadata: Option<EvidenceMetadata>,
+    pub(super) officers: String,
+    pub(super) findings: Vec<Finding>,
+}
+
+impl Item {
+    pub(super) fn new(evidence: EvidenceSummary, officers: &Officers) -> Self {
+        let descriptor = evidence.current_descriptor().clone();
+        let metadata = match evidence.metadata.clone().map(|it| it.record) {
+            Some(Record::Evidence(metadata)) => Some(metadata),
+            _ => None,
+        };
+        let officers = officers.names(&descriptor.officers);
+        Self { evidence, descriptor, metadata, officers, findings: Vec::new() }
+    }
+
+    pub(super) fn of_results(results: Vec<SearchResult>, officers: &Officers) -> Vec<Self> {
+        let item =
+            |it: SearchResult| Self { findings: it.findings, ..Self::new(it.evidence, officers) };
+        results.into_iter().map(item).collect()
+    }
+
+    pub(super) fn title(&self) -> String {
+        let Descriptor { location, file_name, .. } = &self.descriptor;
+        let title = location.clone().or(file_name.clone());
+        title.unwrap_or_else(|| self.evidence.evidence_id.to_string())
+    }
+
+    /// By the descriptor, or else by the file.
+    pub(super) fn captured_at(&self) -> Option<Timestamp> {
+        self.descriptor.captured_at.or(self.evidence.media.as_ref().and_then(|it| it.captured_at))
+    }
+
+    /// By the file, or else by the descriptor.
+    pub(super) fn duration_ms(&self) -> Option<u64> {
+        let Descriptor { captured_at, captured_until, .. } = self.descriptor;
+        let claimed =
+            captured_until.zip(captured_at).map(|(a, b)| a.as_millis().abs_diff(b.as_millis()));
+        self.evidence.media.as_ref().and_then(|it| it.duration_ms).or(claimed)
+    }
+
+    pub(super) fn case(&self) -> Option<&String> {
+        self.metadata.as_ref()?.case.as_ref()
+    }
+
+    pub(super) fn case_url(&self) -> String {
+        case_url(self.case().map_or("", String::as_str))
+    }
+
+    pub(super) fn classification(&self) -> Option<Classification> {
+        Some(self.metadata.as_ref()?.classification).filter(|it| *it != Classification::Ordinary)
+    }
+
+    pub(super) fn finding_of_each_kind(&self) -> Vec<&Finding> {
+        let first = |kind: &FindingKind| self.findings.iter().find(|it| it.kind == *kind);
+        FindingKind::ALL.iter().filter_map(first).collect()
+    }
+
+    pub(super) fn is_video(&self) -> bool {
+        self.descriptor.kind == EvidenceKind::Video
+    }
+
+    /// Whether a grant names this evidence or its case.
+    pub(super) fn is_in(&self, grant: &Grant) -> bool {
+        grant.evidence.contains(&self.evidence.evidence_id)
+            || (grant.case.is_some() && grant.case.as_ref() == self.case())
+    }
+
+    /// Prepares the player. It uses one of the viewer's `grants` if the role does not allow the view.
+    pub(super) fn screen<'a>(
+        &self,
+        permissions: &Permissions,
+        grants: impl IntoIterator<Item = &'a Grant>,
+    ) -> Screen {
+        let label = [Some(&self.officers), self.descriptor.recorder.as_ref()];
+        let label = label.into_iter().flatten().filter(|it| !it.is_empty()).cloned();
+        let screen = Screen {
+            label: label.reduce(|a, b| format!("{a} · {b}")).unwrap_or_else(|| self.title()),
+            ..Screen::new(&self.evidence, self.captured_at())
+        };
+        if permissions.has(Permission::View) {
+            return screen;
+        }
+        let usable = grants.into_iter().filter(|it| self.is_in(it) && it.range.is_none());
+        match usable.min_by_key(|it| it.clip.is_some()) {
+            Some(grant) => screen.under(grant),
+            None => Screen { is_permitted: false, ..screen },
+        }
+    }
+}
+
+/// One video of a player.
+pub(super) struct Screen {
+    pub(super) evidence: EvidenceSummary,
+    pub(super) label: String,
+    pub(super) is_permitted: bool,
+    pub(super) grant: Option<Grant>,
+    /// The secret of a link that exists already.
+    pub(super) link: String,
+    /// When the first frame was captured, in milliseconds since 1970; empty if unknown.
+    pub(super) captured_ms: String,
+    /// Position of the first frame in the evidence.
+    pub(super) start_ms: u64,
+    pub(super) duration_ms: u64,
+}
+
+impl Screen {
+    pub(super) fn new(evidence: &EvidenceSummary, captured_at: Option<Timestamp>) -> Self {
+        Self {
+            evidence: evidence.clone(),
+            label: String::new(),
+            is_permitted: true,
+            grant: None,
+            link: String::new(),
+            captured_ms: captured_at.map(|it| it.as_millis().to_string()).unwrap_or_default(),
+            start_ms: 0,
+            duration_ms: evidence.media.as_ref().and_then(|it| it.duration_ms).unwrap_or(0),
+        }
+    }
+
+    pub(super) fn under(mut self, grant: &Grant) -> Self {
+        if let Some(clip) = &grant.clip {
+            self.start_ms = clip.covered_start_ms;
+            self.duration_ms = clip.covered_end_ms.saturating_sub(clip.covered_start_ms);
+        }
+        Self { grant: Some(grant.clone()), ..self }
+    }
+
+    /// Returns what the player must show: `video`, `audio`, `photo` or another kind.
+    pub(super) fn kind(&self) -> EvidenceKind {
+        match &self.evidence.media {
+            Some(media) if media.video_codec.is_some() => EvidenceKind::Video,
+            Some(media) if media.audio_codec.is_some() => EvidenceKind::Audio,
+            _ => self.evidence.descriptor.kind,
+        }
+    }
+
+    /// Returns container and codecs, such as `mp4, h264, aac`.
+    pub(super) fn format(&self) -> String {
+        let Some(media) = &self.evidence.media else { return String::new() };
+        let codecs = media.video_codec.iter().chain(&media.audio_codec);
+        codecs.fold(media.container.to_string(), |text, codec| format!("{text}, {codec}"))
+    }
+}

@@ -1,0 +1,88 @@
+//! The page of an external party, who has a link and its code, but no account.
+
+use askama::Template;
+use axum::{
+    Extension,
+    extract::{Path, State},
+    http::{HeaderMap, StatusCode, header::SET_COOKIE},
+    response::{IntoResponse, Redirect, Response},
+};
+use bytes::Bytes;
+use custos_core::{EvidenceSummary, RejectionCode, Timestamp, records::Grant};
+
+use super::item::Screen;
+use crate::{
+    Console,
+    failure::Failure,
+    form::Form,
+    links::link_failure,
+    page::{Page, render},
+};
+
+#[derive(Template)]
+#[template(path = "share_code.html")]
+struct CodeScreen {
+    page: Page,
+    is_wrong: bool,
+}
+
+#[derive(Template)]
+#[template(path = "share.html")]
+struct ShareScreen {
+    page: Page,
+    screens: Vec<Screen>,
+    grant: Grant,
+    captured_at: Option<Timestamp>,
+    expires_at: Timestamp,
+}
+
+pub(crate) async fn show(
+    State(console): State<Console>,
+    Extension(page): Extension<Page>,
+    Path(secret): Path<String>,
+    headers: HeaderMap,
+) -> Result<Response, Failure> {
+    let access = match console.link(&secret, &headers).await {
+        Err(failure) if failure.is(RejectionCode::CodeRequired) => {
+            return Ok(render(&CodeScreen { page, is_wrong: false }));
+        }
+        access => access?,
+    };
+    let (Some(grant), Some(view)) = (access.grant, access.view) else {
+        return Err(Failure::LinkEnded);
+    };
+    let evidence = EvidenceSummary::from(view.record);
+    let stated = evidence.media.as_ref().and_then(|it| it.captured_at);
+    let captured_at = evidence.descriptor.captured_at.or(stated);
+    let screens =
+        vec![Screen { link: secret, ..Screen::new(&evidence, captured_at).under(&grant) }];
+    let captured_at = captured_at.map(|it| it.plus_seconds(screens[0].start_ms / 1000));
+    Ok(render(&ShareScreen {
+        page,
+        screens,
+        grant,
+        captured_at,
+        expires_at: access.token.expires_at,
+    }))
+}
+
+pub(crate) async fn enter_code(
+    State(console): State<Console>,
+    Extension(page): Extension<Page>,
+    Path(secret): Path<String>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    let mut code = Form::decode(&body).text("code");
+    code.retain(|it| it.is_ascii_alphanumeric());
+    match console.gateway.link(&secret, Some(&code)).await.map_err(link_failure) {
+        Ok(_) => {
+            let cookie = [(SET_COOKIE, console.set_cookie(&Console::code_cookie(&secret), &code))];
+            Ok((cookie, Redirect::to(&format!("/share/{secret}"))).into_response())
+        }
+        Err(failure) if failure.is(RejectionCode::CodeRequired) => {
+            Ok((StatusCode::FORBIDDEN, render(&CodeScreen { page, is_wrong: true }))
+                .into_response())
+        }
+        Err(failure) => Err(failure),
+    }
+}

@@ -1,0 +1,156 @@
+use askama::Template;
+use axum::response::Response;
+use custos_core::{
+    RejectionCode, Timestamp,
+    continuity::FindingKind,
+    records::{ListPage, Record, RecordList, Revision},
+    search::{Search, SearchFilter},
+};
+use futures::future::try_join_all;
+
+use super::{
+    Visit, case_url,
+    item::{Item, Officers},
+    list,
+};
+use crate::{
+    failure::Failure,
+    page::{Page, render},
+};
+
+/// Rows of each list, and of a list that is shown alone.
+const OVERVIEW_ITEMS: u32 = 8;
+const PAGE_ITEMS: u32 = 100;
+
+/// The lists with their titles, and the meaning of their time, in English and Chinese.
+const LISTS: [(RecordList, [&str; 4]); 7] = [
+    (
+        RecordList::GrantsPending,
+        ["Applications without a decision", "待审批的申请", "Due", "答复期限"],
+    ),
+    (RecordList::ArchiveDue, ["Cases to archive", "待归档的案件", "Due", "归档期限"]),
+    (RecordList::Unassigned, ["Evidence without a case", "未归入案件的证据", "Sealed", "封存时间"]),
+    (RecordList::HoldsToReview, ["Holds to review", "待复核的保全", "Due", "复核期限"]),
+    (
+        RecordList::DispositionsPending,
+        ["Pending dispositions", "待处理的销毁", "Proposed", "提议时间"],
+    ),
+    (
+        RecordList::RecordersSilent,
+        ["Recorders without recent uploads", "长期未上传的记录仪", "Registered", "登记时间"],
+    ),
+    (
+        RecordList::RetentionExpired,
+        ["Evidence whose retention has expired", "保存期满的证据", "Expired", "期满时间"],
+    ),
+];
+
+#[derive(Template)]
+#[template(path = "tasks.html")]
+struct TasksScreen {
+    page: Page,
+    lists: Vec<TaskList>,
+    /// Evidence with findings.
+    items: Vec<Item>,
+}
+
+struct TaskList {
+    title: &'static str,
+    time_title: &'static str,
+    tasks: Vec<Task>,
+    more: Option<String>,
+}
+
+struct Task {
+    title: String,
+    url: Option<String>,
+    detail: String,
+    person: String,
+    time: Option<Timestamp>,
+    is_overdue: bool,
+}
+
+pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+    let only: Option<RecordList> = visit.query.parse("list")?;
+    let shown = LISTS.iter().filter(|(list, _)| only.is_none_or(|it| it == *list));
+    let mut lists =
+        try_join_all(shown.map(|(list, texts)| read(&visit, *list, texts, only.is_some()))).await?;
+    lists.retain(|it| !it.tasks.is_empty() || (only.is_some() && it.more.is_some()));
+    let mut items = Vec::new();
+    if only.is_none() {
+        let filter =
+            SearchFilter { findings: FindingKind::ALL.to_vec(), ..SearchFilter::default() };
+        match visit
+            .read(Search { filter, limit: OVERVIEW_ITEMS as usize, ..Search::default() })
+            .await
+        {
+            // The other lists do not need the index.
+            Err(failure) if failure.is(RejectionCode::IndexRebuilding) => {}
+            found => items = Item::of_results(found?.results, &Officers::read(&visit).await?),
+        }
+    }
+    Ok(render(&TasksScreen { page: visit.page, lists, items }))
+}
+
+async fn read(
+    visit: &Visit,
+    name: RecordList,
+    texts: &[&'static str; 4],
+    is_alone: bool,
+) -> Result<TaskList, Failure> {
+    let (limit, after) = match is_alone {
+        true => (PAGE_ITEMS, visit.query.optional("after")),
+        false => (OVERVIEW_ITEMS, None),
+    };
+    let page = visit.read(ListPage { after, ..list(name, limit) }).await?;
+    let more = page.next.map(|next| match is_alone {
+        true => visit.query.with("after", &next),
+        false => format!("?list={name}"),
+    });
+    let tasks = try_join_all(page.items.into_iter().map(|it| task(visit, name, it))).await?;
+    let [title, time_title] = [0, 2].map(|at| visit.page.t(texts[at], texts[at + 1]));
+    Ok(TaskList { title, time_title, tasks, more })
+}
+
+async fn task(visit: &Visit, list: RecordList, revision: Revision) -> Result<Task, Failure> {
+    let (page, title) = (&visit.page, revision.record.id().to_owned());
+    let due = |url, detail, person, time: Option<Timestamp>| {
+        let is_overdue = time.is_some_and(|it| it < page.now);
+        Task { title: title.clone(), url, detail, person, time, is_overdue }
+    };
+    let plain = |detail, person, time| Task { time: Some(time), ..due(None, detail, person, None) };
+    Ok(match revision.record {
+        Record::Grant(it) => {
+            due(Some("/grants".to_owned()), it.purpose, it.holder, Some(it.response_due))
+        }
+        Record::Case(it) => {
+            due(Some(case_url(&it.id)), it.title.unwrap_or_default(), it.custodian, it.archive_due)
+        }
+        Record::Hold(it) => {
+            let of_evidence = it.target.evidence.map(|id| format!("/evidence/{id}"));
+            let url = of_evidence.or(it.target.case.as_deref().map(case_url));
+            let detail = it.text.iter().fold(page.name(it.reason), |a, b| format!("{a}: {b}"));
+            due(url, detail, it.placed.actor, Some(it.review_at))
+        }
+        Record::Disposition(it) => {
+            let detail = format!("{}: {}", page.name(it.state), it.proposed.reason);
+            plain(detail, it.proposed.actor, it.proposed.at)
+        }
+        Record::Recorder(it) => plain(
+            it.model.unwrap_or_default(),
+            it.issued_to.unwrap_or_default(),
+            revision.changed_at,
+        ),
+        Record::Evidence(it) => {
+            let id = crate::form::parse("evidence", &it.id)?;
+            let evidence = visit.console.gateway.evidence(&visit.actor, id).await?;
+            let time =
+                if list == RecordList::Unassigned { evidence.sealed_at } else { it.retain_until };
+            let item = Item::new(evidence, &Officers(Vec::new()));
+            let detail = item.descriptor.file_name.clone().unwrap_or_default();
+            let task = plain(detail, item.evidence.uploaded_by.clone(), time);
+            Task { title: item.title(), url: Some(format!("/evidence/{id}")), ..task }
+        }
+        _ => plain(String::new(), revision.changed_by, revision.changed_at),
+    })
+}

@@ -1,0 +1,5 @@
+//! Issues in the status of a cluster.
+
+mod fixture;
+mod ledger;
+mod nodes;

@@ -1,0 +1,318 @@
+//! The file that a link streams: the whole evidence, a byte range of it, or a clip.
+
+use std::{collections::VecDeque, ops::Range, sync::Arc};
+
+use bytes::Bytes;
+use custos_core::{
+    Actor, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule,
+    media::Position,
+    records::{ByteRange, Clip, CreateGrant, GrantScope},
+};
+use custos_ledger::{
+    ViewRequest,
+    tokens::{TokenAccess, TokenKind},
+};
+use custos_media::{ClipFile, Playlist, ReadBlock};
+use custos_wire::WireError;
+use parking_lot::Mutex;
+
+use super::{
+    StreamRequest,
+    content::{Content, FRAME},
+};
+use crate::{
+    Gateway, GatewayError,
+    buffers::with_guard,
+    parser::{PARSER_BYTES, Parser},
+};
+
+/// Longest range of [`LinkFile::read`] and [`LinkFile::prove`]: 2 MiB.
+pub const READ_BYTES_MAX: u64 = 2 << 20;
+/// Most that a proof adds to such a range.
+const PROOF_BYTES_MAX: usize = 16 << 10;
+/// Most frames that are read ahead for a parser.
+const READ_AHEAD_FRAMES_MAX: u64 = 16;
+const CACHE_ITEMS_MAX: usize = 256;
+const CACHE_BYTES_MAX: usize = 32 << 20;
+
+/// The evidence, and the part of it that a link has.
+type FileKey = (EvidenceId, Range<u64>, Vec<Range<u64>>);
+
+/// Results of recent parsers. A player makes many requests for one file.
+#[derive(Default)]
+pub(crate) struct ParsedFiles {
+    clips: Recent<Arc<ClipFile>>,
+    playlists: Recent<Option<Arc<Playlist>>>,
+}
+
+/// Values with their sizes, oldest first.
+struct Recent<T>(Mutex<VecDeque<(FileKey, usize, T)>>);
+
+impl<T> Default for Recent<T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<T: Clone> Recent<T> {
+    fn get(&self, key: &FileKey) -> Option<T> {
+        self.0.lock().iter().find(|it| it.0 == *key).map(|it| it.2.clone())
+    }
+
+    fn put(&self, key: FileKey, bytes: usize, value: T) -> T {
+        let mut items = self.0.lock();
+        items.push_back((key, bytes, value.clone()));
+        while items.len() > CACHE_ITEMS_MAX
+            || items.iter().map(|it| it.1).sum::<usize>() > CACHE_BYTES_MAX
+        {
+            items.pop_front();
+        }
+        value
+    }
+}
+
+/// A generated header, which only a clip has, and then ranges of the evidence.
+#[derive(Clone)]
+pub struct LinkFile {
+    content: Content,
+    layout: Arc<ClipFile>,
+}
+
+impl Gateway {
+    /// Opens the file of a link.
+    ///
+    /// # Errors
+    /// If the link has not been opened with its code, or the evidence cannot be read.
+    pub async fn open_link_file(&self, access: &TokenAccess) -> Result<LinkFile, GatewayError> {
+        let (TokenKind::Link(link), Some(view)) = (&access.token.kind, &access.view) else {
+            return Err(crate::tokens::code_required());
+        };
+        // An external party must not use up the buffers of the person who shared the link.
+        let mut client = access.token.owner.clone();
+        if link.target.code.is_some() {
+            client.name = "external parties".to_owned();
+        }
+        let content = Content::open(self.for_client(&client), view.clone()).await?;
+        let grant = access.grant.as_ref();
+        let range = link.target.range.or(grant.and_then(|it| it.range));
+        let Some(granted) = grant.and_then(|it| it.clip.as_ref()).filter(|_| range.is_none())
+        else {
+            return Ok(LinkFile::of_range(content, range));
+        };
+        let layout = LinkFile::of_range(content.clone(), None).cut(granted).await?;
+        let is_granted =
+            |range: &Range<u64>| granted.ranges.iter().any(|it| it.contains(range.clone().into()));
+        if !layout.needed_ranges().iter().all(is_granted) {
+            let reason = "lacks bytes that the clip needs; apply for a new one";
+            let code = RejectionCode::GrantScopeExceeded;
+            return Err(Rejection::new(code, Rule::R18, "grant", reason).into());
+        }
+        Ok(LinkFile { content, layout })
+    }
+
+    /// Determines the byte ranges of the clip in an application. An applicant who chose them could
+    /// obtain more than the approver sees.
+    pub(crate) async fn complete_clip(
+        &self,
+        actor: &Actor,
+        request_id: [u8; 16],
+        application: &mut CreateGrant,
+    ) -> Result<(), GatewayError> {
+        let Some(clip) = &mut application.clip else { return Ok(()) };
+        let [evidence_id] = application.evidence[..] else {
+            return Err(WireError::invalid("clip", "requires a single evidence item").into());
+        };
+        if clip.start_ms >= clip.end_ms {
+            return Err(WireError::invalid("clip", "must end after its start").into());
+        }
+        // What the record shows must not cause a view.
+        let media = self.evidence(actor, evidence_id).await?.media.filter(|it| !it.incomplete);
+        if let Some(end) = media.and_then(|it| it.duration_ms).filter(|it| *it <= clip.start_ms) {
+            let reason = format!("starts after the end of the recording, {}", Position(end));
+            return Err(WireError::invalid("clip", reason).into());
+        }
+        let purpose = Some("read the index for a clip".to_owned());
+        let scope = GrantScope::View;
+        let view = ViewRequest { evidence_id, start: 0, end: None, purpose, scope, grant: None };
+        // A retry of the application continues the same view.
+        let request_id = Some(request_id.map(|byte| !byte));
+        let request = StreamRequest { view, request_id, resume_offset: None };
+        let content = self.for_client(actor).open_view(actor, request).await?.content.clone();
+        let layout = LinkFile::of_range(content, None).cut(clip).await?;
+        clip.ranges = layout.needed_ranges().into_iter().map(ByteRange::from).collect();
+        Range { start: clip.covered_start_ms, end: clip.covered_end_ms } =
+            layout.covered_ms.clone();
+        Ok(())
+    }
+}
+
+impl LinkFile {
+    fn of_range(content: Content, range: Option<ByteRange>) -> Self {
+        let range = range.map_or(0..content.record().parts.size, |it| it.start..it.end);
+        let (header, index, media) = (Vec::new(), Vec::new(), vec![range]);
+        Self { content, layout: Arc::new(ClipFile { header, index, media, covered_ms: 0..0 }) }
+    }
+
+    /// Returns the record of the evidence.
+    #[must_use]
+    pub fn record(&self) -> &EvidenceRecord {
+        self.content.record()
+    }
+
+    /// Returns the entry of the custody log that records the view.
+    #[must_use]
+    pub fn log_index(&self) -> LogIndex {
+        self.content.log_index()
+    }
+
+    /// Returns what the file consists of.
+    #[must_use]
+    pub fn layout(&self) -> &ClipFile {
+        &self.layout
+    }
+
+    /// Returns the length of the file.
+    #[must_use]
+    pub fn size(&self) -> u64 {
+        let media: u64 = self.layout.media.iter().map(|it| it.end - it.start).sum();
+        self.layout.header.len() as u64 + media
+    }
+
+    /// Whether the file is the evidence as it was sealed.
+    #[must_use]
+    pub fn is_original(&self) -> bool {
+        self.layout.header.is_empty() && self.size() == self.record().parts.size
+    }
+
+    /// Reads up to [`READ_BYTES_MAX`] bytes of the file.
+    ///
+    /// # Errors
+    /// If they cannot be read or verified, or the client has too many unsent bytes.
+    pub async fn read(&self, range: Range<u64>) -> Result<Bytes, GatewayError> {
+        let range = range.start..range.end.min(range.start + READ_BYTES_MAX);
+        let length = (range.end - range.start) as usize;
+        let reservation = self.content.gateway.link_buffers.reserve(length).await?;
+        let bytes = self.copy(range).await?;
+        self.content.gateway.metrics().playback_bytes.inc_by(bytes.len() as u64);
+        Ok(with_guard(bytes, reservation))
+    }
+
+    /// Reads bytes of the evidence with their proof.
+    ///
+    /// # Errors
+    /// As [`read`](Self::read), or if the range is too long or not a part of the file.
+    pub async fn prove(&self, range: Range<u64>) -> Result<Bytes, GatewayError> {
+        let length = range.end.saturating_sub(range.start);
+        if !(1..=READ_BYTES_MAX).contains(&length) {
+            let reason = format!("is {length} bytes; must be 1 to {READ_BYTES_MAX}");
+            return Err(WireError::invalid("range", reason).into());
+        }
+        if !self.layout.media.iter().any(|it| it.start <= range.start && range.end <= it.end) {
+            let (code, reason) = (RejectionCode::GrantScopeExceeded, "is not a part of the link");
+            return Err(Rejection::new(code, Rule::R18, "range", reason).into());
+        }
+        let capacity = length as usize + PROOF_BYTES_MAX;
+        let reservation = self.content.gateway.link_buffers.reserve(capacity).await?;
+        let mut bytes = Vec::with_capacity(capacity);
+        self.content.prove(range, &mut bytes).await?;
+        self.content.gateway.metrics().playback_bytes.inc_by(length);
+        Ok(with_guard(bytes, reservation))
+    }
+
+    /// Returns the segments of a transport stream or a fragmented MP4.
+    ///
+    /// # Errors
+    /// If the file cannot be read.
+    pub async fn playlist(&self) -> Result<Option<Arc<Playlist>>, GatewayError> {
+        let Some(media) = &self.record().parts.media else { return Ok(None) };
+        let cache = &self.content.gateway.inner.parsed_files.playlists;
+        let key = (self.record().evidence_id, 0..0, self.layout.media.clone());
+        if let Some(found) = cache.get(&key) {
+            return Ok(found);
+        }
+        let (container, size) = (media.container, self.size());
+        let playlist =
+            self.parse(move |read| custos_media::playlist(container, size, read)).await?;
+        let bytes = playlist.as_ref().map_or(0, |it| size_of_val(&it.boundaries[..]));
+        Ok(cache.put(key, bytes, playlist.map(Arc::new)))
+    }
+
+    /// Returns GPS positions in the order of recording. A clip has none.
+    ///
+    /// # Errors
+    /// If the file cannot be read.
+    pub async fn gps_track(&self) -> Result<Vec<[i32; 2]>, GatewayError> {
+        let has_area = self.record().parts.media.as_ref().is_some_and(|it| it.area.is_some());
+        if !has_area || !self.is_original() {
+            return Ok(Vec::new());
+        }
+        let size = self.size();
+        self.parse(move |read| custos_media::gps_track(size, read)).await
+    }
+
+    async fn cut(&self, clip: &Clip) -> Result<Arc<ClipFile>, GatewayError> {
+        let (record, ms) = (self.record(), clip.start_ms..clip.end_ms);
+        let cache = &self.content.gateway.inner.parsed_files.clips;
+        let key = (record.evidence_id, ms.clone(), Vec::new());
+        if let Some(found) = cache.get(&key) {
+            return Ok(found);
+        }
+        let (media, size) = (record.parts.media.clone(), self.size());
+        let duration_ms = media.as_ref().and_then(|it| it.duration_ms);
+        let cut = self.parse(move |read| custos_media::clip(&*media?, size, &ms, read)).await?;
+        let cut = cut.ok_or_else(|| match duration_ms.filter(|it| *it <= clip.start_ms) {
+            Some(end) => {
+                let reason = format!("starts after the end of the recording at {}", Position(end));
+                WireError::invalid("clip", reason)
+            }
+            None => WireError::invalid(
+                "clip",
+                "needs an intact MP4, MOV, Matroska or MPEG-TS file, and must be at most an hour \
+                 long; apply for the whole evidence instead",
+            ),
+        })?;
+        Ok(cache.put(key, cut.header.len(), Arc::new(cut)))
+    }
+
+    async fn parse<T: Send + 'static>(
+        &self,
+        parse: impl FnOnce(ReadBlock) -> T + Send + 'static,
+    ) -> Result<T, GatewayError> {
+        let memory = self.content.gateway.index_memory.reserve(2 * PARSER_BYTES).await?;
+        let mut parser = Parser::spawn(memory, parse);
+        let (mut frames, mut bytes) = (0..0, Vec::new());
+        while let Some((number, reply)) = parser.next_request().await {
+            if !frames.contains(&number) {
+                // Reads ahead only for a parser that scans.
+                let count = if number == frames.end { 2 * (frames.end - frames.start) } else { 1 };
+                frames = number..number + count.clamp(1, READ_AHEAD_FRAMES_MAX);
+                bytes = self.copy(frames.start * FRAME..frames.end * FRAME).await?;
+            }
+            let frame = bytes.chunks(FRAME as usize).nth((number - frames.start) as usize);
+            let _ = reply.send(frame.unwrap_or_default().to_vec());
+        }
+        parser.result().await.ok_or_else(|| GatewayError::internal("a parser has stopped"))
+    }
+
+    /// Returns the bytes of the file that are in a range.
+    async fn copy(&self, range: Range<u64>) -> Result<Vec<u8>, GatewayError> {
+        let ClipFile { header, media, .. } = &*self.layout;
+        let mut bytes = Vec::with_capacity((range.end - range.start) as usize);
+        let within = |start: u64, length: u64| {
+            let [from, to] =
+                [range.start, range.end].map(|it| it.saturating_sub(start).min(length));
+            from..to
+        };
+        let mut start = header.len() as u64;
+        let wanted = within(0, start);
+        bytes.extend_from_slice(&header[wanted.start as usize..wanted.end as usize]);
+        for part in media {
+            let wanted = within(start, part.end - part.start);
+            self.content
+                .read(part.start + wanted.start..part.start + wanted.end, &mut bytes)
+                .await?;
+            start += part.end - part.start;
+        }
+        Ok(bytes)
+    }
+}

@@ -1,0 +1,44 @@
+//! State, commands and queries of tokens.
+
+use custos_wire::{proto_message, proto_oneof};
+
+use crate::{
+    proto::{self, internal},
+    tokens::{
+        CreateLink, CreateSignInLink, GetPermissions, GetToken, Link, LinkTarget, OpenLink,
+        Permission, RenewSession, RevokeLink, Session, SignIn, SignInLink, SignOut, Token,
+        TokenAccess, TokenCommand, TokenKind,
+    },
+};
+
+proto_message!(Token => proto::Token {
+    id,
+} required { owner, kind } renamed { expires_at as expires_at_ms });
+proto_oneof!(TokenKind => proto::token::Kind { SignInLink, Session, Link });
+proto_message!(SignInLink => proto::SignInLink {});
+proto_message!(Session => proto::Session { key } renamed { active_at as active_at_ms });
+proto_message!(Link => proto::Link { log_index, wrong_codes, last_wrong_code } required { target });
+proto_message!(LinkTarget => proto::LinkTarget {
+    evidence_id, range, purpose, grant, session, code,
+});
+
+proto_oneof!(TokenCommand => proto::token_command::Command {
+    CreateSignInLink, SignIn, RenewSession, SignOut, CreateLink, OpenLink, RevokeLink,
+});
+proto_message!(CreateSignInLink => proto::CreateSignInLink { id, valid_seconds });
+proto_message!(SignIn => proto::SignIn { link, session, key });
+proto_message!(RenewSession => proto::RenewSession { session });
+proto_message!(SignOut => proto::SignOut { session });
+proto_message!(CreateLink => proto::CreateLink { id, valid_seconds } required { target });
+proto_message!(OpenLink => proto::OpenLink { link, code });
+proto_message!(RevokeLink => proto::RevokeLink { link });
+
+proto_message!(GetToken => internal::TokenQuery { secret } renamed { now as now_ms });
+proto_message!(TokenAccess => internal::TokenAccess { session, grant, view } required { token });
+proto_message!(GetPermissions => internal::PermissionsQuery { org_unit, evidence_id });
+
+/// Leaves out the names that this version does not know.
+pub(super) fn permissions_of(names: &[String]) -> Vec<Permission> {
+    let named = |name: &String| Permission::ALL.iter().find(|it| format!("{it:?}") == *name);
+    names.iter().filter_map(named).copied().collect()
+}

@@ -1,0 +1,78 @@
+//! Clips, playlists and tracks. `tests/console/formats.mjs` plays them in real players.
+
+use std::ops::Range;
+
+use custos_core::media::{Container, MediaInfo};
+use custos_media::{ClipFile, clip, gps_track, playlist};
+
+use crate::{PANICKED, ROUTE, blocks, check, fixture};
+
+fn cut(bytes: &[u8], ms: Range<u64>) -> Option<ClipFile> {
+    clip(&check(bytes)?, bytes.len() as u64, &ms, &mut blocks(bytes))
+}
+
+/// Asserts what holds for any input.
+pub(crate) fn check_any(bytes: &[u8], info: &MediaInfo, start_ms: u64) {
+    let size = bytes.len() as u64;
+    let memory = allocation_counter::measure(|| {
+        if let Some(clip) = clip(info, size, &(start_ms..start_ms + 500), &mut blocks(bytes)) {
+            assert!(
+                clip.media.iter().chain(&clip.index).all(|it| it.start <= it.end && it.end <= size)
+            );
+        }
+        if let Some(playlist) = playlist(info.container, size, &mut blocks(bytes)) {
+            assert!(playlist.boundaries.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1 && b.0 <= size));
+        }
+        gps_track(size, &mut blocks(bytes));
+    });
+    assert!(!PANICKED.get(), "a parser panicked");
+    assert!(memory.bytes_max < 64 << 20, "{memory:?}");
+}
+
+#[test]
+fn a_clip_starts_at_the_preceding_key_frame_and_lacks_the_earlier_media() {
+    for name in ["clip.mp4", "clip.mov", "fragments.mp4", "route-fragments.mp4", "clip.ts"] {
+        let bytes = fixture(name);
+        let [first, second] = [0..500, 1300..1700].map(|ms| cut(&bytes, ms).expect(name));
+        assert_eq!((first.covered_ms, second.covered_ms.clone()), (0..600, 1000..1800), "{name}");
+        assert!(first.media[0].end <= second.media[0].start, "{name}");
+        let media = second.media.iter().flat_map(|it| &bytes[it.start as usize..it.end as usize]);
+        let file: Vec<u8> = second.header.iter().chain(media).copied().collect();
+        let info = check(&file).expect(name);
+        assert_eq!(
+            (info.duration_ms, info.width, info.incomplete),
+            (Some(800), Some(64), false),
+            "{name}"
+        );
+        assert!(info.area.is_none(), "{name}: a clip does not tell the place");
+    }
+}
+
+#[test]
+fn no_clip_is_made_after_the_end_or_without_an_index() {
+    for name in ["clip.mp4", "fragments.mp4", "clip.ts", "clip.mkv"] {
+        assert!(cut(&fixture(name), 1900..u64::MAX / 2000).is_some(), "{name}");
+        assert_eq!(cut(&fixture(name), 2200..3000), None, "{name}");
+    }
+    assert_eq!(cut(&fixture("clip.avi"), 0..1000), None);
+    assert_eq!(cut(&fixture("clip.mp4")[..3000], 0..1000), None);
+}
+
+#[test]
+fn only_streams_without_an_index_have_a_playlist() {
+    let of = |container, bytes: &[u8]| playlist(container, bytes.len() as u64, &mut blocks(bytes));
+    let stream = fixture("clip.ts");
+    let boundaries = of(Container::MpegTs, &stream).expect("a playlist").boundaries;
+    assert_eq!(boundaries, [(188, 0), (stream.len() as u64, 2000)]);
+    assert_eq!(of(Container::Mp4, &fixture("clip.mp4")), None);
+    assert_eq!(of(Container::Mp4, &fixture("fragments.mp4")), None, "its offsets are absolute");
+}
+
+#[test]
+fn a_track_is_in_the_order_of_recording() {
+    for name in ["route.mp4", "route.mkv", "route-fragments.mp4", "route.ts"] {
+        let bytes = fixture(name);
+        let expected = [[ROUTE.south_e7, ROUTE.west_e7], [ROUTE.north_e7, ROUTE.east_e7]];
+        assert_eq!(gps_track(bytes.len() as u64, &mut blocks(&bytes)), expected, "{name}");
+    }
+}
