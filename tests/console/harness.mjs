@@ -1,0 +1,181 @@
+// A cluster with an agency, a browser, and what the scripts in this directory share.
+// Arguments: custosd, custos, the directory with the modules that drive browsers, three free ports.
+
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+
+const [custosd, custosProgram, drivers, apiPort, consolePort, sparePortText] = process.argv.slice(2);
+export const driver = createRequire(path.join(drivers, 'package.json'));
+export const origin = `http://localhost:${consolePort}`;
+export const sparePort = Number(sparePortText);
+export const repository = path.resolve(path.dirname(new URL(import.meta.url).pathname), '../..');
+export const isLong = Boolean(process.env.CUSTOS_TEST_LONG);
+const WAIT_MS = Number(process.env.CUSTOS_WAIT_MS ?? 60_000);
+
+export async function run(program, ...args) {
+  const options = { encoding: 'buffer', maxBuffer: 1 << 28, env: { ...process.env, HOME: process.cwd() } };
+  return (await promisify(execFile)(program, args.flat(), options)).stdout;
+}
+
+export const words = (text) => text.trim().split(/\s+/);
+export const ffmpeg = (...args) => run('ffmpeg', words('-nostdin -v error -y'), ...args);
+
+// Runs `custos` as a person, and returns the objects that it prints.
+export async function custosAll(person, ...args) {
+  const config = person === 'developer' ? 'data/client.toml' : `${person}.toml`;
+  const output = await run(custosProgram, '--config', config, '--json', ...args);
+  return output.toString().split('\n').filter(Boolean).map((line) => JSON.parse(line));
+}
+
+export const custos = async (...args) => (await custosAll(...args))[0];
+
+export async function until(what, condition) {
+  const deadline = Date.now() + WAIT_MS;
+  for (;;) {
+    const result = await condition();
+    if (result) return result;
+    assert(Date.now() < deadline, `waited in vain until ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  }
+}
+
+export async function step(name, action) {
+  const started = Date.now();
+  const result = await action();
+  console.log(`ok ${name} (${Date.now() - started} ms)`);
+  return result;
+}
+
+const pages = [];
+process.on('uncaughtException', async (error) => {
+  console.error(error.stack);
+  for (const page of pages.filter((it) => !it.isClosed())) {
+    const shown = await page.locator('dialog[open], [role=alert]:visible, #notice').allInnerTexts().catch(() => []);
+    console.error(page.url(), shown.filter(Boolean).join('\n'));
+  }
+  process.exit(1);
+});
+
+let server;
+process.on('exit', () => server?.kill('SIGKILL'));
+
+// Returns the link that `custosd dev` prints.
+export async function startServer(args = words(`dev --data data --profile 2+1 --listen 127.0.0.1:${apiPort} --console 127.0.0.1:${consolePort}`)) {
+  server = spawn(custosd, args, { stdio: ['ignore', 'pipe', fs.openSync('custosd.log', 'a')] });
+  for await (const line of createInterface(server.stdout)) {
+    if (line.startsWith('console ') || args[0] !== 'dev') return line.split(' ')[1];
+  }
+  assert.fail(`custosd has ended:\n${fs.readFileSync('custosd.log')}`);
+}
+
+export async function killServer() {
+  server.kill('SIGKILL');
+  await once(server, 'exit');
+}
+
+export async function registerAgency() {
+  const developer = (text, ...args) => custos('developer', words(text), ...args);
+  const person = (name, options, ...args) => developer(`person add ${name} --out ${name}.toml ${options}`, ...args);
+  await developer('unit add market --title Market');
+  // The first one writes the certificate of the authority.
+  await person('li.na', '--role custodian --unit market --clearance privacy');
+  await Promise.all([
+    person('wu.gang', '--role unit-head --unit market --clearance state-secret'),
+    person('zhao.min', '--role officer --unit market --certificate-no 110421 --title', 'Zhao Min 赵敏'),
+    person('sun.li', '--role officer --unit market --certificate-no 110422 --title', 'Sun Li 孙丽'),
+    person('chen.jie', '--role officer --unit market --certificate-no 110423 --title', 'Chen Jie 陈杰'),
+    person('wang.fei', '--role administrator --unit market'),
+  ]);
+  await developer('case open 2026-0417 --case-type penalty --unit market --custodian li.na --officer 110421 --officer 110422',
+    '--title', 'Stall in the road 占道经营', '--party', 'Wei Ming=respondent', '--location', 'South Gate Market 南门市场');
+  await developer('case move 2026-0417 --to investigation');
+}
+
+export const IN_CASE = words('--case 2026-0417 --stage investigation');
+
+export async function upload(file, ...args) {
+  return (await custos('developer', 'put', file, ...args)).evidence_id;
+}
+
+export const entries = async (evidence, action) =>
+  (await custosAll('developer', 'log', 'show', evidence)).filter((it) => it.action === action);
+
+export function launch(...args) {
+  return driver('playwright-core').chromium.launch({ executablePath: '/usr/bin/chromium', args });
+}
+
+// Returns a page in a browser of its own. A script error or a violation of the content security
+// policy fails the test.
+export async function newPage(browser, options) {
+  const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, timezoneId: 'Asia/Shanghai', locale: 'en-GB', ...options });
+  context.setDefaultTimeout(WAIT_MS);
+  const page = await context.newPage();
+  pages.push(page);
+  page.on('pageerror', (error) => assert.fail(error.stack));
+  page.on('console', (message) => assert.doesNotMatch(message.text(), /Content.Security.Policy/i));
+  return page;
+}
+
+export async function signIn(browser, person, options, base = origin) {
+  const page = await newPage(browser, options);
+  await page.goto((await custos(person, 'login')).url.replace(origin, base));
+  await page.waitForURL(/\/search$/);
+  return page;
+}
+
+// Opens evidence, and starts to watch it.
+export async function watch(page, evidence, state = 'ready') {
+  await page.goto(new URL(`/evidence/${evidence}`, page.url()).href);
+  await page.locator('#purpose input').fill('review');
+  await page.keyboard.press('Enter');
+  await page.locator(`.screen[data-state=${state}]`).waitFor();
+}
+
+// Pauses at a position, and waits for its frame.
+export async function seek(page, position) {
+  await page.evaluate((position) => {
+    if (document.getElementById('player').dataset.playing === 'true') document.getElementById('play').click();
+    const timeline = document.getElementById('timeline');
+    timeline.value = position;
+    timeline.dispatchEvent(new Event('input'));
+  }, position);
+  await until('the player has the frame', () => page.evaluate(() => [...document.querySelectorAll('video')]
+    .every((it) => !it.seeking && it.readyState >= 2) || document.querySelector('[data-state=stopped]') !== null));
+}
+
+// Both functions return a picture as 64 by 48 shades of grey.
+export function shownFrame(page, number = 0) {
+  return page.evaluate((number) => {
+    const video = document.querySelectorAll('video')[number];
+    const { videoWidth: width, videoHeight: height } = video;
+    const context = Object.assign(document.createElement('canvas'), { width, height }).getContext('2d');
+    context.drawImage(video, 0, 0);
+    const [{ data }, sums] = [context.getImageData(0, 0, width, height), Array(64 * 48).fill(0)];
+    for (let at = 0; at < width * height; at++) {
+      const cell = Math.floor(Math.floor(at / width) * 48 / height) * 64 + Math.floor(at % width * 64 / width);
+      sums[cell] += (0.299 * data[4 * at] + 0.587 * data[4 * at + 1] + 0.114 * data[4 * at + 2]) * sums.length / (width * height);
+    }
+    return sums;
+  }, number);
+}
+
+export async function decodedFrames(file, ...options) {
+  const bytes = await ffmpeg('-i', file, options, words('-an -fps_mode passthrough -vf scale=64:48:flags=area -pix_fmt gray -f rawvideo -'));
+  return Array.from({ length: bytes.length / (64 * 48) }, (_, at) => bytes.subarray(at * 64 * 48, (at + 1) * 64 * 48));
+}
+
+// Returns the number of the decoded frame that is most like a picture, or -1 if none is like it.
+export function matchingFrame(picture, frames) {
+  const errors = frames.map((frame) => frame.reduce((sum, value, at) => sum + (value - picture[at]) ** 2, 0) / frame.length);
+  const least = Math.min(...errors);
+  return least < 100 ? errors.indexOf(least) : -1;
+}
+
+export const expectFrame = (page, frames, expected, number) => until(`frame ${expected} is shown`,
+  async () => matchingFrame(await shownFrame(page, number), frames) === expected);

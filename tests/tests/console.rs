@@ -1,0 +1,32 @@
+//! The console in a real browser, and links in real players. The scripts are in `tests/console/`.
+
+use std::{path::Path, process::Command};
+
+use custos_tests::{Scratch, free_address, program, tool_dir};
+
+fn run(script: &str) {
+    let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
+    let scratch = Scratch::new(&format!("console-{script}"));
+    let status = Command::new("node")
+        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("console/{script}.mjs")))
+        .args([program("custosd"), program("custos"), drivers])
+        .args([(); 3].map(|()| free_address().port().to_string()))
+        .current_dir(scratch.path())
+        .status();
+    assert!(status.expect("node starts").success());
+}
+
+#[test]
+fn people_find_watch_note_hold_and_share_footage_in_the_console() {
+    run("walk");
+}
+
+#[test]
+fn i2_i8_the_console_withstands_faults_and_attacks() {
+    run("attacks");
+}
+
+#[test]
+fn the_console_and_other_players_play_the_documented_formats() {
+    run("formats");
+}
