@@ -96,6 +96,13 @@ class Client:
         for evidence in items or list(self.files)[:: 1 if LONG else 4]:
             assert self.run("get", evidence) == self.files[evidence], evidence
 
+    def check_link(self, host):
+        """Fetches evidence from the port of the console on `host`."""
+        evidence = next(iter(self.files))
+        url = json.loads(self.run("link", "create", evidence, "--purpose", "test", "--json"))["url"]
+        sh(f"curl -sf --cacert keys/ca.pem --connect-to ::{host}: {url} -o linked")
+        assert Path("linked").read_bytes() == self.files[evidence]
+
     @contextmanager
     def load(self):
         """Uploads and downloads until the block ends. No request may fail."""

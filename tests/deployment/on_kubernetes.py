@@ -68,6 +68,7 @@ def trial():
     assert status["placement_groups"][0]["failure_domain"] == "zone"
     assert all(node["host"] == running[node["name"]]["spec"]["nodeName"] for node in status["nodes"])
     expect_isolation()
+    client.check_link("custos.custos.svc")
     assert "needs 3 zones" in sh("custos node drain custos-storage-2", code=3)
 
     with client.load():

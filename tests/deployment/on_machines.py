@@ -72,6 +72,7 @@ def main():
     subprocess.Popen(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", "--log.level=error"])
     client = Client("https://custos-1:7400", retry_for="60s")
     client.put(9 << 20)
+    client.check_link("custos-1")
     with client.load():
         page.run("Add a disk", "Retire a disk", "Add a node")
         assert "gateway-key" not in sh("ssh store-4 find /etc/custos")

@@ -41,7 +41,7 @@ kind: Service
 metadata: {name: custos}
 spec:
   selector: {app.kubernetes.io/component: gateway}
-  ports: [{name: grpc, port: 7400}]
+  ports: [{name: grpc, port: 7400}, {name: console, port: 7480}]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -41,4 +41,4 @@ metadata: {name: custos-gateway}
 spec:
   podSelector: {matchLabels: {app.kubernetes.io/component: gateway}}
   ingress:
-    - ports: [{port: 7400}]
+    - ports: [{port: 7400}, {port: 7480}]

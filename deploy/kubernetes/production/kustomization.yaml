@@ -20,6 +20,7 @@ configMapGenerator:
       - CUSTOS_PROFILE=4+2
       - CUSTOS_EXPECT_NODES=7
       - CUSTOS_LOG_FORMAT=json
+      # - CUSTOS_CONSOLE_URL=https://evidence.example:7480
       # - OTEL_EXPORTER_OTLP_ENDPOINT=http://otel-collector.monitoring.svc:4317
 patches:
   - path: workloads.yaml
