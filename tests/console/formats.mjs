@@ -46,12 +46,15 @@ async function outcome(page, frames, position, frame) {
     return 'no';
   }
   assert.equal((await screenOf(page)).verified, 'true');
-  await until('it has sound', async () => (await screenOf(page)).silent === 'false');
+  const isSilent = await page.evaluate(() => document.querySelector('video').mozHasAudio === false);
+  await until('it says whether it has sound', async () => (await screenOf(page)).silent === String(isSilent));
   await seek(page, position);
-  // Players differ in whether the sound or the picture defines the start.
   let shown;
-  await until(`frame ${frame} is shown`, async () => Math.abs((shown = matchingFrame(await shownFrame(page), frames)) - frame) <= 3)
+  await until(`frame ${frame} is shown`, async () => Math.abs((shown = matchingFrame(await shownFrame(page), frames)) - frame) <= 12)
     .catch((error) => assert.fail(`${error.message}; it shows ${shown}`));
+  // Players differ in whether the sound or the picture defines the start.
+  if (Math.abs(shown - frame) > 3) return 'inexact';
+  if (isSilent) return 'no sound';
   return page.evaluate(() => (document.querySelector('video').src.startsWith('blob:') ? 'playlist' : 'yes'));
 }
 
@@ -100,7 +103,8 @@ async function inspect([name, file, options]) {
       document.querySelector('[name=code]').value = code;
       setTimeout(() => document.querySelector('main form').submit());
     }, share.code);
-    assert.notEqual(await outcome(page, frames, 3, 125), 'no', `a clip of ${name} in ${browser}`);
+    const played = await outcome(page, frames, 3, 125);
+    assert(['yes', 'playlist', row[browser]].includes(played), `a clip of ${name} in ${browser}: ${played}`);
   }
   return { ...row, clips: 'yes' };
 }

@@ -143,7 +143,8 @@ export class Screen {
   #load() {
     this.feeding?.abort();
     this.feeding = new AbortController();
-    this.first = this.layout.first_ms / 1000;
+    // Firefox counts from the first timestamp of a file, and others from 0.
+    this.first = 'mozHasAudio' in this.video ? 0 : this.layout.first_ms / 1000;
     if (!this.usesPlaylist) {
       this.video.src = this.url;
       return;
