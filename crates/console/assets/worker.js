@@ -78,7 +78,9 @@ class VerifiedFile {
         throw error;
       }
     };
-    return new Response(new ReadableStream({ pull }), { status: first ? 206 : 200, headers });
+    // Players abandon most responses, so nothing is read ahead.
+    const body = new ReadableStream({ pull }, { highWaterMark: 0 });
+    return new Response(body, { status: first ? 206 : 200, headers });
   }
 
   // Returns verified bytes of the file from `start` on. They can end before `end`.
