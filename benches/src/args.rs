@@ -73,6 +73,10 @@ pub(crate) enum Command {
     ///
     /// Fails if a result differs from that of a scan of all generated records.
     Search(SearchArgs),
+    /// Generate a year of an agency, and measure its statistics, a sample and the export
+    ///
+    /// Fails if the counts of evidence differ from what was generated.
+    Statistics(StatisticsArgs),
     /// Serve the raw gRPC streams of `limit`, which starts this command
     #[command(hide = true)]
     RawGrpcServer(RawGrpcServerArgs),
@@ -287,6 +291,25 @@ pub struct SearchArgs {
     /// Number of searches, one at a time
     #[arg(long, default_value_t = 2000, value_parser = count(OPERATIONS_MAX))]
     pub(crate) searches: u64,
+}
+
+#[derive(Debug, Args)]
+pub struct StatisticsArgs {
+    /// Directory on the disk to measure
+    #[arg(long, value_name = "DIR", default_value_os_t = std::env::temp_dir())]
+    pub(crate) dir: PathBuf,
+    /// Number of officers, each with a recorder
+    #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u64).range(50..=2000))]
+    pub(crate) officers: u64,
+    /// Number of recordings; with their segments and documents, each is about four items
+    #[arg(long, default_value_t = 50_000, value_parser = count(LEDGER_RECORDS_MAX))]
+    pub(crate) recordings: u64,
+    /// Number of days of the year on which something happens
+    #[arg(long, default_value_t = 122, value_parser = clap::value_parser!(u64).range(13..=365))]
+    pub(crate) days: u64,
+    /// Keep the export in this new directory, with the custody log as log.jsonl
+    #[arg(long, value_name = "DIR")]
+    pub(crate) export: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

@@ -25,6 +25,7 @@ mod ready_child;
 pub mod sample_chunk;
 pub mod sample_evidence;
 mod search;
+mod statistics;
 mod work;
 
 use std::path::Path;
@@ -53,6 +54,7 @@ pub async fn run(cli: Cli) -> Result<()> {
         Command::DiskOpen(args) => disk::open(args, output).await,
         Command::Ledger(args) => ledger::ledger(args, output).await,
         Command::LedgerLarge(args) => ledger::ledger_large(args, output).await,
+        Command::Statistics(args) => statistics::run(args, output).await,
         Command::Search(args) => search::run(args, output).await,
         Command::RawGrpcServer(args) => limit::serve_raw_grpc(args).await,
     }

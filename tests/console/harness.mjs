@@ -179,3 +179,33 @@ export function matchingFrame(picture, frames) {
 
 export const expectFrame = (page, frames, expected, number) => until(`frame ${expected} is shown`,
   async () => matchingFrame(await shownFrame(page, number), frames) === expected);
+
+export const screenshots = process.env.CUSTOS_SCREENSHOTS;
+const axe = fs.readFileSync(driver.resolve('axe-core/axe.min.js'), 'utf8');
+
+// Checks a screen at both widths, and in both colour schemes.
+export async function inspect(page, name) {
+  await page.evaluate(() => { document.getElementById('notice').textContent = ''; });
+  await page.evaluate(axe);
+  for (const [width, height] of [[390, 844], [1280, 800]]) {
+    for (const colorScheme of ['dark', 'light']) {
+      // Each check takes a second.
+      if (!screenshots && (width === 390) !== (colorScheme === 'dark')) continue;
+      await Promise.all([page.setViewportSize({ width, height }), page.emulateMedia({ colorScheme })]);
+      const { violations } = await page.evaluate(() => axe.run({ resultTypes: ['violations'], preload: false }));
+      const serious = violations.filter((it) => ['serious', 'critical'].includes(it.impact));
+      assert.deepEqual(serious.map((it) => `${it.id}: ${it.nodes[0].html}`), [], `${name} at ${width}, ${colorScheme}`);
+      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, `width of ${name}`);
+      if (!screenshots) continue;
+      await page.screenshot({ path: 'screen.png', caret: 'initial' });
+      await ffmpeg(words('-i screen.png -quality 85'), `${screenshots}/${name}-${width}-${colorScheme}.webp`);
+    }
+  }
+}
+
+export async function submit(page, fields, button) {
+  const dialog = page.getByRole('dialog');
+  for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
+  await dialog.getByRole('button', { name: button, exact: true }).click();
+  await dialog.waitFor({ state: 'hidden' });
+}

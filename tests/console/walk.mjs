@@ -5,12 +5,10 @@ import fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 
 import {
-  IN_CASE, custos, custosAll, decodedFrames, driver, entries, expectFrame, ffmpeg, launch, matchingFrame, newPage,
-  origin, registerAgency, seek, signIn, startServer, step, until, upload, words,
+  IN_CASE, custos, custosAll, decodedFrames, entries, expectFrame, ffmpeg, inspect, launch, matchingFrame, newPage,
+  origin, registerAgency, screenshots, seek, signIn, startServer, step, submit, until, upload, words,
 } from './harness.mjs';
 
-const screenshots = process.env.CUSTOS_SCREENSHOTS;
-const axe = fs.readFileSync(driver.resolve('axe-core/axe.min.js'), 'utf8');
 const footage = process.env.CUSTOS_FOOTAGE_DIR;
 const street = fs.existsSync(`${footage}/vtest.avi`) ? ['-i', `${footage}/vtest.avi`] : words('-f lavfi -i testsrc2=s=768x576:r=10:d=79');
 // The browser is in Shanghai.
@@ -49,33 +47,6 @@ function countLoads(page) {
     assert.equal(new URL(response.url()).origin, origin, 'no external requests');
     if (!/^\/(links|verified|actions)\//.test(pathname)) loaded.set(pathname, gzipSync(await response.body().catch(() => '')).length);
   });
-}
-
-// Checks a screen at both widths, and in both colour schemes.
-async function inspect(page, name) {
-  await page.evaluate(() => { document.getElementById('notice').textContent = ''; });
-  await page.evaluate(axe);
-  for (const [width, height] of [[390, 844], [1280, 800]]) {
-    for (const colorScheme of ['dark', 'light']) {
-      // Each check takes a second.
-      if (!screenshots && (width === 390) !== (colorScheme === 'dark')) continue;
-      await Promise.all([page.setViewportSize({ width, height }), page.emulateMedia({ colorScheme })]);
-      const { violations } = await page.evaluate(() => axe.run({ resultTypes: ['violations'], preload: false }));
-      const serious = violations.filter((it) => ['serious', 'critical'].includes(it.impact));
-      assert.deepEqual(serious.map((it) => `${it.id}: ${it.nodes[0].html}`), [], `${name} at ${width}, ${colorScheme}`);
-      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, `width of ${name}`);
-      if (!screenshots) continue;
-      await page.screenshot({ path: 'screen.png', caret: 'initial' });
-      await ffmpeg(words('-i screen.png -quality 85'), `${screenshots}/${name}-${width}-${colorScheme}.webp`);
-    }
-  }
-}
-
-async function submit(page, fields, button) {
-  const dialog = page.getByRole('dialog');
-  for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
-  await dialog.getByRole('button', { name: button, exact: true }).click();
-  await dialog.waitFor({ state: 'hidden' });
 }
 
 await step('the link of `custosd dev` signs in', async () => {

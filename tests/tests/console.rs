@@ -22,6 +22,11 @@ fn people_find_watch_note_hold_and_share_footage_in_the_console() {
 }
 
 #[test]
+fn r15_r16_r17_people_review_a_sample_correct_a_fault_and_read_figures_in_the_console() {
+    run("review");
+}
+
+#[test]
 fn i2_i8_the_console_withstands_faults_and_attacks() {
     run("attacks");
 }

@@ -7,7 +7,7 @@ use std::{
 };
 
 /// Rules without a test.
-const NOT_COVERED: [&str; 5] = ["r16", "r21", "r22", "r25", "i7"];
+const NOT_COVERED: [&str; 3] = ["r21", "r22", "i7"];
 
 #[test]
 fn every_rule_has_a_test() {
@@ -18,7 +18,7 @@ fn every_rule_has_a_test() {
         let source = fs::read_to_string(file).expect("source is text");
         covered.extend(source.split("fn ").skip(1).flat_map(rules_of).map(str::to_owned));
     }
-    let rules = (1..=27).map(|number| format!("r{number}"));
+    let rules = (1..=33).map(|number| format!("r{number}"));
     let invariants = (1..=10).map(|number| format!("i{number}"));
     let missing: Vec<_> = rules.chain(invariants).filter(|rule| !covered.contains(rule)).collect();
     assert_eq!(missing, NOT_COVERED, "rules without a test");

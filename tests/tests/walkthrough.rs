@@ -1,5 +1,5 @@
-//! The commands of `docs/walkthrough.md` run as printed. They show R1, R3, R7, R10, R11, R13, R18,
-//! R26, R27, I3 and I8.
+//! The commands of `docs/walkthrough.md` run as printed. They show R1, R3, R7, R10, R11, R13, R15 to
+//! R18, R25 to R30, R33, I3 and I8.
 
 use std::{
     env, fs,

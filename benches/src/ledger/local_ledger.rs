@@ -34,10 +34,18 @@ impl Clock for LoadClock {
 impl LocalLedger {
     /// Opens the ledger in `dir`, with a snapshot after every `snapshot_entries` Raft entries.
     pub(crate) async fn open(dir: &Path, snapshot_entries: u64) -> Result<Self> {
+        Self::open_with(dir, snapshot_entries, Arc::new(LoadClock(Instant::now()))).await
+    }
+
+    pub(crate) async fn open_with(
+        dir: &Path,
+        snapshot_entries: u64,
+        clock: Arc<dyn Clock>,
+    ) -> Result<Self> {
         let options = Options {
             snapshot_entries,
             snapshot_tail_entries: snapshot_entries / 5,
-            ..Options::new(dir, Arc::new(LoadClock(Instant::now())))
+            ..Options::new(dir, clock)
         };
         let handle = RaftStore::open(options).await.context("cannot open the ledger")?;
         Ok(Self { handle })

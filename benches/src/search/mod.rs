@@ -123,19 +123,24 @@ pub(crate) async fn run(args: &SearchArgs, output: Output) -> Result<()> {
     check(model, changes, &pages)
 }
 
-fn connect(config: &Path) -> Result<Client> {
+pub(crate) fn connect(config: &Path) -> Result<Client> {
     Ok(Client::connect(&ClientConfig::load(config)?)?)
 }
 
 /// Runs the `custos` next to this program.
-async fn custos(dir: &Path, args: &[&str]) -> Result<()> {
-    let mut command = Command::new(std::env::current_exe()?.with_file_name("custos"));
-    let run = command.current_dir(dir).arg("--config=data/client.toml").args(args).output().await?;
-    ensure!(run.status.success(), "{}", String::from_utf8_lossy(&run.stderr));
-    Ok(())
+pub(crate) async fn custos(dir: &Path, args: &[&str]) -> Result<()> {
+    custos_as(dir, "data/client.toml", args).await.map(drop)
 }
 
-async fn wait_for_index(client: &Client) -> Result<()> {
+/// Runs it with another configuration, and returns its output.
+pub(crate) async fn custos_as(dir: &Path, config: &str, args: &[&str]) -> Result<Vec<u8>> {
+    let mut command = Command::new(std::env::current_exe()?.with_file_name("custos"));
+    let run = command.current_dir(dir).args(["--config", config]).args(args).output().await?;
+    ensure!(run.status.success(), "{}", String::from_utf8_lossy(&run.stderr));
+    Ok(run.stdout)
+}
+
+pub(crate) async fn wait_for_index(client: &Client) -> Result<()> {
     let (start, mut shown) = (Instant::now(), String::new());
     loop {
         match client.call(SearchEvidenceRequest::default()).await {

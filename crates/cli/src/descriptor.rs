@@ -2,7 +2,10 @@
 
 use std::{ffi::OsStr, path::Path};
 
-use custos_core::{Descriptor, EvidenceKind, Stage, Timestamp, limits, records::Classification};
+use custos_core::{
+    Descriptor, EvidenceId, EvidenceKind, Stage, Timestamp, limits,
+    records::{CaseType, Classification},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -15,7 +18,7 @@ use crate::{
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
 /// Descriptor fields that can be removed.
-pub(crate) const CLEARABLE: [&str; 12] = [
+pub(crate) const CLEARABLE: [&str; 18] = [
     "captured_at",
     "captured_until",
     "recorder",
@@ -28,6 +31,12 @@ pub(crate) const CLEARABLE: [&str; 12] = [
     "device_ahead_ms",
     "station_at",
     "source",
+    "document",
+    "signed_by",
+    "landmark",
+    "recipient",
+    "consent",
+    "screenshot",
 ];
 
 /// The given fields of a descriptor.
@@ -56,6 +65,13 @@ struct KnownFields {
     station_at: Option<Timestamp>,
     classification: Option<Classification>,
     source: Option<String>,
+    document: Option<String>,
+    signed_by: Option<String>,
+    landmark: Option<String>,
+    recipient: Option<String>,
+    consent: Option<String>,
+    screenshot: Option<EvidenceId>,
+    routine: Option<CaseType>,
 }
 
 impl DescriptorFields {
@@ -129,6 +145,13 @@ impl DescriptorFields {
             station_at: fields.station_at,
             classification: fields.classification,
             source: fields.source,
+            document: fields.document,
+            signed_by: fields.signed_by,
+            landmark: fields.landmark,
+            recipient: fields.recipient,
+            consent: fields.consent,
+            screenshot: fields.screenshot,
+            routine: fields.routine,
         })
     }
 }
@@ -160,7 +183,9 @@ mod tests {
         "media_type": "video/mp4", "captured_until": "2026-03-01T08:35:00.000Z", "recording": "R-1",
         "sequence": 4, "notice_at_ms": 900, "device_ahead_ms": -20,
         "station_at": "2026-03-01T18:00:00.000Z", "classification": "privacy",
-        "source": "mail.example"}"#;
+        "source": "mail.example", "document": "decision", "signed_by": "Wei", "landmark": "tower",
+        "recipient": "wei@mail.example", "consent": "form", "routine": "fee",
+        "screenshot": "0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20"}"#;
 
     fn parse(text: &str) -> DescriptorFields {
         DescriptorFields::parse(text).expect("a descriptor")
@@ -219,7 +244,7 @@ mod tests {
         assert_eq!(corrected.recorder.as_deref(), Some("BWC-1"));
         let cleared = parse(FULL).without(&CLEARABLE.map(str::to_owned));
         let remaining: Vec<_> = cleared.0.keys().map(String::as_str).collect();
-        let fixed = ["case", "classification", "kind", "recording", "sequence", "stage"];
+        let fixed = ["case", "classification", "kind", "recording", "routine", "sequence", "stage"];
         assert_eq!(remaining, fixed);
     }
 

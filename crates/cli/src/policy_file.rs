@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use custos_core::{
     EvidenceKind, Rule, Stage,
     records::{
-        CaseType, CaseTypePolicy, Classification, ClassificationPolicy, HoldReason,
-        IncompleteDescriptor, KindPolicy, RecordsPolicy,
+        CaseFilePolicy, CaseType, CaseTypePolicy, Classification, ClassificationPolicy, HoldReason,
+        IncompleteDescriptor, KindPolicy, RecordsPolicy, SupervisionPolicy,
     },
 };
 use serde::Deserialize;
@@ -28,6 +28,8 @@ struct PolicyFile {
     kinds: BTreeMap<EvidenceKind, u32>,
     classifications: BTreeMap<Classification, u32>,
     case_types: BTreeMap<CaseType, CaseTypeTable>,
+    case_files: CaseFilePolicy,
+    supervision: SupervisionPolicy,
 }
 
 #[derive(Deserialize)]
@@ -97,6 +99,8 @@ pub(crate) fn parse(text: &str) -> Result<RecordsPolicy, PolicyFileError> {
         hold_review_days: file.hold_review_days,
         recorder_silent_days: file.recorder_silent_days,
         dual_approval_reasons: file.dual_approval_reasons,
+        case_files: file.case_files,
+        supervision: file.supervision,
     })
 }
 

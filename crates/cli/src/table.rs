@@ -14,7 +14,7 @@ enum Align {
 /// A cell, with the heading of its column.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Cell {
-    heading: &'static str,
+    heading: String,
     align: Align,
     text: String,
 }
@@ -23,12 +23,12 @@ pub(crate) struct Cell {
 pub(crate) type Row = Vec<Cell>;
 
 /// Returns a cell of a left-aligned column.
-pub(crate) fn left(heading: &'static str, value: impl ToString) -> Cell {
-    Cell { heading, align: Align::Left, text: printable::line(&value.to_string()) }
+pub(crate) fn left(heading: impl Into<String>, value: impl ToString) -> Cell {
+    Cell { heading: heading.into(), align: Align::Left, text: printable::line(&value.to_string()) }
 }
 
 /// Returns a cell of a right-aligned column, for numbers.
-pub(crate) fn right(heading: &'static str, value: impl ToString) -> Cell {
+pub(crate) fn right(heading: impl Into<String>, value: impl ToString) -> Cell {
     Cell { align: Align::Right, ..left(heading, value) }
 }
 

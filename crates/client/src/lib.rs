@@ -17,6 +17,7 @@ mod reads;
 mod records;
 mod search;
 mod source_file;
+mod statistics;
 mod stream;
 
 pub use backup::{BackupFile, BackupHead, BackupPart, BackupStream};

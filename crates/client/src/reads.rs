@@ -1,7 +1,7 @@
 use custos_core::{
     ClusterStatus, DamagedShard, EvidenceId, EvidenceSummary, LedgerMemberStatus, Quarantined,
     continuity::Report,
-    records::{CaseReport, ClockState, DestructionRecord, RetentionStatus},
+    records::{CaseReport, ClockState, DestructionRecord, RetentionStatus, SampleReport},
     repair::RepairStatus,
 };
 use custos_wire::{ProtoField, v1};
@@ -55,6 +55,8 @@ reads! {
     }
     /// Counts the evidence of each stage of a case and names what is missing.
     case_report(case: &str) -> CaseReport { GetCaseReportRequest.report }
+    /// Returns a sample with its evidence, and what the caller can review of it.
+    sample_report(sample: &str) -> SampleReport { GetSampleReportRequest.report }
     /// Returns the cluster time, and the compliance time that retention is measured by.
     clock() -> ClockState { GetClockRequest.clock }
 }

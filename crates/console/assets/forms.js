@@ -84,6 +84,13 @@ async function perform(form, submitter) {
   }
   delete form.dataset.requestId;
   form.querySelector('.failure')?.replaceChildren();
+  if (form.dataset.next) {
+    form.ariaBusy = 'true';
+    sessionStorage.setItem('notice', result.message);
+    sessionStorage.setItem('continues', true);
+    location.replace(form.dataset.next);
+    return;
+  }
   form.closest('dialog')?.close();
   form.reset();
   form.dispatchEvent(new Event('performed'));
@@ -113,7 +120,22 @@ async function copy(field) {
   field.form.querySelector('[role=status]').textContent = text('copied');
 }
 
+// Returns what the previous page of this tab has left for this one.
+function take(name) {
+  const value = sessionStorage.getItem(name);
+  sessionStorage.removeItem(name);
+  return value;
+}
+
+// The viewer has asked for this page as the next one of a queue. A link from elsewhere starts no view.
+export let continues = false;
+
 export function startForms() {
+  // A browser that blocks storage has no session, and its pages say so.
+  if (document.body.dataset.csrf) {
+    continues = take('continues') !== null;
+    notify(take('notice') ?? '');
+  }
   for (const input of document.querySelectorAll('input[data-instant]')) {
     input.value = inputValue(new Date(input.dataset.instant));
   }
@@ -126,9 +148,11 @@ export function startForms() {
   });
   document.addEventListener('click', (event) => {
     const button = event.target.closest('button');
-    const { opens, closes, copies, daysAgo, days, language, ...values } = button?.dataset ?? {};
+    const { opens, prints, closes, copies, daysAgo, days, language, ...values } = button?.dataset ?? {};
     if (opens) openDialog(opens, values);
     if (closes !== undefined) button.closest('dialog').close();
+    if (prints !== undefined) print();
+    if (event.target.closest('[data-continues]')) sessionStorage.setItem('continues', true);
     if (copies) copy(button.form.elements[copies]);
     if (daysAgo !== undefined) choosePeriod(button.form, daysAgo, Number(days));
     if (language) {

@@ -44,7 +44,8 @@ function onKey(event) {
   if (event.key === ' ' && target.matches('button, summary, [type=checkbox]')) return;
   const key = event.key === ' ' ? 'space' : event.key.toLowerCase();
   const control = [...document.querySelectorAll('[data-key]')].find((it) => it.dataset.key === key);
-  if (!control || control.disabled) return;
+  // A key that is held must not give several verdicts.
+  if (!control || control.disabled || (event.repeat && control.id === 'pass')) return;
   event.preventDefault();
   if (control.matches('input, textarea')) control.focus();
   else control.click();
@@ -80,7 +81,12 @@ setInterval(keepProven, 15_000);
 if (element('sign-in')) startSignIn(element('sign-in'));
 if (element('PROOF_MISSING')) resume();
 if (element('selection')) startSelection(element('selection'));
-if (element('player')) import('./player.js').then(({ Player }) => new Player(element('player')));
+if (element('player')) {
+  import('./player.js').then(async ({ Player }) => {
+    const player = new Player(element('player'));
+    if (element('review')) (await import('./review.js')).startReview(player);
+  });
+}
 if (element('cluster')) {
   const update = async () => {
     const isCurrent = await refresh({ isBackground: true }).then(() => true, () => false);

@@ -1,6 +1,6 @@
 // Plays one or several videos on one clock. `position` is in seconds from the earliest start.
 
-import { notify, openDialog, showFailure } from './forms.js';
+import { continues, notify, openDialog, showFailure } from './forms.js';
 import { Screen } from './screen.js';
 import { text } from './session.js';
 import { saveStill } from './still.js';
@@ -107,7 +107,8 @@ export class Player {
     if (!form || !closed) return;
     closed.element.prepend(form);
     const { purpose } = form.elements;
-    purpose.value ||= sessionStorage.getItem('purpose') ?? '';
+    const given = element('review')?.dataset.purpose;
+    purpose.value ||= given ?? sessionStorage.getItem('purpose') ?? '';
     form.hidden = false;
     (purpose.value ? form.querySelector('button') : purpose).focus({ preventScroll: true });
     form.addEventListener('submit', async (event) => {
@@ -116,7 +117,7 @@ export class Player {
       form.ariaBusy = 'true';
       try {
         for (const screen of this.screens) await screen.open(purpose.value);
-        sessionStorage.setItem('purpose', purpose.value);
+        if (!given) sessionStorage.setItem('purpose', purpose.value);
         form.hidden = true;
         this.root.focus({ preventScroll: true });
         this.play(true);
@@ -126,6 +127,7 @@ export class Player {
         form.ariaBusy = 'false';
       }
     });
+    if (given && continues) form.requestSubmit();
   }
 
   // `#t=65` is a moment of the first evidence, and `#t=65,95` a clip.
@@ -181,6 +183,7 @@ export class Player {
     document.addEventListener('click', ({ target }) => {
       const note = target.closest('[data-seek]');
       if (note) this.seek(this.#positionOf(note));
+      if (note?.dataset.plays !== undefined) this.play(true);
       const link = target.closest('a[data-keeps-moment]');
       if (link && this.position > 0) link.hash = `t=${this.moment.toFixed(3)}`;
       const external = target.closest('[data-external]');

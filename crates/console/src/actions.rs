@@ -7,27 +7,36 @@ use axum::{
 };
 use bytes::Bytes;
 use custos_core::{
+    Calendar, Timestamp,
     media::Position,
     records::{
-        ApproveGrant, AssignEvidence, Clip, CreateGrant, CreateHold, CreateNote, DenyGrant,
-        EvidenceFilter, ExternalParty, GrantScope, Record, RecordsCommand, ReleaseHold,
-        RevokeGrant,
+        ApproveGrant, AssignEvidence, AssignVolume, Clip, CloseFinding, CreateFinding, CreateGrant,
+        CreateHold, CreateLegalReview, CreateNote, CreateReview, CreateSample, DenyGrant,
+        EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, RecordsCommand,
+        ReleaseHold, ReplyToFinding, RevokeGrant,
     },
 };
 use custos_ledger::tokens::{LinkTarget, RevokeLink, SignOut};
-use custos_wire::{CommandParts, parse_request_id};
+use custos_wire::{CommandParts, WireError, parse_request_id};
 use serde_json::json;
 
-use crate::{Console, failure::Failure, form::Form, links::to_json, page::Page, session::Viewer};
+use crate::{
+    Console,
+    failure::Failure,
+    form::{self, Form},
+    links::to_json,
+    page::Page,
+    session::Viewer,
+};
 
 pub(crate) async fn perform(
-    State(Console { gateway, .. }): State<Console>,
+    State(console): State<Console>,
     Extension(page): Extension<Page>,
     Extension(Viewer { actor, session, .. }): Extension<Viewer>,
     Path(name): Path<String>,
     body: Bytes,
 ) -> Result<Response, Failure> {
-    let form = Form::decode(&body);
+    let (form, gateway) = (Form::decode(&body), &console.gateway);
     let result = match name.as_str() {
         // A link for the player of this session, or for any player.
         "view" | "link" => {
@@ -52,8 +61,13 @@ pub(crate) async fn perform(
             json!({})
         }
         _ => {
-            let (command, request_id) = (command(&name, &form)?, form.text("request_id"));
-            let request_id = parse_request_id(&request_id)?;
+            let command = match name.as_str() {
+                "draw" => {
+                    sample(&form, console.policy(&actor).await?.supervision.calendar(), page.now)?
+                }
+                _ => command(&name, &form, page.now)?,
+            };
+            let request_id = parse_request_id(&form.text("request_id"))?;
             let parts = CommandParts { request_id, expected_revision: None, command };
             let (_, revision) = gateway.execute(&actor, parts).await?;
             json!({ "message": revision.map(|it| confirmation(&page, &it.record)) })
@@ -62,9 +76,27 @@ pub(crate) async fn perform(
     Ok(to_json(&result))
 }
 
-fn command(name: &str, form: &Form) -> Result<RecordsCommand, Failure> {
+fn sample(form: &Form, calendar: Calendar, now: Timestamp) -> Result<RecordsCommand, Failure> {
+    let period =
+        calendar.parse(&form.text("since"), now).map_err(|it| WireError::invalid("since", it))?;
+    let (size, is_count) = (Some(form.required("size")?), form.text("measure") == "count");
+    let sample = CreateSample {
+        org_unit: form.text("org_unit"),
+        since: period.since,
+        until: Some(period.until).filter(|it| *it <= now),
+        per: form.required("per")?,
+        percent: size.filter(|_| !is_count),
+        count: size.filter(|_| is_count),
+    };
+    Ok(sample.into())
+}
+
+fn command(name: &str, form: &Form, now: Timestamp) -> Result<RecordsCommand, Failure> {
     let (grant, reason) = (form.text("grant"), form.text("reason"));
     let position = |name| Ok::<_, Failure>(form.parse::<Position>(name)?.map(|it| it.0));
+    // From the start of a minute, so that a prompt retry is the same request.
+    let minute = Timestamp::from_millis(now.as_millis() / 60_000 * 60_000);
+    let due = form.parse("days")?.map(|days| minute.plus_days(days));
     Ok(match name {
         "note" => CreateNote {
             evidence: form.required("evidence")?,
@@ -119,6 +151,39 @@ fn command(name: &str, form: &Form) -> Result<RecordsCommand, Failure> {
             let max_uses = form.parse("max_uses")?.unwrap_or(0);
             ApproveGrant { grant, reason, valid_until: form.parse("valid_until")?, max_uses }.into()
         }
+        "volume" => AssignVolume {
+            evidence: form.required("evidence")?,
+            routine: form.required("routine")?,
+        }
+        .into(),
+        "mark-major" => MarkCaseMajor { case: form.text("case"), reason }.into(),
+        "legal-review" => CreateLegalReview {
+            case: form.text("case"),
+            opinion: form.required("opinion")?,
+            reason,
+        }
+        .into(),
+        "review" => CreateReview {
+            evidence: form.required("evidence")?,
+            tags: form.all("tags").map(|it| form::parse("tags", it)).collect::<Result<_, _>>()?,
+            text: form.optional("text"),
+            position_ms: position("position")?,
+            responsible: form.optional("responsible"),
+            due,
+        }
+        .into(),
+        "open-finding" => CreateFinding {
+            evidence: None,
+            case: form.optional("case"),
+            rule: form.required("rule")?,
+            text: form.text("text"),
+            position_ms: None,
+            responsible: form.optional("responsible"),
+            due,
+        }
+        .into(),
+        "reply" => ReplyToFinding { finding: form.text("finding"), text: form.text("text") }.into(),
+        "close-finding" => CloseFinding { finding: form.text("finding"), reason }.into(),
         "deny" => DenyGrant { grant, reason }.into(),
         "revoke" => RevokeGrant { grant, reason }.into(),
         _ => return Err(Failure::not_found()),
@@ -140,6 +205,19 @@ fn confirmation(page: &Page, record: &Record) -> String {
             "Application {} waits for the approval of the unit head.",
             "申请 {} 已提交，等待部门负责人审批。",
         ),
+        Record::Sample(_) => page.t("Sample {} is drawn.", "已抽取样本 {}。"),
+        Record::Review(it) => match &it.finding {
+            Some(id) => {
+                return page.t("Finding {} is opened.", "已记录问题 {}。").replace("{}", id);
+            }
+            None => page.t("Recorded: no faults.", "已记录：无问题。"),
+        },
+        Record::Finding(it) if it.closed.is_some() => {
+            page.t("Finding {} is closed.", "问题 {} 已办结。")
+        }
+        Record::Finding(it) if it.replies.is_empty() => {
+            page.t("Finding {} is opened.", "已记录问题 {}。")
+        }
         Record::Grant(it) => return format!("{}: {}", it.id, page.name(it.state)),
         _ => page.t("The change is saved.", "更改已保存。"),
     };

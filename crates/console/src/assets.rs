@@ -14,7 +14,7 @@ macro_rules! assets {
     ($($name:literal),+ $(,)?) => { [$(($name, include_str!(concat!("../assets/", $name)))),+] };
 }
 
-const ASSETS: [(&str, &str); 12] = assets![
+const ASSETS: [(&str, &str); 13] = assets![
     "console.css",
     "icon.svg",
     "check.js",
@@ -23,6 +23,7 @@ const ASSETS: [(&str, &str); 12] = assets![
     "forms.js",
     "times.js",
     "player.js",
+    "review.js",
     "screen.js",
     "playlist.js",
     "still.js",

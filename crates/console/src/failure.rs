@@ -6,7 +6,7 @@ use axum::{
     http::{HeaderValue, StatusCode, header::CONTENT_TYPE},
     response::{IntoResponse, Response},
 };
-use custos_core::{ErrorKind, RejectionCode};
+use custos_core::{ErrorKind, RejectionCode, Rule};
 use custos_gateway::GatewayError;
 use custos_wire::{FieldError, WireError};
 use serde_json::json;
@@ -47,13 +47,18 @@ impl Failure {
 
     /// Replaces a rejection of access, and keeps faults of the cluster.
     pub(crate) fn rejected_as(self, replacement: Self) -> Self {
-        match &self {
-            Self::Error(error)
-                if error.kind.is_rejection() || error.kind == ErrorKind::NotFound =>
-            {
-                replacement
-            }
-            _ => self,
+        if self.is_rejection() { replacement } else { self }
+    }
+
+    fn is_rejection(&self) -> bool {
+        matches!(self, Self::Error(error) if error.kind.is_rejection() || error.kind == ErrorKind::NotFound)
+    }
+
+    /// Returns `None` for a rejection of access, and keeps faults of the cluster.
+    pub(crate) fn unless_rejected<T>(result: Result<T, Self>) -> Result<Option<T>, Self> {
+        match result {
+            Err(failure) if failure.is_rejection() => Ok(None),
+            other => other.map(Some),
         }
     }
 
@@ -102,6 +107,21 @@ impl Failure {
                 }
                 (Some(Code::ClearanceTooLow), _) => {
                     ("This is classified above your clearance.", "该内容的密级高于您的权限。")
+                }
+                (Some(Code::InvalidState), _) if error.rule == Some(Rule::R16) => {
+                    match error.field.as_deref() {
+                        Some("evidence") => (
+                            "Watch the recording before you give a verdict.",
+                            "请先查阅录像，再作出结论。",
+                        ),
+                        Some("since") => {
+                            ("There are no recordings in this period.", "该期间没有音像记录。")
+                        }
+                        _ => ("The rules do not allow this.", "按规定不允许此操作。"),
+                    }
+                }
+                (Some(Code::SelfApproval), _) if error.rule != Some(Rule::I8) => {
+                    ("Another person must do this.", "须由他人办理。")
                 }
                 (Some(Code::SelfApproval), _) => ("Another person must decide.", "须由他人审批。"),
                 (Some(Code::EvidenceDestroyed), _) => {

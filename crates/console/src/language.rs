@@ -32,6 +32,7 @@ impl Language {
             CHINESE.split_whitespace().find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
         match chinese.filter(|_| self == Self::Chinese) {
             Some(chinese) => chinese.to_owned(),
+            None if name == "audio-visual" => "Video and audio".to_owned(),
             None => {
                 let (first, rest) = name.split_at_checked(1).unwrap_or_default();
                 first.to_uppercase() + &rest.replace('-', " ")
@@ -76,6 +77,26 @@ const CHINESE: &str = "
     disposition-cancelled=取消销毁 disposition-executed=执行销毁 destroyed=已销毁 watch-opened=订阅变更
     signed-in=登录 signed-out=退出登录 link-created=创建链接 link-revoked=撤销链接
 
+    legal-review-recorded=法制审核 sample-ordered=确定抽查方案 sample-drawn=抽取样本 reviewed=已审查
+    finding-opened=提出问题 finding-answered=答复问题 finding-escalated=逾期上报 finding-closed=办结问题
+    records-exported=批量导出
+
+    acceptance-record=受理立案登记 on-site-record=现场笔录 decision=决定书 service-receipt=送达回证
+    file-index=卷内目录 captured-at=发送时间 recipient=收件人 consent=事先同意 screenshot=截图
+    lawful=合法 unlawful=不合法
+
+    interrupted=记录中断 no-identification=未出示证件 too-few-officers=执法人员不足两人
+    no-landmark=未拍摄现场标志 poor-quality=画面或声音不清 misconduct=行为不规范
+    waiting=待审查 for-others=须由他人审查 passed=无问题 faulty=有问题
+
+    unit=部门 recorder=记录仪 case-type=执法类别 case-state=案件状态 stage=环节 volume=日常监管卷 day=日 month=月
+    items=证据数 audio-visual=音像记录 hours=记录时长（小时） missing-segments=缺失片段 unassigned=未关联
+    late-uploads=逾期上传 gaps=中断 missing-notices=未告知 failed-reviews=审查不合格 cases=立案数
+    incomplete-cases=案卷不齐 archives-due=应归档 late-archives=逾期归档 recorders=记录仪数
+    silent-recorders=闲置记录仪 findings=问题数 overdue-findings=逾期问题 upload-rate=上传率
+    assignment-rate=关联率 timeliness-rate=及时率 continuity-rate=连续率 review-rate=抽查率 pass-rate=合格率
+    completeness-rate=案卷完整率 archive-rate=按期归档率 recorder-use=记录仪使用率 correction-rate=按期整改率
+
     in-service=运行中 released=已释放 removed=已移除 offline=离线 suspect=可疑 unreachable=无法连接
     leader=领导者 follower=跟随者 candidate=候选者 learner=学习者 stopped=已停止
     error=故障 notice=提示
@@ -88,8 +109,9 @@ mod tests {
         continuity::FindingKind,
         records::{
             CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState,
-            HoldReason,
+            HoldReason, LegalOpinion, ReviewTag, SampleItemState,
         },
+        statistics::{Dimension, Figure},
     };
 
     use super::*;
@@ -105,7 +127,7 @@ mod tests {
         }
         check!(CustodyAction, DiskState, EvidenceKind, RaftRole, Role, Stage, FindingKind);
         check!(CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState);
-        check!(HoldReason);
+        check!(HoldReason, LegalOpinion, ReviewTag, SampleItemState, Dimension, Figure);
         assert_eq!(Language::English.name("unit-head"), "Unit head");
     }
 

@@ -27,6 +27,10 @@ use axum::{
     response::{Redirect, Response},
     routing::{get, post},
 };
+use custos_core::{
+    Actor,
+    records::{Record, RecordKind, RecordsPolicy},
+};
 use custos_gateway::Gateway;
 
 use crate::{failure::Failure, page::Page, throughput::Throughput};
@@ -73,6 +77,14 @@ impl Console {
             .route("/side-by-side", get(pages::side_by_side::show))
             .route("/case", get(pages::case::show))
             .route("/grants", get(pages::grants::show))
+            .route("/reviews", get(pages::reviews::show))
+            .route("/samples/{id}", get(pages::reviews::sample))
+            .route("/samples/{id}/next", get(pages::reviews::next))
+            .route("/review/{id}", get(pages::reviews::review))
+            .route("/findings/{id}", get(pages::findings::show))
+            .route("/statistics", get(pages::statistics::show))
+            .route("/statistics/records", get(pages::statistics::records))
+            .route("/assessment", get(pages::statistics::assessment))
             .route("/cluster", get(pages::cluster::show))
             .route("/actions/{name}", post(actions::perform))
             .route_layer(from_fn_with_state(self.clone(), session::require));
@@ -87,6 +99,13 @@ impl Console {
             .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
             .layer(from_fn_with_state(self.clone(), frame))
             .with_state(self)
+    }
+
+    async fn policy(&self, reader: &Actor) -> Result<RecordsPolicy, Failure> {
+        match self.gateway.record(reader, RecordKind::Policy, RecordsPolicy::ID).await?.record {
+            Record::Policy(policy) => Ok(policy),
+            _ => Err(Failure::not_found()),
+        }
     }
 
     fn is_https(&self) -> bool {

@@ -7,7 +7,12 @@ use axum::{
     http::{HeaderMap, header::ACCEPT_LANGUAGE},
     response::{Html, IntoResponse, Response},
 };
-use custos_core::{Timestamp, media::Position, text};
+use custos_core::{
+    Rule, Timestamp,
+    media::Position,
+    records::{MissingItem, Requirement},
+    text,
+};
 
 use crate::{
     Console, assets,
@@ -42,6 +47,44 @@ impl Page {
 
     pub(crate) fn name(&self, value: impl Display) -> String {
         self.language.name(&value.to_string())
+    }
+
+    /// Says what a rule demands, for the rules that reviewers apply.
+    pub(crate) fn rule(&self, rule: &Rule) -> &'static str {
+        match rule {
+            Rule::R1 => self.t("Every stage must be recorded", "须全环节记录"),
+            Rule::R3 => self.t("Records must be made in real time", "须实时记录"),
+            Rule::R4 => self.t("Records must show time, place and people", "记录要素须齐全"),
+            Rule::R5 => self.t("Recording must not be interrupted", "记录不得中断"),
+            Rule::R6 => self.t("Records must be true and complete", "须客观、真实、完整"),
+            Rule::R7 => self.t("Two officers must show their certificates", "须两人执法并出示证件"),
+            Rule::R8 => self.t("The party must be told of the recording", "须告知当事人"),
+            Rule::R9 => self.t("The scene needs video or audio", "须有音像记录"),
+            Rule::R13 => self.t("Cases must be archived in time", "须按期归档"),
+            Rule::R16 => self.t("Conduct must be lawful", "执法行为须合法规范"),
+            Rule::R28 => self.t("Major decisions need a legal review", "重大决定须经法制审核"),
+            Rule::R29 => self.t("The file needs its written records", "文书须齐全"),
+            Rule::R31 => self.t("Electronic notices must be complete", "电子告知记录须完整"),
+            Rule::R32 => self.t("Records must not be copied or faked", "记录不得雷同、造假"),
+            Rule::R33 => self.t(
+                "Landmarks, signatures and receipts are required",
+                "须有现场标志、签名和送达回证",
+            ),
+            _ => "",
+        }
+    }
+
+    pub(crate) fn missing(&self, item: &MissingItem) -> String {
+        let text = match item.requirement {
+            Requirement::Evidence => self.t("Needs a record", "须有记录"),
+            Requirement::AudioVisual => self.t("Needs video or audio", "须有音像记录"),
+            Requirement::Document => self.t("Document: ", "缺少文书："),
+            Requirement::Signature => self.t("Signature on: ", "缺少签名："),
+            Requirement::LegalReview => self.t("A favourable legal review", "须经法制审核通过"),
+            Requirement::NoticeDetails => self.t("In an electronic notice: ", "电子告知缺少："),
+        };
+        let names: Vec<_> = item.names.iter().map(|it| self.name(it.replace('_', "-"))).collect();
+        format!("{text}{}", names.join(", "))
     }
 
     pub(crate) fn asset(&self, name: &str) -> String {

@@ -65,6 +65,18 @@ named_enum!(
         /// A link for an external party was created. Its first use is a view.
         LinkCreated = "link-created",
         LinkRevoked = "link-revoked",
+        LegalReviewRecorded = "legal-review-recorded",
+        /// The design of a sample was fixed. The checkpoint that ends with this entry is its seed.
+        SampleOrdered = "sample-ordered",
+        SampleDrawn = "sample-drawn",
+        Reviewed = "reviewed",
+        FindingOpened = "finding-opened",
+        FindingAnswered = "finding-answered",
+        /// An overdue finding has risen to the unit above.
+        FindingEscalated = "finding-escalated",
+        FindingClosed = "finding-closed",
+        /// Metadata was exported in bulk.
+        RecordsExported = "records-exported",
     }
 );
 
@@ -142,6 +154,13 @@ named_enum!(
         Link = "link",
         /// The external party for whom the actor has created a link.
         Recipient = "recipient",
+        Volume = "volume",
+        Major = "major",
+        Opinion = "opinion",
+        Tag = "tag",
+        Since = "since",
+        Selector = "selector",
+        Missing = "missing",
     }
 );
 

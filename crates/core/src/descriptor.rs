@@ -1,5 +1,7 @@
 use crate::{
-    Rejection, RejectionCode, Rule, Timestamp, limits, named::named_enum, records::Classification,
+    EvidenceId, Rejection, RejectionCode, Rule, Timestamp, limits,
+    named::named_enum,
+    records::{CaseType, Classification},
 };
 
 named_enum!(
@@ -77,6 +79,20 @@ pub struct Descriptor {
     pub classification: Option<Classification>,
     /// Origin of an electronic record: system, address or account.
     pub source: Option<String>,
+    /// Name of a written record, as the policy has it: `service-receipt` (rule R29).
+    pub document: Option<String>,
+    /// The party or witness who has signed the document (rule R33).
+    pub signed_by: Option<String>,
+    /// The landmark that the scene shows (rule R33).
+    pub landmark: Option<String>,
+    /// Number, account or address to which an electronic notice was sent (rule R31).
+    pub recipient: Option<String>,
+    /// How and when the recipient agreed to electronic notices.
+    pub consent: Option<String>,
+    /// The photo that shows the sent notice.
+    pub screenshot: Option<EvidenceId>,
+    /// Kind of routine supervision, for evidence without a case (rule R30).
+    pub routine: Option<CaseType>,
 }
 
 impl Descriptor {
@@ -102,6 +118,13 @@ impl Descriptor {
             station_at: None,
             classification: None,
             source: None,
+            document: None,
+            signed_by: None,
+            landmark: None,
+            recipient: None,
+            consent: None,
+            screenshot: None,
+            routine: None,
         }
     }
 
@@ -120,6 +143,11 @@ impl Descriptor {
             ("media_type", &self.media_type, name_max),
             ("recording", &self.recording, name_max),
             ("source", &self.source, name_max),
+            ("document", &self.document, name_max),
+            ("signed_by", &self.signed_by, name_max),
+            ("landmark", &self.landmark, name_max),
+            ("recipient", &self.recipient, name_max),
+            ("consent", &self.consent, name_max),
         ] {
             text.as_deref().map_or(Ok(()), |text| check_text(field, text, bytes_max))?;
         }
@@ -132,6 +160,18 @@ impl Descriptor {
         if self.sequence.is_some() && self.recording.is_none() {
             let reason = "requires a recording".to_owned();
             return rejection(RejectionCode::InvalidValue, Rule::R5, "sequence", reason);
+        }
+        if self.routine.is_some() && self.case.is_some() {
+            let reason = "is only for evidence without a case".to_owned();
+            return rejection(RejectionCode::InvalidValue, Rule::R30, "routine", reason);
+        }
+        if self.is_notice() && self.kind != EvidenceKind::Electronic {
+            let reason = format!("is {}; a notice with a recipient must be electronic", self.kind);
+            return rejection(RejectionCode::InvalidValue, Rule::R31, "kind", reason);
+        }
+        if self.document.is_some() && self.kind.is_audio_visual() {
+            let reason = "is only for written records, not for video or audio".to_owned();
+            return rejection(RejectionCode::InvalidValue, Rule::R29, "document", reason);
         }
         if let (Some(from), Some(until)) = (self.captured_at, self.captured_until)
             && until < from
@@ -147,7 +187,29 @@ impl Descriptor {
         self.officers.iter().try_for_each(|officer| check_text("officers", officer, name_max))
     }
 
-    /// Names of the fields that rule R4 requires and that are absent.
+    /// Whether this is an electronic notice (rule R31): it has a field of one, or is an electronic
+    /// record of the service.
+    #[must_use]
+    pub fn is_notice(&self) -> bool {
+        self.recipient.is_some()
+            || self.consent.is_some()
+            || self.screenshot.is_some()
+            || (self.kind == EvidenceKind::Electronic
+                && self.stage == Some(Stage::Service)
+                && self.document.is_some())
+    }
+
+    /// Names of the fields that an electronic notice requires and that are absent.
+    pub fn missing_notice_fields(&self) -> impl Iterator<Item = &'static str> {
+        let fields = [
+            ("recipient", self.recipient.is_none()),
+            ("consent", self.consent.is_none()),
+            ("screenshot", self.screenshot.is_none()),
+        ];
+        fields.into_iter().filter(|(_, is_absent)| *is_absent).map(|(name, _)| name)
+    }
+
+    /// Names of the fields that rules R4 and R31 require and that are absent.
     #[must_use]
     pub fn missing_fields(&self) -> Vec<&'static str> {
         let mut missing = Vec::new();
@@ -167,8 +229,11 @@ impl Descriptor {
             EvidenceKind::Video | EvidenceKind::Audio | EvidenceKind::Document => {}
         }
         need(!self.officers.is_empty(), "officers");
-        need(self.case.is_some(), "case");
-        need(self.stage.is_some(), "stage");
+        if self.routine.is_none() {
+            need(self.case.is_some(), "case");
+            need(self.stage.is_some(), "stage");
+        }
+        missing.extend(self.missing_notice_fields().filter(|_| self.is_notice()));
         missing
     }
 }

@@ -103,6 +103,10 @@ named_enum!(
         R14 = "R14",
         /// Recordings can be searched.
         R15 = "R15",
+        /// Recordings are checked at random, and faults are corrected.
+        R16 = "R16",
+        /// Units and officers are assessed.
+        R17 = "R17",
         /// Copies require the approval of the unit head.
         R18 = "R18",
         /// Secrets and private data have additional access rules.
@@ -113,12 +117,24 @@ named_enum!(
         R23 = "R23",
         /// Records are shared with connected systems.
         R24 = "R24",
+        /// Metadata is exported for analysis.
+        R25 = "R25",
         /// A named person is responsible for every action.
         R26 = "R26",
         /// A party can apply to view records and gets a response in time.
         R27 = "R27",
+        /// A major decision needs a legal review.
+        R28 = "R28",
+        /// Every case has its written records.
+        R29 = "R29",
+        /// Routine records without a case are kept in volumes.
+        R30 = "R30",
+        /// Electronic notices keep recipient, consent, time, content and a screenshot.
+        R31 = "R31",
         /// Copied and conflicting records are detected.
         R32 = "R32",
+        /// The scene shows its landmark, the party signs, and service has a receipt.
+        R33 = "R33",
         /// Acknowledged data is durable on enough distinct disks.
         I1 = "I1",
         /// Sealed evidence never changes and is destroyed only by a disposition.

@@ -96,6 +96,14 @@ pub struct Receipt {
 }
 
 impl EvidenceRecord {
+    /// Whether it is video or audio by its kind or by its content, so that another kind hides nothing.
+    #[must_use]
+    pub fn is_audio_visual(&self) -> bool {
+        let has_tracks = |it: &MediaInfo| it.video_codec.is_some() || it.audio_codec.is_some();
+        self.descriptor.kind.is_audio_visual()
+            || self.parts.media.as_deref().is_some_and(has_tracks)
+    }
+
     #[must_use]
     pub fn manifest_root(&self) -> ManifestRoot {
         let SealedParts { size, head_salt: salt, manifest_root: digest, .. } = self.parts;
@@ -159,7 +167,9 @@ impl EvidenceSummary {
     #[must_use]
     pub fn unassigned(&self) -> Option<bool> {
         match &self.metadata.as_ref()?.record {
-            Record::Evidence(metadata) => Some(metadata.case.is_none()),
+            Record::Evidence(metadata) => {
+                Some(metadata.case.is_none() && metadata.volume.is_none())
+            }
             _ => None,
         }
     }

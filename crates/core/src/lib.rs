@@ -23,12 +23,14 @@ pub mod media;
 mod named;
 mod node_identity;
 mod pace;
+mod period;
 pub mod placement;
 mod profile;
 pub mod records;
 pub mod repair;
 pub mod search;
 mod shard;
+pub mod statistics;
 mod status;
 pub mod text;
 mod time;
@@ -54,6 +56,7 @@ pub use ids::{
 pub use named::{ParseError, UnknownName};
 pub use node_identity::{NodeIdentity, NodeRole, is_node_name};
 pub use pace::Pace;
+pub use period::{Calendar, CalendarUnit, Period};
 pub use profile::ErasureProfile;
 pub use shard::{
     DeletionAuthorization, Fullness, Quarantined, RemovalReason, ShardDamage, ShardEntry, ShardKey,

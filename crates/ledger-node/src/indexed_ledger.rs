@@ -1,9 +1,5 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use custos_core::{
-    Actor,
-    search::{Search, SearchPage},
-};
 use custos_ledger::{Envelope, Outcome, Query, QueryResponse};
 use custos_ports::{Ledger, LedgerError};
 use custos_raftstore::RaftStoreHandle;
@@ -76,11 +72,6 @@ impl IndexedLedger {
         }
     }
 
-    async fn search(&self, reader: Actor, search: Search) -> Result<SearchPage, LedgerError> {
-        self.store.wait_until_current().await?;
-        self.run_in_turn(move |index| index.search(&reader, &search)).await
-    }
-
     async fn run_in_turn<T: Send + 'static>(
         &self,
         work: impl FnOnce(&SearchIndex<RaftStoreHandle>) -> Result<T, LedgerError> + Send + 'static,
@@ -121,14 +112,26 @@ impl Ledger for IndexedLedger {
     }
 
     async fn query(&self, query: Query) -> Result<QueryResponse, LedgerError> {
-        if let Query::By { reader, query } = &query
-            && let Query::Search(search) = &**query
-        {
-            return self
-                .search(reader.clone(), (**search).clone())
-                .await
-                .map(QueryResponse::Search);
-        }
-        self.store.query(query).await
+        let (reader, query) = match query {
+            Query::By { reader, query }
+                if matches!(
+                    *query,
+                    Query::Search(_) | Query::Statistics(_) | Query::Counted(_)
+                ) =>
+            {
+                (reader, *query)
+            }
+            _ => return self.store.query(query).await,
+        };
+        self.store.wait_until_current().await?;
+        self.run_in_turn(move |index| match query {
+            Query::Search(it) => index.search(&reader, &it).map(QueryResponse::Search),
+            Query::Statistics(it) => {
+                index.statistics(&reader, &it).map(|it| QueryResponse::Statistics(Box::new(it)))
+            }
+            Query::Counted(it) => index.counted(&reader, &it).map(QueryResponse::Counted),
+            _ => unreachable!("the state machine answers the others"),
+        })
+        .await
     }
 }

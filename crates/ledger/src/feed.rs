@@ -43,6 +43,8 @@ pub enum Event {
     Evidence(EvidenceId),
     /// Evidence was destroyed.
     Destroyed(EvidenceId),
+    /// Evidence was reviewed. The feeds of readers do not report this.
+    Reviewed(EvidenceId),
     /// A case was opened or has changed.
     Case(String),
     /// Neither evidence nor a case has changed.
@@ -65,6 +67,7 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
         let case = leaf.record.as_deref().and_then(|path| path.strip_prefix("case/"));
         match (leaf.action, leaf.evidence_id, case) {
             (A::Destroyed, Some(id), _) => Event::Destroyed(id),
+            (A::Reviewed, Some(id), _) => Event::Reviewed(id),
             (
                 A::Sealed
                 | A::Assigned
@@ -84,6 +87,7 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
                 | A::CaseClosed
                 | A::CaseArchived
                 | A::CaseReopened
+                | A::LegalReviewRecorded
                 | A::Classified,
                 None,
                 Some(case),

@@ -31,7 +31,7 @@ pub use command::{
     PLACEMENT_GROUPS_PER_COMMAND_MAX, REQUEST_MEMORY_ITEMS_MAX, REQUEST_MEMORY_MS,
     RETENTION_DAYS_MIN, REVOKED_NODES_MAX, UnexpectedOutcome, ViewRequest, WRAPPED_KEY_BYTES_MAX,
 };
-pub use custody::{CustodyLeaf, SealedSubject, Subject};
+pub use custody::{CustodyLeaf, SamplingUnit, SealedSubject, Subject};
 pub use decode_error::DecodeError;
 pub use envelope::CommandBatch;
 pub use handlers::{apply, check_retire_ledger_member};

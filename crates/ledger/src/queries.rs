@@ -8,9 +8,11 @@ use custos_core::{
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         ListPage, RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, Revision,
+        SampleName, SampleReport,
     },
     repair::{RepairCounts, SlotSet},
     search::{Search, SearchPage},
+    statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
 };
 
 use crate::{
@@ -73,6 +75,8 @@ ledger_queries! {
         |ListLedgerMembers| Query::LedgerMembers;
     ListChanges => Changes(ChangeBatch) = Query::Changes;
     Search => Search(SearchPage) = |it| Query::Search(Box::new(it));
+    GetStatistics => Statistics(Box<Statistics>) = Query::Statistics;
+    ListCounted => Counted(CountedPage) = Query::Counted;
     GetToken => Token(Box<TokenAccess>) = Query::Token;
     ListLinks => Links(Vec<Token>) = |ListLinks| Query::Links;
     GetPermissions => Permissions(Vec<Permission>) = Query::Permissions;
@@ -109,6 +113,7 @@ records_queries! {
     CaseName => Case(report) -> CaseReport { report } = RecordsQuery::Case;
     GetRetentionStatus => RetentionStatus(status) -> RetentionStatus { status } =
         |it| RecordsQuery::RetentionStatus(EvidenceName { evidence: it.0 });
+    SampleName => Sample(report) -> SampleReport { *report } = RecordsQuery::Sample;
     ClockQuery => Clock(state) -> ClockState { state } = RecordsQuery::Clock;
     GetDestructionRecord => DestructionRecord(record) -> DestructionRecord { record } =
         |it| RecordsQuery::DestructionRecord(EvidenceName { evidence: it.0 });
@@ -382,6 +387,10 @@ pub enum Query {
     Changes(ListChanges),
     /// A search. The index of a member answers it, not the state machine.
     Search(Box<Search>),
+    /// Figures, which also come from the index.
+    Statistics(GetStatistics),
+    /// The records behind a figure.
+    Counted(ListCounted),
     /// See [`GetToken`].
     Token(GetToken),
     /// See [`ListLinks`].
@@ -437,6 +446,10 @@ pub enum QueryResponse {
     Changes(ChangeBatch),
     /// For [`Query::Search`].
     Search(SearchPage),
+    /// For [`Query::Statistics`].
+    Statistics(Box<Statistics>),
+    /// For [`Query::Counted`].
+    Counted(CountedPage),
     /// For [`Query::Token`].
     Token(Box<TokenAccess>),
     /// For [`Query::Links`].

@@ -2,9 +2,11 @@ use custos_core::{
     DeletionAuthorization, Descriptor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex,
     Rejection, RejectionCode, RemovalReason, Rule, Timestamp,
     limits::{PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
-    records::Record,
+    records::{Record, Revision},
     repair::{RepairCounts, SlotSet},
 };
+use custos_wire::{ProtoField, v1};
+use prost::Message;
 
 use crate::{
     ClusterInfo, DamagePage, EntryPage, EvidencePage, GroupItem, GroupPage, KvRead, ListDamage,
@@ -107,7 +109,7 @@ fn respond(
         Query::Permissions(query) => {
             QueryResponse::Permissions(required_reader()?.permissions(kv, query)?)
         }
-        Query::Search(_) => {
+        Query::Search(_) | Query::Statistics(_) | Query::Counted(_) => {
             return reject(RejectionCode::InvalidState, Rule::R15, "query", "needs a search index");
         }
         Query::Checkpoint => QueryResponse::Checkpoint(custody::checkpoint(kv)),
@@ -251,6 +253,12 @@ pub(crate) fn summary_of(
     EvidenceSummary { metadata: Some(metadata).filter(|_| is_readable), ..record.into() }
 }
 
+/// Returns the size of a record in a response.
+#[must_use]
+pub fn encoded_bytes(revision: &Revision) -> usize {
+    ProtoField::<v1::Revision>::to_proto(revision).encoded_len()
+}
+
 /// Estimates the encoded size of evidence from its variable texts.
 #[must_use]
 pub fn approximate_bytes(evidence: &EvidenceSummary) -> usize {
@@ -269,6 +277,13 @@ fn text_bytes(descriptor: &Descriptor) -> usize {
         &descriptor.note,
         &descriptor.file_name,
         &descriptor.media_type,
+        &descriptor.recording,
+        &descriptor.source,
+        &descriptor.document,
+        &descriptor.signed_by,
+        &descriptor.landmark,
+        &descriptor.recipient,
+        &descriptor.consent,
     ];
     let texts: usize = texts.into_iter().flatten().map(String::len).sum();
     let officers: usize = descriptor.officers.iter().map(|officer| officer.len() + 4).sum();

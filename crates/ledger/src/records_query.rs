@@ -13,12 +13,12 @@ use crate::{
     KvRead,
     handlers::{
         case_report,
-        context::{is_within, known_case, metadata_of, sealed},
+        context::{is_within, known, known_case, metadata_of, sealed},
         policy,
         reading::{Reader, unit_of_record},
         reject, retention_status,
     },
-    query::page_items,
+    query::{PAGE_BYTES_MAX, encoded_bytes, page_items},
     stored::{
         clock,
         evidence::{self, EvidenceLifecycle},
@@ -76,6 +76,15 @@ pub(crate) fn respond(
             let case = known_case(kv, &name.case)?;
             check(revisions::load(kv, RecordKind::Case, &name.case).as_ref())?;
             RecordsResponse::Case(case_report::report(kv, &policy::current(kv), &case))
+        }
+        RecordsQuery::Sample(name) => {
+            let (kind, id) = (RecordKind::Sample, &name.sample);
+            let found = known(revisions::load(kv, kind, id), Rule::R16, "sample", kind, id)?;
+            check(Some(&found))?;
+            let Some(reader) = reader else {
+                return reject(RejectionCode::FieldRequired, Rule::R26, "reader", "is required");
+            };
+            RecordsResponse::Sample(Box::new(reader.sample_report(kv, found)))
         }
         RecordsQuery::Clock(_) => RecordsResponse::Clock(clock.into()),
         RecordsQuery::DestructionRecord(name) => match evidence::load(kv, name.evidence) {
@@ -136,18 +145,18 @@ fn list(
     let limit = page_items(page.limit as usize);
     let mut items = Vec::new();
     let mut after = page.after.clone();
-    let mut read = 0;
+    let (mut read, mut bytes) = (0, 0);
     loop {
         let wanted = (limit + 1).min(1000);
         let candidates = candidates(kv, page, after.as_deref(), wanted)?;
         let is_last = candidates.len() < wanted;
         for Candidate { position, record } in candidates {
-            if items.len() == limit || read == READ_MAX {
+            if items.len() == limit || read == READ_MAX || bytes >= PAGE_BYTES_MAX {
                 return Ok(RecordPage { items, next: after });
             }
             read += 1;
             after = Some(position);
-            items.extend(record.filter(is_shown));
+            items.extend(record.filter(is_shown).inspect(|it| bytes += encoded_bytes(it)));
         }
         if is_last {
             return Ok(RecordPage { items, next: None });
@@ -197,7 +206,13 @@ fn candidates(
         }
         RecordList::HoldsToReview => indexed(&SecondaryIndex::HoldReview, RecordKind::Hold),
         RecordList::GrantsPending => indexed(&SecondaryIndex::GrantsPending, RecordKind::Grant),
-        RecordList::GrantsNewest => {
+        RecordList::FindingsOpen => indexed(&SecondaryIndex::FindingsOpen, RecordKind::Finding),
+        RecordList::GrantsNewest | RecordList::FindingsNewest | RecordList::SamplesNewest => {
+            let kind = match page.list {
+                RecordList::FindingsNewest => RecordKind::Finding,
+                RecordList::SamplesNewest => RecordKind::Sample,
+                _ => RecordKind::Grant,
+            };
             let end = match after {
                 Some(text) => text.parse().or_else(|_| invalid_position())?,
                 None => u64::MAX,
@@ -208,9 +223,9 @@ fn candidates(
             };
             let candidate = |(number, id): (u64, String)| Candidate {
                 position: number.to_string(),
-                record: revisions::load(kv, RecordKind::Grant, &id).filter(is_shown),
+                record: revisions::load(kv, kind, &id).filter(is_shown),
             };
-            let ids = revisions::ids_before(kv, RecordKind::Grant, end);
+            let ids = revisions::ids_before(kv, kind, end);
             Ok(ids.take(wanted).map(candidate).collect())
         }
         RecordList::DispositionsPending => {

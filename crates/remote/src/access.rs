@@ -126,6 +126,8 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Links
         | Query::Permissions(_)
         | Query::Search(_)
+        | Query::Statistics(_)
+        | Query::Counted(_)
         | Query::By { .. } => &[Gateway],
     }
 }

@@ -15,7 +15,7 @@ use rustc_hash::FxHashSet;
 
 use self::Condition::{All, Any};
 use crate::{
-    document::{Tag, Text, uploader},
+    document::{Number, Tag, Text, uploader},
     text::Tokens,
 };
 
@@ -32,6 +32,7 @@ pub(crate) enum Condition {
     Until(i64),
     TimeOfDay(TimeOfDay),
     HoldTime(Range<i64>),
+    Within(Number, Range<i64>),
     /// Is assigned to a case that meets the condition. These cases are found once for all parts.
     Case(Box<Self>, OnceCell<tantivy::Result<FxHashSet<i64>>>),
 }
@@ -130,6 +131,12 @@ pub(crate) fn of_search(
     let higher = Classification::ALL.iter().filter(|it| **it > highest);
     all.push(not(item_or_case(higher.map(|it| Tag::Classification.of(it)))));
     Ok(All(all))
+}
+
+/// The evidence or case is in the units of the reader, and within the clearance.
+pub(crate) fn in_units_and_cleared(scope: &ReadScope) -> Condition {
+    let higher = Classification::ALL.iter().filter(|it| **it > scope.clearance);
+    All(vec![in_units(scope), not(item_or_case(higher.map(|it| Tag::Classification.of(it))))])
 }
 
 fn phrase(field: &str, text: &str) -> Result<Tokens, Rejection> {

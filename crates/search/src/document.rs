@@ -3,13 +3,14 @@
 use std::fmt::Display;
 
 use custos_core::{
-    Actor, Descriptor, EvidenceId, Timestamp,
-    continuity::Finding,
+    Actor, Descriptor, EvidenceId, Role, Timestamp,
+    continuity::{Finding, FindingKind},
     records::{Case, EvidenceMetadata},
+    statistics::{Dimension, Figure, Selector},
 };
 use custos_ledger::{
     KvRead,
-    catalogue::{Item, ancestors_of},
+    catalogue::{self, Item, ancestors_of},
 };
 
 use crate::{
@@ -19,6 +20,10 @@ use crate::{
 
 /// Only this much of the newest notes of an item is indexed.
 const NOTES_BYTES_MAX: usize = 64 << 10;
+/// One item adds at most a day to the recorded hours.
+const DURATION_MS_MAX: u64 = 86_400_000;
+/// One wrong number must not outweigh the uploads of a whole unit.
+const MISSING_SEGMENTS_MAX: u64 = 100;
 
 /// Name of an exact value. Its byte is the first one of the keyword.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,6 +54,8 @@ pub(crate) enum Tag {
     /// The value is a keyword that the evidence no longer has.
     Past,
     CaseType,
+    /// The value of a dimension of the statistics; see [`counted`].
+    Counted,
 }
 
 impl Tag {
@@ -65,6 +72,16 @@ pub(crate) fn uploader(actor: &Actor) -> String {
     Tag::Uploader.of(format_args!("{}/{}", actor.role, actor.name))
 }
 
+/// Returns the keyword of a value in the statistics. An empty value is the prefix of all.
+pub(crate) fn counted(dimension: Dimension, value: &str) -> String {
+    Tag::Counted.of(format_args!("{}{value}", dimension as u8))
+}
+
+/// Returns the bit of a figure in [`Number::Flags`].
+pub(crate) fn flag(figure: Figure) -> i64 {
+    1 << figure as u8
+}
+
 /// A field with text.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Text {
@@ -76,7 +93,7 @@ pub(crate) enum Text {
 /// A number that every document has.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Number {
-    /// First and last millisecond of the capture.
+    /// First and last millisecond of the capture. For a case, its opening and its deadline.
     First,
     Last,
     /// The halves of the evidence ID.
@@ -89,11 +106,29 @@ pub(crate) enum Number {
     Place,
     /// The kinds of conflict that the evidence has.
     Conflicts,
+    /// The time by which the statistics put evidence into a period.
+    Sealed,
+    DurationMs,
+    MissingSegments,
+    /// The figures to which the evidence adds 1.
+    Flags,
 }
 
 pub(crate) const TEXTS: [&str; 3] = ["text", "location", "case_text"];
-pub(crate) const NUMBERS: [&str; 8] =
-    ["first", "last", "id_high", "id_low", "case", "listed_case", "place", "conflicts"];
+pub(crate) const NUMBERS: [&str; 12] = [
+    "first",
+    "last",
+    "id_high",
+    "id_low",
+    "case",
+    "listed_case",
+    "place",
+    "conflicts",
+    "sealed",
+    "duration_ms",
+    "missing_segments",
+    "flags",
+];
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Document {
@@ -119,6 +154,7 @@ impl Document {
         let mut keywords = vec![
             key.clone(),
             Tag::CaseType.of(case.case_type),
+            counted(Dimension::CaseState, case.state.name()),
             Tag::Classification.of(case.classification),
         ];
         keywords.extend(Tag::Unit.all(ancestors_of(kv, &case.org_unit)));
@@ -130,6 +166,8 @@ impl Document {
             Tokens::of(case.title.iter().chain(&case.location).chain(parties));
         document.texts[Text::Location as usize] = Tokens::of(&case.location);
         document.numbers[Number::Case as usize] = hash(&case.id);
+        document.numbers[Number::First as usize] = case.opened_at.as_millis();
+        document.numbers[Number::Last as usize] = case.archive_due.map_or(0, Timestamp::as_millis);
         document
     }
 
@@ -150,6 +188,10 @@ impl Document {
         keywords.extend(Tag::Recording.all(&sealed.recording));
         keywords.extend(Tag::Owner.all(&sealed.officers));
         keywords.extend(Conflict::ALL.iter().flat_map(|it| it.links(item)));
+        for Selector { dimension, mut values } in dimensions(kv, item) {
+            values.resize(values.len().max(1), String::new());
+            keywords.extend(values.iter().map(|it| counted(dimension, it)));
+        }
         keywords.sort_unstable();
         keywords.dedup();
 
@@ -159,11 +201,13 @@ impl Document {
             bytes <= NOTES_BYTES_MAX
         });
         let Descriptor { location, note, file_name, source, recorder, officers, .. } = descriptor;
-        let texts = [location, note, file_name, source, recorder]
-            .into_iter()
-            .flatten()
-            .chain(officers)
-            .chain(notes);
+        let Descriptor { document, signed_by, landmark, recipient, .. } = descriptor;
+        let texts =
+            [location, note, file_name, source, recorder, document, signed_by, landmark, recipient]
+                .into_iter()
+                .flatten()
+                .chain(officers)
+                .chain(notes);
         let text = Tokens::of(texts.map(String::as_str).chain(item.listed_case()));
 
         let (first, last) =
@@ -182,11 +226,38 @@ impl Document {
         };
         let mut hold_times: Vec<_> = earlier.iter().chain([metadata]).map(hold_time).collect();
         hold_times.dedup();
+        let (is_audio_visual, has_passed) = (record.is_audio_visual(), item.has_passed(kv));
+        let has_time =
+            sealed.captured_at.or(record.parts.media.as_ref().and_then(|it| it.captured_at));
+        let flags = [
+            (Figure::Items, true),
+            (Figure::AudioVisual, is_audio_visual),
+            (Figure::Unassigned, metadata.case.is_none() && metadata.volume.is_none()),
+            (Figure::LateUploads, is_audio_visual && has_time.is_none()),
+            (Figure::Reviewed, is_audio_visual && has_passed.is_some()),
+            (Figure::FailedReviews, is_audio_visual && has_passed == Some(false)),
+        ];
+        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(it, _)| flag(it)).sum();
+        let duration = if is_audio_visual { duration_ms(item) } else { 0 };
+        let entered = item.entered_at(kv).as_millis();
         Self {
             key,
             keywords,
             texts: [text, Tokens::of(location), Tokens::default()],
-            numbers: [first, last, high, low, case, listed, place(item), 0],
+            numbers: [
+                first,
+                last,
+                high,
+                low,
+                case,
+                listed,
+                place(item),
+                0,
+                entered,
+                duration,
+                0,
+                flags,
+            ],
             hold_times,
             findings: Vec::new(),
         }
@@ -197,6 +268,9 @@ impl Document {
         self.keywords.extend(Tag::Involved.all(findings.iter().filter_map(|it| it.previous)));
         self.keywords.sort_unstable();
         self.keywords.dedup();
+        if self.numbers[Number::Flags as usize] & flag(Figure::AudioVisual) != 0 {
+            findings.iter().for_each(|it| self.count(it));
+        }
         for conflict in Conflict::ALL {
             if findings.extract_if(.., |it| it.kind == conflict.kind()).count() > 0 {
                 self.numbers[Number::Conflicts as usize] |= conflict as i64;
@@ -205,12 +279,27 @@ impl Document {
         Self { findings, ..self }
     }
 
+    fn count(&mut self, finding: &Finding) {
+        let figure = match finding.kind {
+            FindingKind::LateUpload => Figure::LateUploads,
+            FindingKind::NoNotice => Figure::MissingNotices,
+            FindingKind::Gap | FindingKind::MissingNumber => Figure::Gaps,
+            _ => return,
+        };
+        self.numbers[Number::Flags as usize] |= flag(figure);
+        if let Some((first, last)) = finding.first_number.zip(finding.last_number) {
+            let missing = (last - first).min(MISSING_SEGMENTS_MAX - 1) + 1;
+            self.numbers[Number::MissingSegments as usize] += missing as i64;
+        }
+    }
+
     pub(crate) fn links(&self) -> impl Iterator<Item = &String> {
         self.keywords.iter().take_while(|it| it.as_bytes()[0] < Tag::Kind as u8)
     }
 
-    pub(crate) fn is_case(&self) -> bool {
-        self.key.as_bytes()[0] == Tag::CaseRecord as u8
+    /// Returns `None` for evidence.
+    pub(crate) fn case_id(&self) -> Option<&str> {
+        self.key.strip_prefix(char::from(Tag::CaseRecord as u8))
     }
 
     /// Estimates the memory that the document needs.
@@ -219,6 +308,39 @@ impl Document {
             self.texts.iter().map(Tokens::as_str).chain(self.keywords.iter().map(String::as_str));
         size_of::<Self>() + texts.map(|it| it.len() + 32).sum::<usize>() + 256 * self.findings.len()
     }
+}
+
+/// Returns the values of evidence in the dimensions of the statistics.
+pub(crate) fn dimensions(kv: &impl KvRead, item: &Item) -> Vec<Selector> {
+    let Item { record, metadata, .. } = item;
+    let case = metadata.case.as_deref().and_then(|it| catalogue::case(kv, it));
+    let routine = metadata.volume.as_deref().and_then(|it| it.rsplit('/').nth(1));
+    let case_type = case.map(|it| it.case_type.name()).or(routine);
+    let recorder = record.descriptor.recorder.as_ref().or(item.descriptor().recorder.as_ref());
+    let station = (record.actor.role == Role::Station).then_some(record.actor.name.as_str());
+    let one = |value: Option<&str>| Vec::from_iter(value.map(str::to_owned));
+    let all = [
+        (
+            Dimension::OrgUnit,
+            metadata.org_unit.iter().flat_map(|it| ancestors_of(kv, it)).collect(),
+        ),
+        (Dimension::Officer, catalogue::officers_of(kv, record, metadata)),
+        (Dimension::Recorder, one(recorder.map(String::as_str))),
+        (Dimension::Station, one(station)),
+        (Dimension::CaseType, one(case_type)),
+        (Dimension::Stage, one(metadata.stage.map(|it| it.name()))),
+        (Dimension::Volume, one(metadata.volume.as_deref())),
+    ];
+    all.map(|(dimension, values)| Selector { dimension, values }).to_vec()
+}
+
+/// Returns the duration by the file, or else by the sealed descriptor.
+fn duration_ms(Item { record, .. }: &Item) -> i64 {
+    let Descriptor { captured_at, captured_until, .. } = record.descriptor;
+    let claimed =
+        captured_at.zip(captured_until).map(|(a, b)| b.as_millis().abs_diff(a.as_millis()));
+    let stated = record.parts.media.as_ref().and_then(|it| it.duration_ms);
+    stated.or(claimed).unwrap_or(0).min(DURATION_MS_MAX) as i64
 }
 
 /// Returns the keywords that assignments and corrections can change.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
-    EvidenceId, EvidenceKind, EvidenceSummary, LogIndex, Timestamp,
+    EvidenceId, EvidenceKind, EvidenceSummary, LogIndex, Role, Timestamp,
     continuity::{self, Finding, FindingKind, Length, Limits, Segment},
     media::{Container, MediaInfo},
 };
@@ -38,45 +38,62 @@ pub(crate) fn finding(kind: FindingKind, item: &Item, text: String) -> Finding {
 }
 
 /// The segments with one recording ID, each with its seal and its agency at that time.
-pub(crate) struct Recording(Vec<(LogIndex, Option<String>, Segment)>);
+type Segments = Vec<(LogIndex, Option<String>, Segment)>;
+
+/// Segments that are compared with each other. Other kinds than video and audio, and the uploads of
+/// each officer, are apart, so that they can neither fill nor cause a gap in the uploads of a station.
+pub(crate) struct Recording(BTreeMap<(bool, Option<String>), Segments>);
 
 impl Recording {
     pub(crate) fn load(kv: &impl KvRead, id: &str) -> Self {
-        let mut agencies = BTreeMap::new();
-        let segments = segments(kv, id).map(|Item { record, metadata, earlier }| {
+        let (mut agencies, mut parts) = (BTreeMap::new(), BTreeMap::<_, Segments>::new());
+        for Item { record, metadata, earlier } in segments(kv, id) {
             let unit = earlier.into_iter().next().unwrap_or(metadata).org_unit;
             let agency = unit
                 .map(|it| agencies.entry(it).or_insert_with_key(|it| agency_of(kv, it)).clone());
-            (record.seal_index, agency, EvidenceSummary::from(record).into())
-        });
-        Self(segments.collect())
+            let is_recorded_by_uploader =
+                matches!(record.actor.role, Role::Officer | Role::Auxiliary);
+            let part = (
+                record.is_audio_visual(),
+                is_recorded_by_uploader.then(|| record.actor.name.clone()),
+            );
+            parts.entry(part).or_default().push((
+                record.seal_index,
+                agency,
+                EvidenceSummary::from(record).into(),
+            ));
+        }
+        Self(parts)
     }
 
-    /// Checks the segments that were sealed when the log had `log_size` entries. Segments of different
-    /// agencies are not compared, because they can use the same ID.
+    /// Checks the segments that were sealed when the log had `log_size` entries.
     pub(crate) fn check(&self, kv: &impl KvRead, log_size: u64) -> ByEvidence {
-        let sealed = self.0.iter().filter(|(seal, ..)| seal.0 < log_size);
-        let mut found = ByEvidence::new();
-        for agency in sealed.clone().map(|(_, agency, _)| agency).collect::<BTreeSet<_>>() {
-            let compared = sealed
-                .clone()
-                .filter(|(_, it, _)| it == agency || it.is_none() || agency.is_none());
-            let first = compared.clone().map(|(seal, ..)| *seal).min().unwrap_or_default();
-            let own = compared.clone().filter(|(_, it, _)| it == agency);
-            let mut own: ByEvidence = own.map(|(.., it)| (it.evidence, Vec::new())).collect();
-            let segments: Vec<_> = compared.map(|(.., it)| it.clone()).collect();
-            for finding in continuity::check(&segments, limits_at(kv, first)).findings {
-                own.entry(finding.evidence).and_modify(|it| it.push(finding));
-            }
-            found.append(&mut own);
-        }
-        found
+        self.0.values().flat_map(|segments| check(kv, segments, log_size)).collect()
     }
+}
+
+/// Segments of different agencies are not compared, because they can use the same ID.
+fn check(kv: &impl KvRead, segments: &Segments, log_size: u64) -> ByEvidence {
+    let sealed = segments.iter().filter(|(seal, ..)| seal.0 < log_size);
+    let mut found = ByEvidence::new();
+    for agency in sealed.clone().map(|(_, agency, _)| agency).collect::<BTreeSet<_>>() {
+        let compared =
+            sealed.clone().filter(|(_, it, _)| it == agency || it.is_none() || agency.is_none());
+        let first = compared.clone().map(|(seal, ..)| *seal).min().unwrap_or_default();
+        let own = compared.clone().filter(|(_, it, _)| it == agency);
+        let mut own: ByEvidence = own.map(|(.., it)| (it.evidence, Vec::new())).collect();
+        let segments: Vec<_> = compared.map(|(.., it)| it.clone()).collect();
+        for finding in continuity::check(&segments, limits_at(kv, first)).findings {
+            own.entry(finding.evidence).and_modify(|it| it.push(finding));
+        }
+        found.append(&mut own);
+    }
+    found
 }
 
 /// Checks evidence that is not checked with a recording.
 pub(crate) fn of_single(kv: &impl KvRead, Item { record, .. }: &Item) -> Vec<Finding> {
-    if !record.descriptor.kind.is_audio_visual() {
+    if !record.is_audio_visual() {
         return Vec::new();
     }
     let segment = Segment::from(EvidenceSummary::from(record.clone()));

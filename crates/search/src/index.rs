@@ -11,6 +11,7 @@ use custos_core::{
     Actor, Rejection, RejectionCode, Rule,
     continuity::FindingKind,
     search::{Search, SearchPage},
+    statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
 };
 use custos_ledger::{KvRead, catalogue::Reader, feed};
 use custos_ports::{LedgerError, LedgerState};
@@ -22,6 +23,7 @@ use crate::{
     document::Tag,
     projection::{Projection, position_at},
     results,
+    statistics::{self, Counter},
     store::{Store, invalid},
     view::{Part, View, count},
 };
@@ -181,6 +183,33 @@ impl<S: LedgerState> SearchIndex<S> {
             let reader = Reader::new(&kv, actor)?;
             let condition = condition::of_search(&kv, actor, &reader, &search.filter)?;
             self.guarded(|| results::page(&kv, &reader, search, view, &condition))
+        })
+    }
+
+    /// Returns the figures of the records that `actor` may read.
+    ///
+    /// # Errors
+    /// As [`search`](Self::search), or the result has too many rows.
+    pub fn statistics(
+        &self,
+        actor: &Actor,
+        query: &GetStatistics,
+    ) -> Result<Statistics, LedgerError> {
+        self.with_view(|kv, view| {
+            let counter = Counter::new(&kv, view, actor, &query.filter)?;
+            let found = self.guarded(|| counter.statistics(query.group_by))?;
+            Ok(statistics::check_rows(found)?)
+        })
+    }
+
+    /// Returns a page of the records behind a figure.
+    ///
+    /// # Errors
+    /// As [`search`](Self::search).
+    pub fn counted(&self, actor: &Actor, query: &ListCounted) -> Result<CountedPage, LedgerError> {
+        self.with_view(|kv, view| {
+            let counter = Counter::new(&kv, view, actor, &query.filter)?;
+            self.guarded(|| counter.page(query))
         })
     }
 

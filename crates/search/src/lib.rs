@@ -10,6 +10,7 @@
 //!   keeps it in memory until `store` commits it to tantivy.
 //! - A search becomes a `condition`, which the `view` evaluates. `results` reads the matches from
 //!   the ledger.
+//! - `statistics` adds up numbers of the same documents.
 
 mod condition;
 mod conflicts;
@@ -18,6 +19,7 @@ mod findings;
 mod index;
 mod projection;
 mod results;
+mod statistics;
 mod store;
 mod text;
 mod view;

@@ -67,7 +67,9 @@ impl Projection {
         let (mut end, mut evidence, mut cases) = (from, BTreeSet::new(), BTreeSet::new());
         for event in feed::events(kv, from, BATCH_ENTRIES_MAX) {
             match event {
-                Event::Evidence(id) | Event::Destroyed(id) => evidence.extend([id]),
+                Event::Evidence(id) | Event::Reviewed(id) | Event::Destroyed(id) => {
+                    evidence.extend([id])
+                }
                 Event::Case(id) => cases.extend([id]),
                 Event::Other => {}
             }

@@ -89,6 +89,18 @@ fn findings(
 ) -> Result<Vec<Finding>> {
     let mut found = part.findings(doc)?;
     found.retain(|it| it.previous.is_none_or(&mut may_read));
+    found.extend(conflicts(kv, view, (part, doc), may_read)?);
+    Ok(found)
+}
+
+/// Returns the conflicts of a document with evidence that the reader may read.
+pub(crate) fn conflicts(
+    kv: &impl KvRead,
+    view: &View,
+    (part, doc): (&Part, usize),
+    mut may_read: impl FnMut(EvidenceId) -> bool,
+) -> Result<Vec<Finding>> {
+    let mut found = Vec::new();
     for conflict in Conflict::ALL {
         if conflict.is_in(part.number(Number::Conflicts, doc))
             && let Some(item) = Item::load(kv, part.evidence_id(doc))

@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// An index with another format is rebuilt.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 const TOKENIZER: &str = "terms";
 const HOLD_TIMES: &str = "hold_times";
 /// A segment is rewritten when this share of it is replaced or destroyed.
@@ -59,6 +59,7 @@ struct Fields {
     numbers: [Field; NUMBERS.len()],
     hold_times: Field,
     findings: Field,
+    case_id: Field,
 }
 
 fn schema() -> (Schema, Fields) {
@@ -76,6 +77,7 @@ fn schema() -> (Schema, Fields) {
         numbers: NUMBERS.map(|name| schema.add_i64_field(name, FAST)),
         hold_times: schema.add_i64_field(HOLD_TIMES, FAST),
         findings: schema.add_bytes_field("findings", STORED),
+        case_id: schema.add_text_field("case_id", STORED),
     };
     (schema.build(), fields)
 }
@@ -207,6 +209,9 @@ impl Fields {
         if !document.findings.is_empty() {
             encoded.add_bytes(self.findings, &serde_json::to_vec(&document.findings)?);
         }
+        if let Some(id) = document.case_id() {
+            encoded.add_text(self.case_id, id);
+        }
         Ok(encoded)
     }
 }
@@ -307,6 +312,35 @@ impl Segment {
         Ok(())
     }
 
+    /// Calls `visit` for each keyword with a prefix: with the rest of it, and with those of its
+    /// documents that are candidates, if there are any.
+    pub(crate) fn each_keyword(
+        &self,
+        prefix: &str,
+        candidates: &FixedBitSet,
+        mut visit: impl FnMut(&str, &[usize]),
+    ) -> Result<()> {
+        let (mut terms, mut docs) =
+            (self.keywords.terms().range().ge(prefix).into_stream()?, Vec::new());
+        while let Some((keyword, term)) = terms.next()
+            && let Some(rest) = keyword.strip_prefix(prefix.as_bytes())
+        {
+            let mut blocks =
+                self.keywords.read_block_postings_from_terminfo(term, IndexRecordOption::Basic)?;
+            docs.clear();
+            while !blocks.docs().is_empty() {
+                docs.extend(
+                    blocks.docs().iter().map(|it| *it as usize).filter(|it| candidates[*it]),
+                );
+                blocks.advance();
+            }
+            if !docs.is_empty() {
+                visit(&String::from_utf8_lossy(rest), &docs);
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the candidates that contain a phrase.
     pub(crate) fn with_phrase(
         &self,
@@ -350,6 +384,12 @@ impl Segment {
 
     pub(crate) fn hold_times(&self, doc: usize) -> impl Iterator<Item = i64> {
         self.hold_times.values_for_doc(doc as u32)
+    }
+
+    pub(crate) fn case_id(&self, doc: usize) -> Result<String> {
+        let stored: TantivyDocument = self.stored.get(doc as u32)?;
+        let id = stored.get_first(self.fields.case_id).and_then(|it| it.as_str());
+        id.map(str::to_owned).ok_or_else(|| invalid("a case has no ID"))
     }
 
     pub(crate) fn findings(&self, doc: usize) -> Result<Vec<Finding>> {

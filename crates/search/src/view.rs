@@ -41,7 +41,7 @@ impl Part {
         let doc = self.recent.len();
         self.items.grow(doc + 1);
         self.cases.grow(doc + 1);
-        let alive = if document.is_case() { &mut self.cases } else { &mut self.items };
+        let alive = if document.case_id().is_some() { &mut self.cases } else { &mut self.items };
         alive.set(doc, !document.keywords.is_empty());
         self.links.extend(document.links().map(|it| (FxBuildHasher.hash_one(it), doc)));
         self.recent.push(document);
@@ -68,6 +68,32 @@ impl Part {
             Some(segment) => segment.findings(doc),
             None => Ok(self.recent[doc].findings.clone()),
         }
+    }
+
+    pub(crate) fn case_id(&self, doc: usize) -> Result<String> {
+        match &self.segment {
+            Some(segment) => segment.case_id(doc),
+            None => Ok(self.recent[doc].case_id().unwrap_or_default().to_owned()),
+        }
+    }
+
+    /// See [`Segment::each_keyword`]. In memory, a keyword can come several times.
+    pub(crate) fn each_keyword(
+        &self,
+        prefix: &str,
+        candidates: &FixedBitSet,
+        mut visit: impl FnMut(&str, &[usize]),
+    ) -> Result<()> {
+        match &self.segment {
+            Some(_) if candidates.is_clear() => {}
+            Some(segment) => segment.each_keyword(prefix, candidates, visit)?,
+            None => candidates.ones().for_each(|doc| {
+                let values =
+                    self.recent[doc].keywords.iter().filter_map(|it| it.strip_prefix(prefix));
+                values.for_each(|value| visit(value, &[doc]));
+            }),
+        }
+        Ok(())
     }
 
     /// Returns the candidates that meet a condition.
@@ -118,6 +144,12 @@ impl Part {
             (Condition::Until(ms), Some(it)) if it.latest(Number::First) < *ms => {}
             (Condition::Since(ms), _) => retain(&mut candidates, |doc| last(doc) >= *ms),
             (Condition::Until(ms), _) => retain(&mut candidates, |doc| first(doc) < *ms),
+            (Condition::Within(number, range), Some(it)) if it.latest(*number) < range.start => {
+                candidates.clear()
+            }
+            (Condition::Within(number, range), _) => {
+                retain(&mut candidates, |doc| range.contains(&self.number(*number, doc)))
+            }
             (Condition::TimeOfDay(period), _) => {
                 retain(&mut candidates, |doc| period.overlaps(first(doc), last(doc)))
             }
@@ -128,7 +160,7 @@ impl Part {
                 self.recent[doc].hold_times.iter().any(|it| range.contains(it))
             }),
             (Condition::Case(condition, cases), _) => {
-                match cases.get_or_init(|| view.cases(condition)) {
+                match cases.get_or_init(|| view.case_hashes(condition)) {
                     Ok(cases) if cases.is_empty() => candidates.clear(),
                     Ok(cases) => retain(&mut candidates, |doc| {
                         cases.contains(&self.number(Number::Case, doc))
@@ -201,10 +233,17 @@ impl View {
             .collect()
     }
 
-    fn cases(&self, condition: &Condition) -> Result<FxHashSet<i64>> {
+    /// Returns the cases of each part that meet a condition.
+    pub(crate) fn cases(&self, condition: &Condition) -> Result<Vec<(&Part, FixedBitSet)>> {
+        self.0
+            .iter()
+            .map(|part| Ok((part, part.select(self, condition, part.cases.clone())?)))
+            .collect()
+    }
+
+    fn case_hashes(&self, condition: &Condition) -> Result<FxHashSet<i64>> {
         let mut cases = FxHashSet::default();
-        for part in &self.0 {
-            let found = part.select(self, condition, part.cases.clone())?;
+        for (part, found) in self.cases(condition)? {
             cases.extend(found.ones().map(|doc| part.number(Number::Case, doc)));
         }
         Ok(cases)

@@ -12,6 +12,7 @@ use custos_core::{
     records::{Classification, RecordKind, RecordList},
     repair::SlotSet,
     search::SortKey,
+    statistics::Figure,
 };
 use prost::bytes::Bytes;
 use prost_types::Timestamp as ProtoTimestamp;
@@ -236,6 +237,7 @@ text_in_proto!(
     RemovalReason,
     Feed,
     SortKey,
+    Figure,
     TokenId,
 );
 

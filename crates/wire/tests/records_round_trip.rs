@@ -8,7 +8,8 @@ use custos_core::{
     EvidenceKind, Role, Stage,
     records::{
         CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState, HoldReason,
-        IncompleteDescriptor, RecordKind, RecordsCommand, RelationKind, Revision,
+        IncompleteDescriptor, LegalOpinion, RecordKind, RecordsCommand, RelationKind, Requirement,
+        ReviewTag, Revision, SampleGroup, SampleItemState,
     },
 };
 use custos_wire::{CommandRequest, FieldError, ProtoField, PublicCommand, v1};
@@ -27,7 +28,8 @@ fn check_command<C: PublicCommand + Into<RecordsCommand>>(command: C) {
     let name = format!("{command:?}");
     let has_etag = !["Create", "ConfirmClock", "ReportInvalidPolicy"]
         .iter()
-        .any(|without| name.starts_with(without));
+        .any(|without| name.starts_with(without))
+        || name.starts_with("CreateLegalReview");
     assert_eq!(parts.request_id, request_id.into_bytes());
     assert_eq!(parts.expected_revision, has_etag.then_some(REVISION), "{name}");
     assert_eq!(parts.command, command);
@@ -37,8 +39,8 @@ macro_rules! check_public {
     ($command:expr, $($kind:ident),+ $(,)?) => {
         match $command {
             $(RecordsCommand::$kind(command) => check_command(command),)+
-            // Not in the public API.
-            RecordsCommand::CompleteDestruction(_) => {}
+            // Not in the public API, and the start of a stream.
+            RecordsCommand::CompleteDestruction(_) | RecordsCommand::ExportRecords(_) => {}
         }
     };
 }
@@ -59,6 +61,8 @@ proptest! {
             ClassifyEvidence, ExtendRetention, CreateMediaCopy, CreateHold, ReleaseHold,
             CreateGrant, ApproveGrant, DenyGrant, RevokeGrant, CreateDisposition,
             ApproveDisposition, CancelDisposition, ExecuteDisposition, ReportInvalidPolicy,
+            MarkCaseMajor, CreateLegalReview, AssignVolume, CreateSample,
+            CreateReview, CreateFinding, ReplyToFinding, CloseFinding,
         );
     }
 }
@@ -90,6 +94,13 @@ fn enum_values_round_trip() {
     check_enum(GrantScope::ALL);
     check_enum(GrantState::ALL);
     check_enum(RecordKind::ALL);
+    check_enum(LegalOpinion::ALL);
+    check_enum(Requirement::ALL);
+    check_enum(SampleGroup::ALL);
+    check_enum(SampleItemState::ALL);
+    check_enum(ReviewTag::ALL);
+    check_enum(custos_core::CalendarUnit::ALL);
+    check_enum(custos_core::statistics::Dimension::ALL);
 }
 
 fn field_of(request: impl CommandRequest) -> String {

@@ -12,12 +12,13 @@ use crate::{console, process, setup};
 const BUF: &str = "@bufbuild/buf@1.76.0";
 const BROWSER_DRIVERS: [&str; 3] =
     ["playwright-core@1.66.1", "puppeteer-core@24.43.1", "axe-core@4.14.1"];
-const PYTHON_PACKAGES: [&str; 7] = [
+const PYTHON_PACKAGES: [&str; 8] = [
     "grpcio",
     "grpcio-tools",
     "grpcio-status",
     "blake3",
     "cryptography",
+    "duckdb",
     "kubernetes-validate",
     "opentelemetry-proto",
 ];

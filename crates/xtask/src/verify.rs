@@ -100,6 +100,8 @@ pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Res
         "--test",
         "search",
         "--test",
+        "statistics",
+        "--test",
         "media",
         "--test",
         "console",

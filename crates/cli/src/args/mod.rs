@@ -19,6 +19,7 @@ mod put;
 mod records;
 mod repair;
 mod scrub;
+mod stats;
 mod when;
 
 use std::path::PathBuf;
@@ -45,8 +46,12 @@ pub(crate) use put::PutArgs;
 #[cfg(test)]
 pub(crate) use put::{CorrectionArgs, DescriptorArgs};
 pub(crate) use records::*;
+pub(crate) use records::{
+    FindingCommand, ReviewCommand, SampleCommand, SampleDrawArgs, VolumeCommand,
+};
 pub(crate) use repair::{DrainArgs, RepairCommand};
 pub(crate) use scrub::{ScrubCommand, ScrubPace, ScrubTarget};
+pub(crate) use stats::{AssessmentArgs, FilterArgs, StatsArgs, StatsCommand};
 
 /// Heading of the options that every command has.
 const GLOBAL: &str = "Options of every command";
@@ -151,6 +156,10 @@ pub(crate) enum Command {
     Log(LogCommand),
     #[command(flatten)]
     Records(RecordsCommands),
+    /// Show figures by unit, officer, recorder and period; list and export what they count
+    Stats(Box<StatsArgs>),
+    /// Assess a unit or an officer with the weights of the policy
+    Assessment(Box<AssessmentArgs>),
     /// Import directory entries and cases from CSV files
     Import(ImportArgs),
     /// Show the cluster, create placement groups, back up the ledger

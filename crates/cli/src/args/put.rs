@@ -1,7 +1,10 @@
 use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
-use custos_core::{ErasureProfile, EvidenceKind, Stage, Timestamp, records::Classification};
+use custos_core::{
+    ErasureProfile, EvidenceId, EvidenceKind, Stage, Timestamp,
+    records::{CaseType, Classification},
+};
 use serde::Serialize;
 
 use super::{amounts, records::named};
@@ -28,7 +31,8 @@ others electronic.
 --descriptor takes a JSON object with any of: kind, captured_at, captured_until,
 recorder, officers (a list), case, stage, location, note, file_name, media_type,
 recording, sequence, notice_at_ms, device_ahead_ms, station_at, classification,
-source. Options on the command line take precedence.
+source, document, signed_by, landmark, recipient, consent, screenshot, routine.
+Options on the command line take precedence.
 
 Evidence without required descriptor fields is accepted; the result lists them. Evidence
 that belongs to no case is marked `unassigned`. If several files fail, the exit code is
@@ -85,6 +89,9 @@ pub(crate) struct DescriptorArgs {
     /// Classification [default: ordinary]
     #[arg(long, value_parser = named(Classification::ALL, Classification::name))]
     pub(crate) classification: Option<Classification>,
+    /// Kind of routine supervision, for evidence without a case; it goes into a volume (rule R30)
+    #[arg(long, value_name = "KIND", conflicts_with = "case", value_parser = named(CaseType::ALL, CaseType::name))]
+    pub(crate) routine: Option<CaseType>,
     #[command(flatten)]
     #[serde(flatten)]
     pub(crate) correctable: CorrectionArgs,
@@ -128,4 +135,22 @@ pub(crate) struct CorrectionArgs {
     /// Origin of an electronic record: system, address or account
     #[arg(long, value_name = "TEXT")]
     pub(crate) source: Option<String>,
+    /// Name of a written record, as `custos policy show` lists them: decision, service-receipt … (rule R29)
+    #[arg(long, value_name = "NAME")]
+    pub(crate) document: Option<String>,
+    /// The party or witness who has signed the document (rule R33)
+    #[arg(long, value_name = "NAME")]
+    pub(crate) signed_by: Option<String>,
+    /// The landmark that the scene shows (rule R33)
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) landmark: Option<String>,
+    /// Number, account or address to which an electronic notice was sent (rule R31)
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) recipient: Option<String>,
+    /// How and when the recipient agreed to electronic notices (rule R31)
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) consent: Option<String>,
+    /// The photo in the same case that shows the sent notice (rule R31)
+    #[arg(long, value_name = "ID")]
+    pub(crate) screenshot: Option<EvidenceId>,
 }

@@ -3,6 +3,7 @@
 mod backup;
 mod cluster;
 mod disk;
+mod export;
 mod find;
 mod get;
 mod import;
@@ -18,6 +19,7 @@ mod repair;
 mod scrub;
 mod session;
 mod show;
+mod stats;
 mod watch;
 
 use clap::CommandFactory;
@@ -53,6 +55,8 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Link(command) => link::run(&connect()?, command).await,
         Command::Log(command) => log::run(&connect()?, command).await,
         Command::Records(command) => records::run(&connect()?, command).await,
+        Command::Stats(args) => stats::run(&connect()?, *args).await,
+        Command::Assessment(args) => stats::assessment(&connect()?, *args).await,
         Command::Cluster(command) => cluster::run(&connect()?, command).await,
         Command::Ledger(command) => ledger::run(&connect()?, command).await,
         Command::Disk(command) => disk::run(&connect()?, command).await,

@@ -85,6 +85,7 @@ mod tests {
             sha256: Sha256Hash([2; 32]),
             descriptor_digest: [3; 32],
             retain_until: Timestamp::from_millis(1_000),
+            sampling: None,
         };
         let leaf = CustodyLeaf {
             index: LogIndex(2),

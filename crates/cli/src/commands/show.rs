@@ -111,6 +111,16 @@ fn fields(evidence: &EvidenceSummary) -> Fields {
         ("retained at least until", evidence.retain_until.to_string()),
         ("stored as", format!("{} in chunks of {}", evidence.profile, evidence.chunk_size)),
     ];
+    let rare = [
+        ("document", descriptor.document.clone()),
+        ("signed by", descriptor.signed_by.clone()),
+        ("landmark", descriptor.landmark.clone()),
+        ("recipient", descriptor.recipient.clone()),
+        ("consent", descriptor.consent.clone()),
+        ("screenshot", descriptor.screenshot.map(|it| it.to_string())),
+        ("routine", descriptor.routine.map(|it| it.to_string())),
+    ];
+    fields.extend(rare.into_iter().filter_map(|(name, value)| Some((name, value?))));
     if evidence.missing_shards > 0 {
         let count = evidence.missing_shards;
         let late = format!("{count} were not yet written when their chunk was acknowledged");

@@ -279,6 +279,9 @@ fn case() -> Case {
         closed_at: None,
         archive_due: None,
         archived_at: None,
+        major: None,
+        legal_review: None,
+        archived_without: Vec::new(),
         reason: None,
     }
 }

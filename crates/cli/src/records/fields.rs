@@ -1,7 +1,7 @@
 use custos_core::media::Position;
 use custos_core::records::{
     Attribution, Case, Disposition, EvidenceMetadata, ExternalParty, Grant, Hold, Record,
-    RecordsPolicy, Revision,
+    RecordsPolicy, ReviewFinding, Revision, Sample,
 };
 
 use super::state::{granted, held, state};
@@ -57,6 +57,13 @@ pub(crate) fn fields(revision: &Revision) -> Fields {
         Record::Hold(it) => hold(it),
         Record::Grant(it) => grant(it),
         Record::Disposition(it) => disposition(it),
+        Record::Sample(it) => sample(it),
+        Record::Review(it) => vec![
+            ("review", it.id.clone()),
+            ("reviewer", it.reviewer.clone()),
+            ("text", it.text.or_dash()),
+        ],
+        Record::Finding(it) => finding(it),
         Record::Policy(it) => policy(it),
     };
     let state = state(record);
@@ -81,6 +88,14 @@ fn case(case: &Case) -> Fields {
         ("custodian", case.custodian.clone()),
         ("classification", case.classification.to_string()),
         ("stage", case.stage.to_string()),
+        ("major", case.major.as_ref().map(by).or_dash()),
+        (
+            "legal review",
+            case.legal_review
+                .as_ref()
+                .map(|it| format!("{}, {}", it.opinion, by(&it.by)))
+                .or_dash(),
+        ),
         ("opened at", case.opened_at.to_string()),
         ("closed at", case.closed_at.or_dash()),
         ("archive due", case.archive_due.or_dash()),
@@ -96,6 +111,7 @@ fn metadata(metadata: &EvidenceMetadata) -> Fields {
         ("unit", metadata.org_unit.or_dash()),
         ("case", metadata.case.or_dash()),
         ("stage", metadata.stage.or_dash()),
+        ("volume", metadata.volume.or_dash()),
         ("classification", metadata.classification.to_string()),
         ("retain until", metadata.retain_until.to_string()),
         ("descriptor corrected", is_corrected.to_owned()),
@@ -156,6 +172,40 @@ fn disposition(disposition: &Disposition) -> Fields {
     ]
 }
 
+fn sample(sample: &Sample) -> Fields {
+    let design = &sample.design;
+    let size = match design.count {
+        0 => format!("{} %", design.percent),
+        count => count.to_string(),
+    };
+    vec![
+        ("sample", sample.id.clone()),
+        ("unit", design.org_unit.clone()),
+        ("sealed", format!("from {} until {}", design.period.since, design.period.until)),
+        ("size", format!("{size} per group: {}", design.per)),
+        ("seed", format!("{}, the checkpoint of size {}", sample.seed, sample.seed_size)),
+    ]
+}
+
+fn finding(finding: &ReviewFinding) -> Fields {
+    vec![
+        ("finding", finding.id.clone()),
+        ("rule", finding.rule.to_string()),
+        ("tags", joined(&finding.tags, ", ")),
+        ("evidence", finding.evidence.or_dash()),
+        ("at", finding.position_ms.map(Position).or_dash()),
+        ("case", finding.case.or_dash()),
+        ("unit", finding.org_unit.clone()),
+        ("officers", joined(&finding.officers, ", ")),
+        ("opened", by(&finding.opened)),
+        ("responsible", finding.responsible.clone()),
+        ("due", finding.due.to_string()),
+        ("replies", joined(finding.replies.iter().map(by), "\n")),
+        ("risen to", finding.escalated_to.or_dash()),
+        ("closed", finding.closed.as_ref().map(by).or_dash()),
+    ]
+}
+
 fn policy(policy: &RecordsPolicy) -> Fields {
     let days = |days: u32| format!("{days} days");
     let kinds = policy.kinds.iter().map(|it| format!("{}: {} days", it.kind, it.retention_days));
@@ -170,6 +220,22 @@ fn policy(policy: &RecordsPolicy) -> Fields {
         };
         format!("{}: {stages}; audio-visual: {audio_visual}{retention}", it.case_type)
     });
+    let (files, supervision) = (&policy.case_files, &policy.supervision);
+    let documents = files.documents.iter().map(|it| {
+        let types = if it.case_types.is_empty() {
+            "all types".to_owned()
+        } else {
+            joined(&it.case_types, ", ")
+        };
+        format!("{}: {}{} ({types})", it.stage, it.name, if it.signed { ", signed" } else { "" })
+    });
+    let sample_weights = supervision.sample_weights.iter().map(|it| {
+        let unassigned = it.unassigned.then_some("unassigned");
+        let parts = [it.case_type.map(|it| it.name()), it.stage.map(|it| it.name()), unassigned];
+        format!("{} for {}: {}", it.weight, joined(parts.into_iter().flatten(), ", "), it.reason)
+    });
+    let assessed =
+        supervision.assessment_weights.iter().map(|it| format!("{}: {}", it.figure, it.weight));
     vec![
         ("incomplete descriptor", policy.incomplete_descriptor.to_string()),
         ("minimum retention", days(policy.min_retention_days)),
@@ -185,6 +251,18 @@ fn policy(policy: &RecordsPolicy) -> Fields {
         ("hold review after", days(policy.hold_review_days)),
         ("recorder silent after", days(policy.recorder_silent_days)),
         ("two people release", joined(&policy.dual_approval_reasons, ", ")),
+        ("documents", joined(documents, "\n")),
+        ("always major", joined(&files.major_case_types, ", ")),
+        ("volume period", files.volume_period.to_string()),
+        ("UTC offset", format!("{} minutes", supervision.utc_offset_minutes)),
+        ("sample size", format!("{} %", supervision.sample_percent)),
+        ("sample weights", joined(sample_weights, "\n")),
+        (
+            "review of own unit",
+            if supervision.review_own_unit { "allowed" } else { "forbidden" }.to_owned(),
+        ),
+        ("correction within", days(supervision.correction_days)),
+        ("assessment weights", joined(assessed, "\n")),
     ]
 }
 

@@ -2,7 +2,7 @@ use custos_core::media::Position;
 use custos_core::records::{Record, Revision};
 
 use super::state::{granted, held, state};
-use crate::table::{OrDash, Row, left, right};
+use crate::table::{OrDash, Row, joined, left, right};
 
 /// Returns the row of a record. The first cell is its ID.
 pub(crate) fn row(record: &Record) -> Row {
@@ -89,6 +89,28 @@ pub(crate) fn row(record: &Record) -> Row {
             left("ITEMS", it.evidence.len()),
             left("PROPOSED BY", &it.proposed.actor),
             state,
+        ],
+        Record::Sample(it) => vec![
+            left("SAMPLE", &it.id),
+            left("UNIT", &it.design.org_unit),
+            left("SINCE", it.design.period.since),
+            left("UNTIL", it.design.period.until),
+            left("DRAWN BY", &it.drawn_by),
+            state,
+        ],
+        Record::Review(it) => vec![
+            left("REVIEW", &it.id),
+            left("REVIEWER", &it.reviewer),
+            left("TAGS", joined(&it.tags, ", ")),
+            left("FINDING", it.finding.or_dash()),
+            left("TEXT", it.text.or_dash()),
+        ],
+        Record::Finding(it) => vec![
+            left("FINDING", &it.id),
+            left("UNIT", &it.org_unit),
+            left("RULE", it.rule),
+            state,
+            left("TEXT", &it.opened.reason),
         ],
         Record::Policy(_) => vec![left("POLICY", record.id()), state],
     }

@@ -24,6 +24,16 @@ pub(crate) fn state(record: &Record) -> String {
         Record::Hold(it) => hold(it),
         Record::Grant(it) => grant(it),
         Record::Disposition(it) => disposition(it),
+        Record::Sample(it) => format!("{} of {} items drawn", it.size, it.population),
+        Record::Review(it) => match &it.finding {
+            Some(finding) => format!("{}; opened finding {finding}", joined(&it.tags, ", ")),
+            None => "passed".to_owned(),
+        },
+        Record::Finding(it) => match (&it.closed, &it.escalated_to) {
+            (Some(closed), _) => format!("closed by {}", closed.actor),
+            (None, Some(unit)) => format!("overdue since {}, risen to {unit}", it.due),
+            (None, None) => format!("{} corrects it by {}", it.responsible, it.due),
+        },
         Record::Policy(it) => format!("retention of at least {} days", it.min_retention_days),
     }
 }
@@ -49,14 +59,21 @@ fn case(case: &Case) -> String {
         },
         CaseState::Archived => "archived".to_owned(),
     };
-    state + &request(case.requested_classification, case.classification_request.as_ref())
+    let legal = match (&case.legal_review, &case.major) {
+        (Some(review), _) => format!(", decision {}", review.opinion),
+        (None, Some(_)) => ", major".to_owned(),
+        (None, None) => String::new(),
+    };
+    state + &legal + &request(case.requested_classification, case.classification_request.as_ref())
 }
 
 fn metadata(metadata: &EvidenceMetadata) -> String {
     let assignment = match (&metadata.case, metadata.stage) {
         (Some(case), Some(stage)) => format!("assigned to {case} at {stage}"),
         (Some(case), None) => format!("assigned to {case}"),
-        (None, _) => "unassigned".to_owned(),
+        (None, _) => {
+            metadata.volume.as_ref().map_or("unassigned".to_owned(), |it| format!("in volume {it}"))
+        }
     };
     let EvidenceMetadata { classification, retain_until, disposition, .. } = metadata;
     let request =

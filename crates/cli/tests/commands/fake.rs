@@ -276,6 +276,9 @@ fn created(command: CreateCase) -> Case {
         closed_at: None,
         archive_due: None,
         archived_at: None,
+        major: None,
+        legal_review: None,
+        archived_without: Vec::new(),
         reason: None,
     }
 }

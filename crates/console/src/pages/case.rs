@@ -1,10 +1,11 @@
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
-    CustodyEntry, LogIndex, Stage,
+    CustodyEntry, LogIndex, Rule, Stage,
     continuity::FindingKind,
     records::{
-        Case, CaseName, CaseReport, Hold, HoldReason, ListPage, Record, RecordKind, RecordList,
+        Case, CaseName, CaseReport, CaseState, Hold, HoldReason, LegalOpinion, ListPage,
+        MissingItem, Record, RecordKind, RecordList,
     },
     search::SearchFilter,
 };
@@ -25,6 +26,19 @@ const PAGE_ITEMS: usize = 200;
 /// Pages of active holds that are searched for those of the case.
 const HOLD_PAGES_MAX: usize = 20;
 
+/// The rules that a review of a case file can name.
+const FILE_RULES: [Rule; 9] = [
+    Rule::R29,
+    Rule::R33,
+    Rule::R28,
+    Rule::R31,
+    Rule::R1,
+    Rule::R9,
+    Rule::R7,
+    Rule::R13,
+    Rule::R16,
+];
+
 #[derive(Template)]
 #[template(path = "case.html")]
 struct CaseScreen {
@@ -41,6 +55,10 @@ struct CaseScreen {
 }
 
 impl CaseScreen {
+    fn missing_in(&self, stage: &Stage) -> Vec<&MissingItem> {
+        self.report.missing_items.iter().filter(|it| it.stage == *stage).collect()
+    }
+
     /// Evidence of a later stage is not due yet.
     fn has_reached(&self, stage: &Stage) -> bool {
         *stage <= self.case.stage || self.case.closed_at.is_some()

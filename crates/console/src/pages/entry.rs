@@ -42,7 +42,13 @@ impl EntryRow {
 /// Leaves out texts and technical parameters.
 fn describe(page: &Page, key: Key, value: &str) -> Option<String> {
     let label = match key {
-        Key::Scope | Key::HoldReason | Key::Stage | Key::Classification | Key::CaseType => {
+        Key::Scope
+        | Key::HoldReason
+        | Key::Stage
+        | Key::Classification
+        | Key::CaseType
+        | Key::Tag
+        | Key::Opinion => {
             return Some(page.name(value));
         }
         Key::Case => page.t("case", "案件"),
@@ -50,6 +56,8 @@ fn describe(page: &Page, key: Key, value: &str) -> Option<String> {
         Key::Recipient => page.t("for", "接收人"),
         Key::Rule => page.t("rule", "规则"),
         Key::Command => page.t("command", "命令"),
+        Key::Volume => page.t("volume", "日常监管卷"),
+        Key::Major => return Some(page.t("major decision", "重大决定").to_owned()),
         Key::Medium => page.t("medium", "介质"),
         _ => return None,
     };

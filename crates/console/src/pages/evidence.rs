@@ -3,7 +3,7 @@ use axum::{extract::Path, response::Response};
 use custos_core::{
     CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Stage, Timestamp,
     media::Container,
-    records::{Hold, HoldReason, Note, Record, RecordKind},
+    records::{CaseType, Hold, HoldReason, Note, Record, RecordKind, Review},
     search::{Search, SearchFilter},
 };
 use custos_ledger::{GetRetentionStatus, ListEntries, tokens::Permission};
@@ -34,6 +34,7 @@ struct EvidenceScreen {
     retain_until: Timestamp,
     holds: Vec<Hold>,
     grants: Vec<GrantRow>,
+    reviews: Vec<Review>,
     concurrent: Vec<Item>,
     entries: Vec<CustodyEntry>,
     next_entry: Option<LogIndex>,
@@ -83,6 +84,7 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
     });
     Ok(render(&EvidenceScreen {
         grants,
+        reviews: super::reviews::of_evidence(&visit, id).await?,
         tile_url: visit.console.options.tile_url.clone().unwrap_or_default(),
         page: visit.page,
         item,

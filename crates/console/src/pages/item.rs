@@ -102,6 +102,10 @@ impl Item {
         self.metadata.as_ref()?.case.as_ref()
     }
 
+    pub(super) fn volume(&self) -> Option<&String> {
+        self.metadata.as_ref()?.volume.as_ref()
+    }
+
     pub(super) fn case_url(&self) -> String {
         case_url(self.case().map_or("", String::as_str))
     }

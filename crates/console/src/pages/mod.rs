@@ -4,11 +4,14 @@ pub(crate) mod case;
 pub(crate) mod cluster;
 mod entry;
 pub(crate) mod evidence;
+pub(crate) mod findings;
 pub(crate) mod grants;
 mod item;
+pub(crate) mod reviews;
 pub(crate) mod search;
 pub(crate) mod share;
 pub(crate) mod side_by_side;
+pub(crate) mod statistics;
 pub(crate) mod tasks;
 
 use axum::{extract::FromRequestParts, http::request::Parts};

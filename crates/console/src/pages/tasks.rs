@@ -5,6 +5,7 @@ use custos_core::{
     continuity::FindingKind,
     records::{ListPage, Record, RecordList, Revision},
     search::{Search, SearchFilter},
+    statistics::{Figure, ListCounted, StatisticsFilter},
 };
 use futures::future::try_join_all;
 
@@ -23,7 +24,11 @@ const OVERVIEW_ITEMS: u32 = 8;
 const PAGE_ITEMS: u32 = 100;
 
 /// The lists with their titles, and the meaning of their time, in English and Chinese.
-const LISTS: [(RecordList, [&str; 4]); 7] = [
+const LISTS: [(RecordList, [&str; 4]); 8] = [
+    (
+        RecordList::FindingsOpen,
+        ["Findings that await correction", "待整改的问题", "Due", "整改期限"],
+    ),
     (
         RecordList::GrantsPending,
         ["Applications without a decision", "待审批的申请", "Due", "答复期限"],
@@ -78,6 +83,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     lists.retain(|it| !it.tasks.is_empty() || (only.is_some() && it.more.is_some()));
     let mut items = Vec::new();
     if only.is_none() {
+        lists.extend(incomplete_cases(&visit).await?);
         let filter =
             SearchFilter { findings: FindingKind::ALL.to_vec(), ..SearchFilter::default() };
         match visit
@@ -90,6 +96,37 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         }
     }
     Ok(render(&TasksScreen { page: visit.page, lists, items }))
+}
+
+async fn incomplete_cases(visit: &Visit) -> Result<Option<TaskList>, Failure> {
+    let (filter, figure) = (StatisticsFilter::of_pending_cases(None), Figure::IncompleteCases);
+    let found = match visit
+        .read(ListCounted { filter, figure, after: None, limit: OVERVIEW_ITEMS as usize })
+        .await
+    {
+        Err(failure) if failure.is(RejectionCode::IndexRebuilding) => None,
+        found => Failure::unless_rejected(found)?,
+    };
+    let Some(found) = found.filter(|it| !it.records.is_empty()) else { return Ok(None) };
+    let tasks = found.records.into_iter().filter_map(|it| match it.record.record {
+        Record::Case(case) => Some(Task {
+            url: Some(case_url(&case.id)),
+            title: case.id,
+            detail: case.title.unwrap_or_default(),
+            person: case.custodian,
+            time: Some(case.opened_at),
+            is_overdue: false,
+        }),
+        _ => None,
+    });
+    let all =
+        "/statistics/records?figure=incomplete-cases&period=1970..this-year&case-state=open|closed";
+    Ok(Some(TaskList {
+        title: visit.page.t("Cases with an incomplete file", "案卷材料不齐的案件"),
+        time_title: visit.page.t("Opened", "立案时间"),
+        tasks: tasks.collect(),
+        more: found.next.map(|_| all.to_owned()),
+    }))
 }
 
 async fn read(
@@ -132,6 +169,12 @@ async fn task(visit: &Visit, list: RecordList, revision: Revision) -> Result<Tas
             let detail = it.text.iter().fold(page.name(it.reason), |a, b| format!("{a}: {b}"));
             due(url, detail, it.placed.actor, Some(it.review_at))
         }
+        Record::Finding(it) => due(
+            Some(format!("/findings/{}", it.id)),
+            it.opened.reason,
+            it.responsible,
+            Some(it.due),
+        ),
         Record::Disposition(it) => {
             let detail = format!("{}: {}", page.name(it.state), it.proposed.reason);
             plain(detail, it.proposed.actor, it.proposed.at)

@@ -1,6 +1,6 @@
 use serde::Serialize;
 
-use super::{Attribution, Classification};
+use super::{Attribution, Classification, LegalReview, MissingItem};
 use crate::{Stage, Timestamp, named::named_enum};
 
 named_enum!(
@@ -80,6 +80,12 @@ pub struct Case {
     pub archive_due: Option<Timestamp>,
     /// When the case was last archived.
     pub archived_at: Option<Timestamp>,
+    /// Who has marked the decision as major (rule R28).
+    pub major: Option<Attribution>,
+    /// The last legal review. A favourable one ends when the case returns to an earlier stage.
+    pub legal_review: Option<LegalReview>,
+    /// What an archived case lacked when it was archived.
+    pub archived_without: Vec<MissingItem>,
     /// Reason of the last change.
     pub reason: Option<String>,
 }

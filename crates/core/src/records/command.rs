@@ -1,13 +1,17 @@
 use super::{
     ByteRange, CaseType, Classification, Clip, EvidenceFilter, ExternalParty, GrantScope,
-    HoldReason, OrgUnit, Party, Person, Recorder, RecordsPolicy, RelationKind, Station,
+    HoldReason, LegalOpinion, OrgUnit, Party, Person, Recorder, RecordsPolicy, RelationKind,
+    ReviewTag, SampleGroup, Station,
 };
-use crate::{Blake3Hash, Descriptor, EvidenceId, Stage, Timestamp};
+use crate::{
+    Blake3Hash, Descriptor, EvidenceId, Rule, Stage, Timestamp, statistics::StatisticsFilter,
+};
 
 macro_rules! commands {
     ($($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $kind:ty,)+ })+) => {
         /// A change of cases, evidence, holds, grants, dispositions, the directory or the policy.
         #[derive(Debug, Clone, PartialEq, Eq)]
+        #[allow(clippy::large_enum_variant, reason = "the ledger's `Command` has it in a box")]
         pub enum RecordsCommand { $($name($name)),+ }
 
         $(
@@ -255,6 +259,79 @@ commands! {
     CompleteDestruction {
         disposition: String,
         evidence: EvidenceId,
+    }
+
+    /// Marks the decision of a case as major. It then needs a legal review (rule R28).
+    MarkCaseMajor {
+        case: String,
+        reason: String,
+    }
+
+    CreateLegalReview {
+        case: String,
+        opinion: LegalOpinion,
+        reason: String,
+    }
+
+    /// Puts unassigned evidence into the volume of its unit, this kind and its period (rule R30).
+    AssignVolume {
+        evidence: EvidenceId,
+        routine: CaseType,
+    }
+
+    /// Draws a random sample of the video and audio that was sealed in a period (rule R16).
+    CreateSample {
+        org_unit: String,
+        since: Timestamp,
+        /// Must have passed. Defaults to now.
+        until: Option<Timestamp>,
+        per: SampleGroup,
+        /// Excludes `count`. Defaults to the policy's share.
+        percent: Option<u32>,
+        count: Option<u32>,
+    }
+
+    /// Records a verdict. Tags also open a finding, which the other fields describe.
+    CreateReview {
+        evidence: EvidenceId,
+        tags: Vec<ReviewTag>,
+        /// 1 to 512 bytes; required with tags.
+        text: Option<String>,
+        position_ms: Option<u64>,
+        responsible: Option<String>,
+        due: Option<Timestamp>,
+    }
+
+    /// Opens a finding on either evidence or a case.
+    CreateFinding {
+        evidence: Option<EvidenceId>,
+        case: Option<String>,
+        rule: Rule,
+        /// 1 to 512 bytes.
+        text: String,
+        position_ms: Option<u64>,
+        /// Defaults to the first active officer concerned, else to the custodian of the case.
+        responsible: Option<String>,
+        /// Defaults to the policy's period.
+        due: Option<Timestamp>,
+    }
+
+    ReplyToFinding {
+        finding: String,
+        /// 1 to 512 bytes.
+        text: String,
+    }
+
+    CloseFinding {
+        finding: String,
+        reason: String,
+    }
+
+    /// Records a bulk export of metadata (rule R25).
+    ExportRecords {
+        filter: StatisticsFilter,
+        /// 1 to 512 bytes.
+        purpose: String,
     }
 
     /// Records an attempt to set a policy that could not be parsed.

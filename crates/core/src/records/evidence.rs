@@ -15,6 +15,8 @@ pub struct EvidenceMetadata {
     /// `None` if the evidence is unassigned.
     pub case: Option<String>,
     pub stage: Option<Stage>,
+    /// The volume of routine records without a case: `traffic/inspection/2026-03` (rule R30).
+    pub volume: Option<String>,
     pub classification: Classification,
     /// A lower classification that is not approved yet.
     pub requested_classification: Option<Classification>,

@@ -4,6 +4,7 @@
 //! The ledger validates values; these types accept any. Texts have one line unless noted otherwise.
 
 mod case;
+mod case_file;
 mod command;
 mod disposition;
 mod evidence;
@@ -13,8 +14,12 @@ mod policy;
 mod query;
 mod record;
 mod register;
+mod supervision;
 
 pub use case::{Case, CaseState, CaseType, Party};
+pub use case_file::{
+    CaseFilePolicy, DocumentPolicy, LegalOpinion, LegalReview, MissingItem, Requirement,
+};
 pub use command::*;
 pub use disposition::{Disposition, DispositionState, ExcludedEvidence};
 pub use evidence::{DestructionRecord, EvidenceMetadata, MediaCopy, Note, Relation, RelationKind};
@@ -25,7 +30,12 @@ pub use policy::{
 };
 pub use query::{
     CaseName, CaseReport, ClockQuery, ClockState, EvidenceName, HistoryPage, ListPage, RecordList,
-    RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, StageReport,
+    RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, SampleName,
+    StageReport,
 };
 pub use record::{Attribution, Record, RecordKind, Revision};
 pub use register::{Classification, OrgUnit, Person, Recorder, Station};
+pub use supervision::{
+    AssessmentWeight, Review, ReviewFinding, ReviewTag, Sample, SampleDesign, SampleGroup,
+    SampleItem, SampleItemState, SampleReport, SampleWeight, SupervisionPolicy,
+};

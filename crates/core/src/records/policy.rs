@@ -1,6 +1,6 @@
 use serde::Serialize;
 
-use super::{CaseType, Classification, HoldReason};
+use super::{CaseFilePolicy, CaseType, Classification, HoldReason, SupervisionPolicy};
 use crate::{EvidenceKind, Stage, named::named_enum};
 
 named_enum!(
@@ -68,6 +68,8 @@ pub struct RecordsPolicy {
     pub recorder_silent_days: u32,
     /// Holds for these reasons can be released only with the approval of a second person.
     pub dual_approval_reasons: Vec<HoldReason>,
+    pub case_files: CaseFilePolicy,
+    pub supervision: SupervisionPolicy,
 }
 
 impl RecordsPolicy {
@@ -110,6 +112,8 @@ impl RecordsPolicy {
                 HoldReason::MassIncident,
                 HoldReason::Litigation,
             ],
+            case_files: CaseFilePolicy::standard(),
+            supervision: SupervisionPolicy::standard(),
         }
     }
 

@@ -1,6 +1,6 @@
 use serde::Serialize;
 
-use super::{Attribution, DestructionRecord, RecordKind, Revision};
+use super::{Attribution, DestructionRecord, MissingItem, RecordKind, Revision, SampleReport};
 use crate::{EvidenceId, Rejection, RejectionCode, Rule, Stage, Timestamp, named::named_enum};
 
 named_enum!(
@@ -26,6 +26,12 @@ named_enum!(
         RecordersSilent = "recorders-silent",
         /// Evidence whose retention period is over, oldest first.
         RetentionExpired = "retention-expired",
+        /// Findings that are not closed, earliest deadline first (rule R16).
+        FindingsOpen = "findings-open",
+        /// All findings, newest first.
+        FindingsNewest = "findings-newest",
+        /// All samples, newest first.
+        SamplesNewest = "samples-newest",
     }
 );
 
@@ -41,6 +47,7 @@ pub enum RecordsQuery {
     Case(CaseName),
     Clock(ClockQuery),
     DestructionRecord(EvidenceName),
+    Sample(SampleName),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -86,6 +93,11 @@ pub struct CaseName {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SampleName {
+    pub sample: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClockQuery {
     /// Number of unconfirmed steps to return; 0 returns only their sum.
     pub limit: u32,
@@ -99,6 +111,7 @@ pub enum RecordsResponse {
     Case(CaseReport),
     Clock(ClockState),
     DestructionRecord(DestructionRecord),
+    Sample(Box<SampleReport>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -143,6 +156,8 @@ pub struct CaseReport {
     pub stages: Vec<StageReport>,
     /// One line for each missing item, starting with the rule; empty if the case is complete.
     pub missing: Vec<String>,
+    /// The same as data.
+    pub missing_items: Vec<MissingItem>,
     /// The case has more evidence than was counted.
     pub truncated: bool,
 }

@@ -2,7 +2,7 @@ use serde::Serialize;
 
 use super::{
     Case, Disposition, EvidenceMetadata, Grant, Hold, MediaCopy, Note, OrgUnit, Person, Recorder,
-    RecordsPolicy, Relation, Station,
+    RecordsPolicy, Relation, Review, ReviewFinding, Sample, Station,
 };
 use crate::{LogIndex, Role, Timestamp, named::named_enum};
 
@@ -37,6 +37,9 @@ records!(
     Grant(Grant) = "grant",
     Disposition(Disposition) = "disposition",
     Policy(RecordsPolicy) = "policy",
+    Sample(Sample) = "sample",
+    Review(Review) = "review",
+    Finding(ReviewFinding) = "finding",
 );
 
 impl Record {
@@ -56,6 +59,9 @@ impl Record {
             Self::Hold(it) => &it.id,
             Self::Grant(it) => &it.id,
             Self::Disposition(it) => &it.id,
+            Self::Sample(it) => &it.id,
+            Self::Review(it) => &it.id,
+            Self::Finding(it) => &it.id,
             Self::Policy(_) => RecordsPolicy::ID,
         }
     }

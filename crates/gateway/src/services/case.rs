@@ -4,8 +4,9 @@ use custos_wire::ProtoField;
 use custos_wire::v1::{
     ArchiveCaseRequest, ArchiveCaseResponse, ChangeCaseStageRequest, ChangeCaseStageResponse,
     ClassifyCaseRequest, ClassifyCaseResponse, CloseCaseRequest, CloseCaseResponse,
-    CreateCaseRequest, CreateCaseResponse, GetCaseReportRequest, GetCaseReportResponse,
-    GetCaseRequest, GetCaseResponse, ListCasesRequest, ListCasesResponse, ReopenCaseRequest,
+    CreateCaseRequest, CreateCaseResponse, CreateLegalReviewRequest, CreateLegalReviewResponse,
+    GetCaseReportRequest, GetCaseReportResponse, GetCaseRequest, GetCaseResponse, ListCasesRequest,
+    ListCasesResponse, MarkCaseMajorRequest, MarkCaseMajorResponse, ReopenCaseRequest,
     ReopenCaseResponse, UpdateCaseRequest, UpdateCaseResponse, WatchCasesRequest,
     WatchCasesResponse, case_service_server::CaseService,
 };
@@ -66,6 +67,20 @@ impl CaseService for Api {
         &self,
         request: Request<ClassifyCaseRequest>,
     ) -> Reply<ClassifyCaseResponse> {
+        self.execute(request).await
+    }
+
+    async fn mark_case_major(
+        &self,
+        request: Request<MarkCaseMajorRequest>,
+    ) -> Reply<MarkCaseMajorResponse> {
+        self.execute(request).await
+    }
+
+    async fn create_legal_review(
+        &self,
+        request: Request<CreateLegalReviewRequest>,
+    ) -> Reply<CreateLegalReviewResponse> {
         self.execute(request).await
     }
 

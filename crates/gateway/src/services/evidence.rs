@@ -9,15 +9,15 @@ use custos_remote::actor_of;
 use custos_wire::{
     FieldError, PartialUpdate, ProtoField, WireError,
     v1::{
-        AssignEvidenceRequest, AssignEvidenceResponse, CheckRecordingRequest,
-        CheckRecordingResponse, ClassifyEvidenceRequest, ClassifyEvidenceResponse,
-        CreateMediaCopyRequest, CreateMediaCopyResponse, CreateNoteRequest, CreateNoteResponse,
-        CreateRelationRequest, CreateRelationResponse, GetEvidenceRequest, GetEvidenceResponse,
-        ListEvidenceRequest, ListEvidenceResponse, ListMediaCopiesRequest, ListMediaCopiesResponse,
-        ListNotesRequest, ListNotesResponse, ListRelationsRequest, ListRelationsResponse,
-        RecordingReport, SearchEvidenceRequest, SearchEvidenceResponse, UpdateEvidenceRequest,
-        UpdateEvidenceResponse, WatchEvidenceRequest, WatchEvidenceResponse,
-        evidence_service_server::EvidenceService,
+        AssignEvidenceRequest, AssignEvidenceResponse, AssignVolumeRequest, AssignVolumeResponse,
+        CheckRecordingRequest, CheckRecordingResponse, ClassifyEvidenceRequest,
+        ClassifyEvidenceResponse, CreateMediaCopyRequest, CreateMediaCopyResponse,
+        CreateNoteRequest, CreateNoteResponse, CreateRelationRequest, CreateRelationResponse,
+        GetEvidenceRequest, GetEvidenceResponse, ListEvidenceRequest, ListEvidenceResponse,
+        ListMediaCopiesRequest, ListMediaCopiesResponse, ListNotesRequest, ListNotesResponse,
+        ListRelationsRequest, ListRelationsResponse, RecordingReport, SearchEvidenceRequest,
+        SearchEvidenceResponse, UpdateEvidenceRequest, UpdateEvidenceResponse,
+        WatchEvidenceRequest, WatchEvidenceResponse, evidence_service_server::EvidenceService,
     },
 };
 use futures::{StreamExt, TryStreamExt, stream};
@@ -158,6 +158,13 @@ impl EvidenceService for Api {
         &self,
         request: Request<AssignEvidenceRequest>,
     ) -> Reply<AssignEvidenceResponse> {
+        self.execute(request).await
+    }
+
+    async fn assign_volume(
+        &self,
+        request: Request<AssignVolumeRequest>,
+    ) -> Reply<AssignVolumeResponse> {
         self.execute(request).await
     }
 

@@ -9,6 +9,8 @@ mod grant;
 mod link;
 mod playback;
 mod retention;
+mod review;
+mod statistics;
 mod upload;
 
 use std::{
@@ -38,6 +40,8 @@ use custos_wire::{
         evidence_service_server::EvidenceServiceServer, grant_service_server::GrantServiceServer,
         link_service_server::LinkServiceServer, playback_service_server::PlaybackServiceServer,
         retention_service_server::RetentionServiceServer,
+        review_service_server::ReviewServiceServer,
+        statistics_service_server::StatisticsServiceServer,
         upload_service_server::UploadServiceServer,
     },
 };
@@ -85,6 +89,8 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         LinkServiceServer,
         PlaybackServiceServer,
         RetentionServiceServer,
+        ReviewServiceServer,
+        StatisticsServiceServer,
         UploadServiceServer,
     );
     (router, names)

@@ -12,7 +12,8 @@ stored_enum!(CustodyAction => {
     CopyRegistered, HoldPlaced, HoldReleaseRequested, HoldReleased, GrantRequested, GrantApproved,
     GrantDenied, GrantRevoked, Copied, TakenOut, DispositionProposed, DispositionApproved,
     DispositionCancelled, DispositionExecuted, Destroyed, WatchOpened, SignedIn, SignedOut,
-    LinkCreated, LinkRevoked,
+    LinkCreated, LinkRevoked, LegalReviewRecorded, SampleOrdered, SampleDrawn, Reviewed,
+    FindingOpened, FindingAnswered, FindingEscalated, FindingClosed, RecordsExported,
 });
 
 stored_enum!(ParameterKey => {
@@ -24,6 +25,7 @@ stored_enum!(ParameterKey => {
     MissingShards, Range, Disk, Name, Weight, Node, PreviousNode, Endpoint, Zone, Rack, Host,
     FailureDomain, KeyId, Member, RemovedMember, Source, Chunk, Slot, Time, PreviousTime,
     ComplianceTime, Approvals, Caller, PreviousDisk, BytesPerSecond, DelaySeconds, Link, Recipient,
+    Volume, Major, Opinion, Tag, Since, Selector, Missing,
 });
 
 impl ProtoField<proto::Parameter> for (ParameterKey, String) {

@@ -1,6 +1,6 @@
 //! Queries, as processes of the cluster send them to each other.
 
-use custos_core::{DiskId, ShardKey, search::Search};
+use custos_core::{DiskId, ShardKey, search::Search, statistics::ListCounted};
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
@@ -21,6 +21,7 @@ proto_message!(ListEntries => EntryListing { from, limit, evidence_id, record })
 proto_message!(ListDamage => DamageListing { after, limit });
 proto_message!(ListChanges => ChangeListing { feed, position });
 proto_message!(Search => internal::Search { oldest_first, after, limit } required { filter });
+proto_message!(ListCounted => internal::CountedListing { figure, after, limit } required { filter });
 
 impl ProtoField<String> for Position {
     fn to_proto(&self) -> String {
@@ -83,6 +84,8 @@ impl ProtoField<LedgerQuery> for Query {
             Self::Permissions(it) => Sent::Permissions(it.to_proto()),
             Self::Changes(it) => Sent::Changes(it.to_proto()),
             Self::Search(it) => Sent::Search(it.to_proto()),
+            Self::Statistics(it) => Sent::Statistics(it.to_proto()),
+            Self::Counted(it) => Sent::Counted(it.to_proto()),
             Self::Records(it) => Sent::Records(RecordsQuery { query: Some(it.to_proto()) }),
             Self::By { reader, query } => Sent::By(Box::new(LedgerQueryBy {
                 reader: Some(reader.to_proto()),
@@ -114,6 +117,8 @@ impl ProtoField<LedgerQuery> for Query {
             Sent::Permissions(it) => Self::Permissions(field("permissions", it)?),
             Sent::Changes(it) => Self::Changes(field("changes", it)?),
             Sent::Search(it) => Self::Search(field("search", it)?),
+            Sent::Statistics(it) => Self::Statistics(field("statistics", it)?),
+            Sent::Counted(it) => Self::Counted(field("counted", it)?),
             Sent::Records(it) => Self::Records(required("query", it.query)?),
             Sent::By(it) => {
                 // A nested `By` would let the sender choose between two readers.

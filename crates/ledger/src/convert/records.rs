@@ -15,7 +15,8 @@ proto_oneof!(RecordsCommand => proto::records_command::Command {
     AssignEvidence, CreateNote, UpdateEvidence, CreateRelation, ClassifyEvidence, ExtendRetention,
     CreateMediaCopy, CreateHold, ReleaseHold, CreateGrant, ApproveGrant, DenyGrant, RevokeGrant,
     CreateDisposition, ApproveDisposition, CancelDisposition, ExecuteDisposition,
-    CompleteDestruction, ReportInvalidPolicy,
+    CompleteDestruction, ReportInvalidPolicy, MarkCaseMajor, CreateLegalReview, AssignVolume,
+    CreateSample, CreateReview, CreateFinding, ReplyToFinding, CloseFinding, ExportRecords,
 });
 
 proto_message!(RecordName => internal::RecordName { kind, id });
@@ -24,8 +25,8 @@ proto_message!(ListPage => internal::ListPage { list, kind, org_unit, prefix, af
 proto_message!(ClockQuery => internal::ClockQuery { limit });
 proto_message!(RecordPage => internal::RecordPage { items, next });
 proto_oneof!(RecordsQuery => internal::records_query::Query {
-    Record, History, List, RetentionStatus, Case, Clock, DestructionRecord,
+    Record, History, List, RetentionStatus, Case, Clock, DestructionRecord, Sample,
 });
 proto_oneof!(RecordsResponse => internal::records_response::Response {
-    Records, RetentionStatus, Case, Clock, DestructionRecord,
+    Records, RetentionStatus, Case, Clock, DestructionRecord, Sample,
 });

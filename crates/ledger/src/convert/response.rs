@@ -4,6 +4,7 @@ use custos_core::{
     ClusterMap, DeletionAuthorization, InclusionProof, ManifestRoot,
     feed::{Change, ChangeBatch},
     search::SearchPage,
+    statistics::CountedPage,
 };
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
@@ -27,6 +28,7 @@ proto_message!(DamagePage => internal::DamagePage { items, total, more });
 proto_message!(ChangeBatch => internal::ChangeBatch { reset, changes, position, current });
 proto_message!(Change => internal::Change { kind, log_index, id, evidence, case });
 proto_message!(SearchPage => internal::SearchPage { results, next, total_size, log_size });
+proto_message!(CountedPage => internal::CountedPage { records, next });
 proto_message!(InclusionProof => internal::InclusionProof {
     index, leaf, path,
 } required { checkpoint });
@@ -87,6 +89,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             }),
             Self::Changes(it) => Sent::Changes(it.to_proto()),
             Self::Search(it) => Sent::Search(it.to_proto()),
+            Self::Statistics(it) => Sent::Statistics(it.to_proto()),
+            Self::Counted(it) => Sent::Counted(it.to_proto()),
             Self::Records(it) => {
                 Sent::Records(internal::RecordsResponse { response: Some(it.to_proto()) })
             }
@@ -120,6 +124,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),
             Sent::Changes(it) => Self::Changes(field("changes", it)?),
             Sent::Search(it) => Self::Search(field("search", it)?),
+            Sent::Statistics(it) => Self::Statistics(field("statistics", it)?),
+            Sent::Counted(it) => Self::Counted(field("counted", it)?),
             Sent::Records(it) => Self::Records(required("response", it.response)?),
         })
     }

@@ -1,5 +1,6 @@
 use custos_core::{
-    Blake3Hash, CustodyAction, EvidenceId, LogIndex, Sha256Hash, Timestamp, records::RecordsPolicy,
+    Blake3Hash, CustodyAction, EvidenceId, LogIndex, Sha256Hash, Timestamp,
+    records::{RecordsPolicy, SampleDesign},
 };
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
@@ -47,6 +48,10 @@ pub enum Subject {
     },
     /// For [`CustodyAction::Sealed`].
     Sealed(SealedSubject),
+    /// For [`CustodyAction::SampleOrdered`].
+    SampleOrdered(SampleDesign),
+    /// For [`CustodyAction::SampleDrawn`]: at least one item.
+    SampleDrawn(Vec<EvidenceId>),
 }
 
 /// Public content of the entry that seals evidence.
@@ -64,35 +69,59 @@ pub struct SealedSubject {
     pub descriptor_digest: [u8; 32],
     /// The evidence must not be destroyed before this time.
     pub retain_until: Timestamp,
+    /// For video and audio that has a unit.
+    pub sampling: Option<SamplingUnit>,
 }
 
+/// What decides the chance of evidence to be drawn. It is fixed before any seed exists.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SamplingUnit {
+    /// Its unit and the units above it.
+    pub org_units: Vec<String>,
+    /// Index of the entry that first registered its first officer; 0 if there is none.
+    pub officer: u64,
+    /// 1 to 10.
+    pub weight: u32,
+}
+
+impl SamplingUnit {
+    /// Reads a stored leaf. This is faster than decoding all of it.
+    pub(crate) fn in_leaf(bytes: &[u8]) -> Option<(EvidenceId, Self)> {
+        let leaf = proto::CustodyLeaf::decode(bytes).expect("a stored entry decodes");
+        let unit = Self::from_proto(leaf.sealed?.sampling?).ok()?;
+        Some((EvidenceId::from_slice(&leaf.evidence_id?)?, unit))
+    }
+}
+
+proto_message!(SamplingUnit => proto::SamplingUnit { org_units, officer, weight });
 proto_message!(SealedSubject => proto::SealedSubject {
-    size, blake3, sha256, descriptor_digest,
+    size, blake3, sha256, descriptor_digest, sampling,
 } renamed { retain_until as retain_until_ms });
 
 impl CustodyLeaf {
     /// Encodes the leaf canonically. [`leaf_hash`](crate::merkle::leaf_hash) hashes these bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        let (genesis, sealed) = match &self.subject {
-            Subject::None => (None, None),
-            Subject::Genesis { origin, policy } => {
-                let policy = Some(policy.to_proto());
-                (Some(proto::GenesisSubject { origin: origin.clone(), policy }), None)
-            }
-            Subject::Sealed(subject) => (None, Some(subject.to_proto())),
-        };
-        let stored = proto::CustodyLeaf {
+        let mut stored = proto::CustodyLeaf {
             version: VERSION,
             index: self.index.0,
             time_ms: self.time.to_proto(),
             action: proto::CustodyAction::from(self.action).into(),
             evidence_id: self.evidence_id.to_proto(),
-            genesis,
-            sealed,
             record: self.record.clone(),
             private_commitment: self.private_commitment.to_proto(),
+            ..proto::CustodyLeaf::default()
         };
+        match &self.subject {
+            Subject::None => {}
+            Subject::Genesis { origin, policy } => {
+                let policy = Some(policy.to_proto());
+                stored.genesis = Some(proto::GenesisSubject { origin: origin.clone(), policy });
+            }
+            Subject::Sealed(subject) => stored.sealed = Some(subject.to_proto()),
+            Subject::SampleOrdered(design) => stored.sample_design = Some(design.to_proto()),
+            Subject::SampleDrawn(ids) => stored.drawn = ids.to_proto(),
+        }
         stored.encode_to_vec()
     }
 
@@ -115,19 +144,25 @@ impl CustodyLeaf {
 }
 
 fn leaf_of(stored: proto::CustodyLeaf) -> Result<CustodyLeaf, FieldError> {
+    use CustodyAction as A;
     let action: Result<CustodyAction, FieldError> = stored.action().try_into();
     let action = action.map_err(|error| error.in_field("action"))?;
-    let subject = match (action, stored.genesis, stored.sealed) {
-        (CustodyAction::Genesis, Some(genesis), None) => {
+    let drawn = Some(stored.drawn).filter(|it| !it.is_empty());
+    let subject = match (action, stored.genesis, stored.sealed, stored.sample_design, drawn) {
+        (A::Genesis, Some(genesis), None, None, None) => {
             Subject::Genesis { origin: genesis.origin, policy: required("policy", genesis.policy)? }
         }
-        (CustodyAction::Sealed, None, Some(sealed)) => Subject::Sealed(field("sealed", sealed)?),
-        (CustodyAction::Genesis | CustodyAction::Sealed, _, _)
-        | (_, Some(_), _)
-        | (_, _, Some(_)) => {
-            return Err(FieldError::new("does not match the action").in_field("subject"));
+        (A::Sealed, None, Some(sealed), None, None) => Subject::Sealed(field("sealed", sealed)?),
+        (A::SampleOrdered, None, None, Some(design), None) => {
+            Subject::SampleOrdered(field("sample_design", design)?)
         }
-        (_, None, None) => Subject::None,
+        (A::SampleDrawn, None, None, None, Some(ids)) => Subject::SampleDrawn(field("drawn", ids)?),
+        (action, None, None, None, None)
+            if !matches!(action, A::Genesis | A::Sealed | A::SampleOrdered | A::SampleDrawn) =>
+        {
+            Subject::None
+        }
+        _ => return Err(FieldError::new("does not match the action").in_field("subject")),
     };
     Ok(CustodyLeaf {
         index: field("index", stored.index)?,

@@ -60,6 +60,12 @@ pub(crate) fn checkpoint(kv: &impl KvRead) -> Checkpoint {
     }
 }
 
+/// Returns the public part of an existing entry.
+pub(crate) fn leaf_at(kv: &impl KvRead, index: LogIndex) -> CustodyLeaf {
+    let bytes = custody_log::leaf(kv, index).expect("the log has no gaps");
+    CustodyLeaf::decode(&bytes).expect("a stored entry decodes")
+}
+
 /// Returns an entry with its decoded private part.
 pub(crate) fn entry_at(kv: &impl KvRead, index: LogIndex) -> Option<CustodyEntry> {
     let bytes = custody_log::leaf(kv, index)?;

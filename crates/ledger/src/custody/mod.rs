@@ -6,5 +6,5 @@ mod leaf;
 mod log;
 
 pub(crate) use entry::{NewEntry, actor_name};
-pub use leaf::{CustodyLeaf, SealedSubject, Subject};
-pub(crate) use log::{append, checkpoint, consistency, enter, entry_at, inclusion};
+pub use leaf::{CustodyLeaf, SamplingUnit, SealedSubject, Subject};
+pub(crate) use log::{append, checkpoint, consistency, enter, entry_at, inclusion, leaf_at};

@@ -3,8 +3,9 @@
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Stage,
     records::{
-        ArchiveCase, Case, CaseState, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase, Party,
-        Record, ReopenCase, UpdateCase,
+        ArchiveCase, Case, CaseState, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase,
+        CreateLegalReview, LegalOpinion, LegalReview, MarkCaseMajor, MissingItem, Party, Record,
+        ReopenCase, Requirement, UpdateCase,
     },
 };
 
@@ -19,6 +20,7 @@ use super::{
         CommandContext, agency_of, check_active_unit, check_not_archived, find_case, find_person,
         is_within, known_case,
     },
+    findings,
     permissions::Permission,
     registers,
 };
@@ -30,6 +32,8 @@ const OFFICERS_MAX: usize = 32;
 const PARTIES_MAX: usize = 64;
 /// Certified officers that a case needs to leave its first stage (rule R7).
 const OFFICERS_MIN: usize = 2;
+/// Missing items that a rejection names.
+const NAMED_MAX: usize = 6;
 
 pub(super) fn create(
     kv: &mut impl Kv,
@@ -68,6 +72,9 @@ pub(super) fn create(
         closed_at: None,
         archive_due: None,
         archived_at: None,
+        major: None,
+        legal_review: None,
+        archived_without: Vec::new(),
         reason: None,
     };
     let parameters = Parameters::default()
@@ -188,6 +195,12 @@ pub(super) fn change_stage(
     if from.is_none_or(|from| from == 0) {
         check_certified(kv, "officers", &case)?;
     }
+    if case.stage <= Stage::Review && stage > Stage::Review {
+        check_legal_review(context, &case, "stage")?;
+    }
+    if stage < Stage::Review {
+        forget_lawful_opinion(&mut case);
+    }
     let parameters = Parameters::default()
         .with(ParameterKey::PreviousStage, case.stage)
         .with(ParameterKey::Stage, stage)
@@ -206,6 +219,13 @@ pub(super) fn close(
     check_state(&case, &[CaseState::Open])?;
     check_reason(&request.reason)?;
     check_certified(kv, "officers", &case)?;
+    // A case can be dropped before its decision. One that is marked as major after it is incomplete.
+    if case.stage <= Stage::Review
+        && case_report::lacks_legal_review(&context.policy, &case)
+        && case_report::has_decision(kv, &case)
+    {
+        check_legal_review(context, &case, "case")?;
+    }
     let due = context.now.plus_days(context.policy.archive_days);
     case.stage = Stage::Archiving;
     case.state = CaseState::Closed;
@@ -227,22 +247,30 @@ pub(super) fn archive(
     let mut case = permitted(kv, context, Permission::Archive, &request.case)?;
     check_state(&case, &[CaseState::Closed])?;
     check_optional("override_reason", override_reason, REASON_BYTES_MAX)?;
-    let missing = case_report::missing_of(kv, &context.policy, &case);
-    if let (Some(rule), None) = (missing.iter().map(|(rule, _)| *rule).min(), override_reason) {
-        let missing: Vec<_> =
-            missing.iter().map(|(rule, stage)| case_report::text(*rule, *stage)).collect();
-        let reason = format!("is required, because {}", missing.join("; "));
+    let report = case_report::report(kv, &context.policy, &case);
+    let missing = report.missing_items;
+    if let (Some(rule), None) = (missing.iter().map(MissingItem::rule).min(), override_reason) {
+        let more =
+            report.missing.len().checked_sub(NAMED_MAX + 1).map(|it| format!("{} more", it + 1));
+        let named: Vec<_> = report.missing.into_iter().take(NAMED_MAX).chain(more).collect();
+        let reason = format!("is required, because the case is incomplete: {}", named.join("; "));
         return reject(RejectionCode::CaseIncomplete, rule, "override_reason", reason);
     }
-    let stages = |by| missing.iter().filter(move |(rule, _)| *rule == by).map(|(_, stage)| *stage);
+    let stages = |rule| missing.iter().filter(move |it| it.rule() == rule).map(|it| it.stage);
+    let others = missing.iter().filter(|it| it.requirement > Requirement::AudioVisual);
+    let others = others.map(|it| {
+        [&[format!("{}/{}", it.stage, it.requirement)], &it.names[..]].concat().join("/")
+    });
     let overdue = case.archive_due.filter(|due| *due < context.now);
     let parameters = Parameters::default()
         .with_all(ParameterKey::OverdueSince, overdue)
         .with_all(ParameterKey::MissingStage, stages(Rule::R1))
         .with_all(ParameterKey::MissingAudioVisual, stages(Rule::R9))
+        .with_all(ParameterKey::Missing, others)
         .with_all(ParameterKey::Reason, override_reason);
     case.state = CaseState::Archived;
     case.archived_at = Some(context.now);
+    case.archived_without = missing;
     case.reason.clone_from(&request.override_reason);
     context.save(kv, CustodyAction::CaseArchived, parameters, Record::Case(case))
 }
@@ -260,8 +288,13 @@ pub(super) fn reopen(
         return reject(RejectionCode::StageNotAllowed, Rule::R1, "stage", reason);
     }
     context.check_stage(case.case_type, request.stage)?;
+    match request.stage > Stage::Review {
+        true => check_legal_review(context, &case, "stage")?,
+        false => forget_lawful_opinion(&mut case),
+    }
     case.stage = request.stage;
     case.state = CaseState::Open;
+    case.archived_without.clear();
     case.archive_due = None;
     case.reason = Some(request.reason.clone());
     let parameters = Parameters::default()
@@ -286,6 +319,74 @@ pub(super) fn classify(
     let parameters = classify::classify(kv, context, classified, to, org_unit, &request.reason)?;
     case.reason = Some(request.reason.clone());
     context.save(kv, CustodyAction::Classified, parameters, Record::Case(case))
+}
+
+pub(super) fn mark_major(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    request: &MarkCaseMajor,
+) -> Result<Outcome, Rejection> {
+    let is_reviewer = context.principal.check(kv, Permission::LegalReview, None).is_ok();
+    let permission = if is_reviewer { Permission::LegalReview } else { Permission::RunCase };
+    let mut case = permitted(kv, context, permission, &request.case)?;
+    check_not_archived(&case, "case")?;
+    check_reason(&request.reason)?;
+    if case.major.is_some() {
+        return reject(RejectionCode::NoChange, Rule::R28, "case", "is already marked as major");
+    }
+    case.major = Some(context.attribution(&request.reason));
+    case.reason = Some(request.reason.clone());
+    let parameters = Parameters::default()
+        .with(ParameterKey::Major, true)
+        .with(ParameterKey::Reason, &request.reason);
+    context.save(kv, CustodyAction::CaseChanged, parameters, Record::Case(case))
+}
+
+pub(super) fn create_legal_review(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    request: &CreateLegalReview,
+) -> Result<Outcome, Rejection> {
+    let mut case = permitted(kv, context, Permission::LegalReview, &request.case)?;
+    check_state(&case, &[CaseState::Open])?;
+    check_reason(&request.reason)?;
+    if findings::is_among(kv, &context.principal, &case.officers) {
+        let reason = format!("{} is an officer of the case", context.principal.name());
+        return reject(RejectionCode::SelfApproval, Rule::R28, "actor", reason);
+    }
+    if case.stage != Stage::Review {
+        let reason =
+            format!("is at {}; a legal review is recorded at the stage review", case.stage);
+        return reject(RejectionCode::InvalidState, Rule::R28, "case", reason);
+    }
+    let by = context.attribution(&request.reason);
+    case.legal_review = Some(LegalReview { opinion: request.opinion, by });
+    case.reason = Some(request.reason.clone());
+    let parameters = Parameters::default()
+        .with(ParameterKey::Opinion, request.opinion)
+        .with(ParameterKey::Reason, &request.reason);
+    context.save(kv, CustodyAction::LegalReviewRecorded, parameters, Record::Case(case))
+}
+
+fn check_legal_review(
+    context: &CommandContext<'_>,
+    case: &Case,
+    field: &str,
+) -> Result<(), Rejection> {
+    let has_stage = context.policy.stages_of(case.case_type).contains(&Stage::Review);
+    if !has_stage || !case_report::lacks_legal_review(&context.policy, case) {
+        return Ok(());
+    }
+    let reason = match &case.legal_review {
+        Some(review) => format!("{} has found the decision unlawful", review.by.actor),
+        None => "the decision is major and has no legal review".to_owned(),
+    };
+    reject(RejectionCode::CaseIncomplete, Rule::R28, field, reason)
+}
+
+/// A new decision needs a new review. An adverse opinion stays until a later review replaces it.
+fn forget_lawful_opinion(case: &mut Case) {
+    case.legal_review.take_if(|it| it.opinion == LegalOpinion::Lawful);
 }
 
 fn check_state(case: &Case, allowed: &[CaseState]) -> Result<(), Rejection> {

@@ -8,14 +8,14 @@ use custos_core::{
     records::{
         Attribution, Case, CaseState, CaseType, Classification, Disposition, EvidenceMetadata,
         Grant, Hold, OrgUnit, Person, Record, RecordKind, RecordName, Recorder, RecordsPolicy,
-        Revision, Station,
+        ReviewFinding, Revision, Sample, Station,
     },
 };
 use sha2::{Digest, Sha256};
 
 use super::{checks::reject, policy, principal::Principal};
 use crate::{
-    Command, Envelope, Kv, KvRead, Outcome,
+    Command, Envelope, Kv, KvRead, Outcome, Subject,
     custody::{self, NewEntry},
     stored::{
         clock::Clock,
@@ -144,12 +144,32 @@ impl<'a> CommandContext<'a> {
         parameters: Parameters,
         part: u32,
     ) -> LogIndex {
+        let envelope = self.envelope_of(part);
+        let entry = NewEntry::new(&envelope, self.now, action, parameters);
+        custody::enter(kv, &NewEntry { evidence_id, record, ..entry })
+    }
+
+    /// Appends an entry with further public content.
+    pub(super) fn publish(
+        &self,
+        kv: &mut impl Kv,
+        action: CustodyAction,
+        record: RecordName,
+        parameters: Parameters,
+        subject: Subject,
+        part: u32,
+    ) -> LogIndex {
+        let envelope = self.envelope_of(part);
+        let entry = NewEntry::new(&envelope, self.now, action, parameters);
+        custody::append(kv, &NewEntry { record: Some(record), ..entry }, |_| subject)
+    }
+
+    fn envelope_of(&self, part: u32) -> Envelope {
         let mut envelope = self.envelope.clone();
         if part > 0 {
             envelope.entry_salt = salt_of(self.envelope, part);
         }
-        let entry = NewEntry::new(&envelope, self.now, action, parameters);
-        custody::enter(kv, &NewEntry { evidence_id, record, ..entry })
+        envelope
     }
 }
 
@@ -171,6 +191,7 @@ fn evidence_of(record: &Record) -> Option<EvidenceId> {
         Record::Note(it) => Some(it.evidence),
         Record::Relation(it) => Some(it.evidence),
         Record::MediaCopy(it) => Some(it.evidence),
+        Record::Review(it) => Some(it.evidence),
         Record::Hold(it) => it.target.evidence,
         Record::Grant(it) => only(&it.evidence),
         Record::Disposition(it) => only(&it.evidence),
@@ -226,10 +247,12 @@ finders!(
     find_hold: Hold => Hold,
     find_grant: Grant => Grant,
     find_disposition: Disposition => Disposition,
+    find_sample: Sample => Sample,
+    find_finding: Finding => ReviewFinding,
 );
 
 /// Rejects a command that names a nonexistent record.
-pub(super) fn known<T>(
+pub(crate) fn known<T>(
     found: Option<T>,
     rule: Rule,
     field: &str,
@@ -290,6 +313,7 @@ pub(crate) fn unassigned(record: &EvidenceRecord) -> EvidenceMetadata {
         org_unit: None,
         case: None,
         stage: None,
+        volume: None,
         classification: record.descriptor.classification.unwrap_or(Classification::Ordinary),
         requested_classification: None,
         classification_request: None,

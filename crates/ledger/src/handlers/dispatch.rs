@@ -2,7 +2,7 @@
 
 use custos_core::{
     CustodyAction, ErrorKind, EvidenceId, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    records::{RecordKind, RecordName, RecordsCommand, RecordsPolicy},
+    records::{ExportRecords, RecordKind, RecordName, RecordsCommand, RecordsPolicy},
 };
 
 use super::{
@@ -10,9 +10,9 @@ use super::{
     checks::{CASE_BYTES_MAX, REASON_BYTES_MAX, check_id, check_text},
     clock,
     context::{CommandContext, only},
-    dispositions, grants, holds, metadata,
+    dispositions, findings, grants, holds, metadata,
     permissions::Permission,
-    policy, registers,
+    policy, registers, reviews, samples,
 };
 use crate::{Kv, Outcome, stored::clock::Clock};
 
@@ -62,6 +62,15 @@ fn dispatch(
         RecordsCommand::CompleteDestruction(it) => {
             dispositions::complete_destruction(kv, context, &it.disposition, it.evidence)
         }
+        RecordsCommand::MarkCaseMajor(it) => cases::mark_major(kv, context, it),
+        RecordsCommand::CreateLegalReview(it) => cases::create_legal_review(kv, context, it),
+        RecordsCommand::AssignVolume(it) => metadata::assign_volume(kv, context, it),
+        RecordsCommand::CreateSample(it) => samples::create(kv, context, it),
+        RecordsCommand::CreateReview(it) => reviews::create(kv, context, it),
+        RecordsCommand::CreateFinding(it) => findings::create(kv, context, it),
+        RecordsCommand::ReplyToFinding(it) => findings::reply(kv, context, &it.finding, &it.text),
+        RecordsCommand::CloseFinding(it) => findings::close(kv, context, &it.finding, &it.reason),
+        RecordsCommand::ExportRecords(it) => record_export(kv, context, it),
         RecordsCommand::ReportInvalidPolicy(it) => {
             context.principal.check(kv, Permission::Register, None)?;
             check_text(Rule::R26, "error", &it.error, REASON_BYTES_MAX)?;
@@ -72,6 +81,27 @@ fn dispatch(
             Ok(Outcome::RecordsChanged { log_index, record: None })
         }
     }
+}
+
+fn record_export(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    ExportRecords { filter, purpose }: &ExportRecords,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Export, None)?;
+    context.principal.check_filter(kv, filter)?;
+    check_text(Rule::R25, "purpose", purpose, REASON_BYTES_MAX)?;
+    let selectors = filter.selectors.iter().flat_map(|selector| {
+        selector.values.iter().map(|value| format!("{}={value}", selector.dimension))
+    });
+    let parameters = Parameters::default()
+        .with(ParameterKey::Since, filter.period.since)
+        .with(ParameterKey::Until, filter.period.until)
+        .with_all(ParameterKey::Selector, selectors)
+        .with(ParameterKey::Clearance, context.principal.clearance())
+        .with(ParameterKey::Purpose, purpose);
+    let log_index = context.enter(kv, CustodyAction::RecordsExported, None, None, parameters, 0);
+    Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 
 /// Executes a command. If it expects another revision than the current one, it is rejected for that
@@ -100,7 +130,9 @@ pub(super) fn execute(
 pub(super) fn attempted(
     command: &RecordsCommand,
 ) -> (&'static str, Option<EvidenceId>, Option<RecordName>) {
-    use RecordKind::{Case, Disposition, Grant, Hold, OrgUnit, Person, Policy, Recorder, Station};
+    use RecordKind::{
+        Case, Disposition, Finding, Grant, Hold, OrgUnit, Person, Policy, Recorder, Station,
+    };
 
     let (name, evidence, record): (_, _, Option<(RecordKind, &str)>) = match command {
         RecordsCommand::UpdateOrgUnit(it) => {
@@ -156,6 +188,21 @@ pub(super) fn attempted(
         RecordsCommand::CompleteDestruction(it) => {
             ("complete_destruction", Some(it.evidence), Some((Disposition, &it.disposition)))
         }
+        RecordsCommand::MarkCaseMajor(it) => ("mark_case_major", None, Some((Case, &it.case))),
+        RecordsCommand::CreateLegalReview(it) => {
+            ("create_legal_review", None, Some((Case, &it.case)))
+        }
+        RecordsCommand::AssignVolume(it) => ("assign_volume", Some(it.evidence), None),
+        RecordsCommand::CreateSample(_) => ("create_sample", None, None),
+        RecordsCommand::CreateReview(it) => ("create_review", Some(it.evidence), None),
+        RecordsCommand::CreateFinding(it) => {
+            ("create_finding", it.evidence, it.case.as_deref().map(|case| (Case, case)))
+        }
+        RecordsCommand::ReplyToFinding(it) => {
+            ("reply_to_finding", None, Some((Finding, &it.finding)))
+        }
+        RecordsCommand::CloseFinding(it) => ("close_finding", None, Some((Finding, &it.finding))),
+        RecordsCommand::ExportRecords(_) => ("export_records", None, None),
         RecordsCommand::ReportInvalidPolicy(_) => ("report_invalid_policy", None, None),
     };
     // An invalid ID must not become part of a key.

@@ -297,7 +297,7 @@ pub(super) fn complete_destruction(
     Ok(context.save_entered(kv, Record::Disposition(it), log_index))
 }
 
-/// Deletes the data key, the metadata, notes and relations of evidence, and its index entries.
+/// Deletes the data key, the metadata, notes, relations and reviews of evidence, and its index entries.
 fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &EvidenceMetadata) {
     let id = record.evidence_id;
     data_key::delete(kv, id);
@@ -314,7 +314,7 @@ fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &Evidence
     }
     record_index::set_unassigned(kv, id, false);
     revisions::delete(kv, RecordKind::Evidence, &id.to_string());
-    for kind in [RecordKind::Note, RecordKind::Relation] {
+    for kind in [RecordKind::Note, RecordKind::Relation, RecordKind::Review] {
         for one in revisions::page(kv, kind, &format!("{id}/"), None, usize::MAX) {
             revisions::delete(kv, kind, one.record.id());
         }

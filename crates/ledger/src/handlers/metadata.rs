@@ -5,9 +5,9 @@ use custos_core::{
     CustodyAction, Descriptor, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection,
     RejectionCode, Rule,
     records::{
-        AssignEvidence, ClassifyEvidence, CreateMediaCopy, CreateNote, CreateRelation,
-        EvidenceMetadata, ExtendRetention, MediaCopy, Note, Record, RecordKind, RecordName,
-        Relation, UpdateEvidence,
+        AssignEvidence, AssignVolume, CaseType, ClassifyEvidence, CreateMediaCopy, CreateNote,
+        CreateRelation, EvidenceMetadata, ExtendRetention, MediaCopy, Note, Record, RecordKind,
+        RecordName, RecordsPolicy, Relation, UpdateEvidence,
     },
 };
 
@@ -104,7 +104,7 @@ pub(super) fn assign(
     }
     listing::add(kv, Listing::Case(&request.case), evidence);
     record_index::set_unassigned(kv, evidence, false);
-    metadata.stage = Some(request.stage);
+    (metadata.stage, metadata.volume) = (Some(request.stage), None);
     metadata.org_unit = Some(case.org_unit);
     metadata.reason.clone_from(&request.reason);
     let parameters = Parameters::default()
@@ -115,24 +115,77 @@ pub(super) fn assign(
     context.save(kv, CustodyAction::Assigned, parameters, Record::Evidence(metadata))
 }
 
+pub(super) fn assign_volume(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    request: &AssignVolume,
+) -> Result<Outcome, Rejection> {
+    let (record, mut metadata) = permitted(kv, context, Permission::Assign, request.evidence)?;
+    if let Some(case) = &metadata.case {
+        let reason = format!("is assigned to case {case}; a volume is for evidence without a case");
+        return reject(RejectionCode::InvalidState, Rule::R30, "evidence", reason);
+    }
+    let Some(org_unit) = metadata.org_unit.take().or(context.principal.org_unit.clone()) else {
+        let reason = "has no unit; a person of its unit must assign it";
+        return reject(RejectionCode::InvalidState, Rule::R30, "evidence", reason);
+    };
+    let volume = volume_of(&context.policy, &org_unit, request.routine, &record);
+    if metadata.volume.as_ref() == Some(&volume) {
+        return reject(
+            RejectionCode::NoChange,
+            Rule::R30,
+            "routine",
+            format!("is already in {volume}"),
+        );
+    }
+    let parameters = Parameters::default().with(ParameterKey::Volume, &volume);
+    (metadata.org_unit, metadata.volume) = (Some(org_unit), Some(volume));
+    let outcome =
+        context.save(kv, CustodyAction::Assigned, parameters, Record::Evidence(metadata))?;
+    record_index::set_unassigned(kv, request.evidence, false);
+    Ok(outcome)
+}
+
+/// Returns the name of a volume: unit, kind, and the period in which the evidence was sealed.
+pub(super) fn volume_of(
+    policy: &RecordsPolicy,
+    org_unit: &str,
+    routine: CaseType,
+    record: &EvidenceRecord,
+) -> String {
+    let period =
+        policy.supervision.calendar().label(policy.case_files.volume_period, record.sealed_at);
+    format!("{org_unit}/{routine}/{period}")
+}
+
+/// Checks that a moment is within the recording.
+pub(super) fn check_position(
+    record: &EvidenceRecord,
+    position_ms: Option<u64>,
+) -> Result<(), Rejection> {
+    // Players and the file can differ slightly about its end.
+    let duration =
+        record.parts.media.as_ref().and_then(|it| it.duration_ms.filter(|_| !it.incomplete));
+    if let Some((position, duration)) = position_ms.zip(duration)
+        && position > duration.saturating_add(1000)
+    {
+        let reason = format!("is {position}; the recording ends at {duration}");
+        return reject(RejectionCode::OutOfRange, Rule::R6, "position_ms", reason);
+    }
+    if let Some(position @ POSITION_MS_END..) = position_ms {
+        let reason = format!("is {position}; must be less than a year");
+        return reject(RejectionCode::OutOfRange, Rule::R6, "position_ms", reason);
+    }
+    Ok(())
+}
+
 pub(super) fn create_note(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     request: &CreateNote,
 ) -> Result<Outcome, Rejection> {
     let (record, _) = permitted(kv, context, Permission::Note, request.evidence)?;
-    // Players and the file can differ slightly about its end.
-    let duration = record.parts.media.and_then(|it| it.duration_ms.filter(|_| !it.incomplete));
-    if let Some((position, duration)) = request.position_ms.zip(duration)
-        && position > duration.saturating_add(1000)
-    {
-        let reason = format!("is {position}; the recording ends at {duration}");
-        return reject(RejectionCode::OutOfRange, Rule::R6, "position_ms", reason);
-    }
-    if let Some(position @ POSITION_MS_END..) = request.position_ms {
-        let reason = format!("is {position}; must be less than a year");
-        return reject(RejectionCode::OutOfRange, Rule::R6, "position_ms", reason);
-    }
+    check_position(&record, request.position_ms)?;
     if request.text.trim().is_empty() {
         return reject(RejectionCode::FieldRequired, Rule::R26, "text", "is empty");
     }
@@ -191,6 +244,7 @@ fn check_immutable(sealed: &Descriptor, given: &Descriptor) -> Result<(), Reject
         ("recording", sealed.recording == given.recording),
         ("sequence", sealed.sequence == given.sequence),
         ("classification", sealed.classification == given.classification),
+        ("routine", sealed.routine == given.routine),
     ];
     match fields.into_iter().find(|(_, is_same)| !is_same) {
         None => Ok(()),

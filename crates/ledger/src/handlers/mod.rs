@@ -17,6 +17,7 @@ mod damage;
 mod disks;
 mod dispatch;
 mod dispositions;
+mod findings;
 mod grants;
 mod holds;
 mod ledger_members;
@@ -29,12 +30,14 @@ pub(crate) mod policy;
 mod principal;
 pub(crate) mod reading;
 mod register_node;
-mod registers;
+pub(crate) mod registers;
 mod repair;
 mod repeat;
 mod restore;
 pub(crate) mod retention_status;
+pub(crate) mod reviews;
 mod revoke_node;
+mod samples;
 mod seal;
 pub(crate) mod tokens;
 mod uploads;
@@ -180,6 +183,9 @@ fn execute<K: Kv>(
         }
         Command::AdvanceClock => {
             operation::check_operator(&envelope.actor)?;
+            if let Ok(context) = CommandContext::new(kv, envelope, clock) {
+                findings::escalate(kv, &context);
+            }
             Ok(Outcome::ClockAdvanced)
         }
         Command::RegisterNode { node_id, name, endpoint, labels, run } => {

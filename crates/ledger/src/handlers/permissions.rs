@@ -86,6 +86,13 @@ permissions!(
     CancelDisposition = "cancel dispositions": Custodian Unit, UnitHead Unit, Reviewer Unit,
         Auditor Agency;
     ExecuteDisposition = "execute dispositions": UnitHead Unit, Auditor Agency, System Anywhere;
+    /// Draw samples, review evidence, open and close findings.
+    Review = "review": Reviewer Unit, UnitHead Unit, Auditor Agency;
+    LegalReview = "record legal reviews": Reviewer Unit, Auditor Agency;
+    /// Officers need no permission for their own.
+    Supervise = "read statistics and reviews": Custodian Agency, UnitHead Agency, Reviewer Agency,
+        Auditor Agency, Integration Agency;
+    Export = "export records": Custodian Agency, UnitHead Agency, Auditor Agency, Integration Agency;
     ConfirmClock = "confirm the clock": Auditor Anywhere, Administrator Anywhere;
     CompleteDestruction = "complete destructions": ;
 );

@@ -3,16 +3,27 @@
 use std::{cell::RefCell, sync::Arc};
 
 use custos_core::{
-    CustodyAction, EvidenceKind, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
-    Rule,
-    records::{CaseTypePolicy, Record, RecordKind, RecordsPolicy, Revision},
+    CalendarUnit, CustodyAction, EvidenceKind, LogIndex, ParameterKey, Parameters, Rejection,
+    RejectionCode, Rule, Stage,
+    records::{
+        CaseType, CaseTypePolicy, Record, RecordKind, RecordsPolicy, Revision, SupervisionPolicy,
+    },
 };
 
-use super::{checks::reject, context::CommandContext, permissions::Permission};
+use super::{
+    checks::{ID_BYTES_MAX, TITLE_BYTES_MAX, check_count, check_id, check_text, reject, within},
+    context::CommandContext,
+    findings::CORRECTION_DAYS_MAX,
+    permissions::Permission,
+};
 use crate::{Kv, KvRead, Outcome, stored::revisions};
 
 /// Longest period of a policy: 36,600 days, about a hundred years.
 pub(super) const DAYS_MAX: u32 = 36_600;
+const DOCUMENTS_MAX: usize = 256;
+const SAMPLE_WEIGHTS_MAX: usize = 64;
+/// An item has this many random numbers at most.
+const SAMPLE_WEIGHT_MAX: u32 = 10;
 const HOURS_PER_DAY: u32 = 24;
 const SECONDS_PER_DAY: u32 = 86_400;
 
@@ -122,6 +133,13 @@ pub(super) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
         (Rule::R10, "recorder_silent_days", policy.recorder_silent_days, u32::MAX),
         (Rule::R3, "late_after_hours", policy.late_after_hours, u32::MAX),
         (Rule::R3, "clock_tolerance_seconds", policy.clock_tolerance_seconds, u32::MAX),
+        (Rule::R16, "supervision.sample_percent", policy.supervision.sample_percent, 100),
+        (
+            Rule::R16,
+            "supervision.correction_days",
+            policy.supervision.correction_days,
+            CORRECTION_DAYS_MAX,
+        ),
     ];
     for (rule, field, value, max) in limits {
         if value == 0 || value > max {
@@ -136,7 +154,67 @@ pub(super) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
     check_days_max("late_after_hours", policy.late_after_hours.div_ceil(HOURS_PER_DAY))?;
     let tolerance_days = policy.clock_tolerance_seconds.div_ceil(SECONDS_PER_DAY);
     check_days_max("clock_tolerance_seconds", tolerance_days)?;
-    check_case_types(&policy.case_types)
+    check_case_types(&policy.case_types)?;
+    check_case_files(policy)?;
+    check_supervision(&policy.supervision)
+}
+
+fn check_case_files(policy: &RecordsPolicy) -> Result<(), Rejection> {
+    const FIELD: &str = "case_files.documents";
+    let files = &policy.case_files;
+    let without = |stage, types: &[_]| {
+        types.iter().copied().find(|it| !policy.stages_of(*it).contains(&stage))
+    };
+    check_count(FIELD, files.documents.len(), DOCUMENTS_MAX)?;
+    for (index, document) in files.documents.iter().enumerate() {
+        let (name, stage, types) = (&document.name, document.stage, &document.case_types);
+        check_id("name", name, ID_BYTES_MAX).map_err(within(FIELD))?;
+        check_count(FIELD, types.len(), CaseType::ALL.len())?;
+        if files.documents[..index].iter().any(|it| (&it.name, it.stage) == (name, stage)) {
+            return not_allowed(Rule::R29, FIELD, format!("has two entries for {name} at {stage}"));
+        }
+    }
+    check_count("case_files.major_case_types", files.major_case_types.len(), CaseType::ALL.len())?;
+    if let Some(case_type) = without(Stage::Review, &files.major_case_types) {
+        let reason = format!("{case_type} has no stage review");
+        return not_allowed(Rule::R28, "case_files.major_case_types", reason);
+    }
+    if files.volume_period == CalendarUnit::Day {
+        let reason = "is day; must be month, quarter or year".to_owned();
+        return not_allowed(Rule::R30, "case_files.volume_period", reason);
+    }
+    Ok(())
+}
+
+fn check_supervision(policy: &SupervisionPolicy) -> Result<(), Rejection> {
+    const SAMPLE: &str = "supervision.sample_weights";
+    if !(-720..=840).contains(&policy.utc_offset_minutes) {
+        let reason = format!("is {}; must be -720 to 840", policy.utc_offset_minutes);
+        return not_allowed(Rule::R15, "supervision.utc_offset_minutes", reason);
+    }
+    check_count(SAMPLE, policy.sample_weights.len(), SAMPLE_WEIGHTS_MAX)?;
+    for entry in &policy.sample_weights {
+        check_text(Rule::R16, "reason", &entry.reason, TITLE_BYTES_MAX).map_err(within(SAMPLE))?;
+        if !(1..=SAMPLE_WEIGHT_MAX).contains(&entry.weight) {
+            let reason =
+                format!("has a weight of {}; must be 1 to {SAMPLE_WEIGHT_MAX}", entry.weight);
+            return not_allowed(Rule::R16, SAMPLE, reason);
+        }
+    }
+    for (index, entry) in policy.assessment_weights.iter().enumerate() {
+        let figure = entry.figure;
+        let reason = if figure.sources().is_none() {
+            format!("{figure} is not a rate")
+        } else if policy.assessment_weights[..index].iter().any(|it| it.figure == figure) {
+            format!("has two entries for {figure}")
+        } else if !(1..=100).contains(&entry.weight) {
+            format!("has a weight of {} for {figure}; must be 1 to 100", entry.weight)
+        } else {
+            continue;
+        };
+        return not_allowed(Rule::R17, "supervision.assessment_weights", reason);
+    }
+    Ok(())
 }
 
 fn not_allowed(rule: Rule, field: &str, reason: String) -> Result<(), Rejection> {

@@ -1,13 +1,14 @@
 //! The actor of a command or query, with the unit and the permissions that the registers give it.
 
 use custos_core::{
-    Actor, Rejection, RejectionCode, Role, Rule,
-    records::{Classification, Person},
+    Actor, Rejection, RejectionCode, Role, Rule, Stage,
+    records::{CaseState, CaseType, Classification, Person, RecordKind},
+    statistics::{Dimension, StatisticsFilter},
 };
 
 use super::{
     checks::reject,
-    context::{agency_of, find_person, find_station, is_within},
+    context::{agency_of, find_person, find_station, find_unit, is_within, known},
     permissions::{Permission, PermissionScope},
 };
 use crate::{KvRead, custody};
@@ -135,6 +136,37 @@ impl<'a> Principal<'a> {
             (PermissionScope::Unit, Some(own)) => is_within(kv, org_unit, own),
             (PermissionScope::Agency, Some(own)) => agency_of(kv, org_unit) == agency_of(kv, own),
         }
+    }
+
+    /// Rejects an invalid filter, and values that can only be mistakes.
+    pub(super) fn check_filter(
+        &self,
+        kv: &impl KvRead,
+        filter: &StatisticsFilter,
+    ) -> Result<(), Rejection> {
+        const FIELD: &str = "filter.selectors";
+        filter.check()?;
+        let values = filter
+            .selectors
+            .iter()
+            .flat_map(|it| it.values.iter().map(|value| (it.dimension, value)));
+        for (dimension, value) in values.filter(|(_, value)| !value.is_empty()) {
+            let unknown = match dimension {
+                Dimension::OrgUnit => {
+                    known(find_unit(kv, value), Rule::R15, FIELD, RecordKind::OrgUnit, value)?;
+                    self.check(kv, Permission::Read, Some(value))?;
+                    None
+                }
+                Dimension::CaseType => value.parse::<CaseType>().err(),
+                Dimension::CaseState => value.parse::<CaseState>().err(),
+                Dimension::Stage => value.parse::<Stage>().err(),
+                _ => None,
+            };
+            if let Some(error) = unknown {
+                return reject(RejectionCode::InvalidValue, Rule::R15, FIELD, error.to_string());
+            }
+        }
+        Ok(())
     }
 
     /// Rejects records of another agency.

@@ -4,7 +4,10 @@
 use custos_core::{
     Actor, CustodyAction, CustodyEntry, EvidenceId, EvidenceRecord, Parameters, Rejection,
     RejectionCode, Role, Rule,
-    records::{Classification, EvidenceMetadata, Person, Record, RecordKind},
+    records::{
+        Classification, EvidenceMetadata, Person, Record, RecordKind, Revision, SampleReport,
+    },
+    statistics::{Dimension, Selector, StatisticsFilter},
 };
 
 use super::{
@@ -13,10 +16,11 @@ use super::{
         agency_of, effective_classification, find_case, find_person, find_station, metadata_of,
         sealed,
     },
+    findings,
     grants::is_holder,
     permissions::{Permission, PermissionScope},
     principal::Principal,
-    views,
+    reviews, samples, views,
 };
 use crate::{
     KvRead, custody,
@@ -76,6 +80,41 @@ impl<'a> Reader<'a> {
         })
     }
 
+    /// Returns the filter that applies for the reader: officers get only their own figures.
+    ///
+    /// # Errors
+    /// The filter is invalid, or the reader may read no statistics.
+    pub fn restrict(
+        &self,
+        kv: &impl KvRead,
+        filter: &StatisticsFilter,
+    ) -> Result<StatisticsFilter, Rejection> {
+        let mut restricted = filter.clone();
+        match self.principal.person.as_ref().filter(|it| it.role == Role::Officer) {
+            Some(Person { certificate_no: Some(own), .. }) => {
+                let officers =
+                    filter.selectors.iter().filter(|it| it.dimension == Dimension::Officer);
+                if officers.flat_map(|it| &it.values).any(|it| it != own) {
+                    let reason = format!("{} may only read the own statistics", self.name);
+                    return reject(
+                        RejectionCode::OutsideScope,
+                        Rule::R23,
+                        "filter.selectors",
+                        reason,
+                    );
+                }
+                restricted.selectors.push(Selector::new(Dimension::Officer, own));
+            }
+            _ => self.principal.check(kv, Permission::Supervise, None)?,
+        }
+        self.principal.check_filter(kv, filter)?;
+        Ok(restricted)
+    }
+
+    pub(crate) fn sample_report(&self, kv: &impl KvRead, sample: Revision) -> SampleReport {
+        samples::report(kv, &self.principal, sample)
+    }
+
     pub(crate) fn actor(&self) -> &Actor {
         self.principal.actor
     }
@@ -87,16 +126,18 @@ impl<'a> Reader<'a> {
         query: &GetPermissions,
     ) -> Result<Vec<Permission>, Rejection> {
         let mut org_unit = query.org_unit.clone();
-        let mut may_view = None;
+        let (mut may_view, mut may_review) = (None, true);
         if let Some(id) = query.evidence_id {
             let record = sealed(kv, id)?;
             self.check_evidence(kv, &record)?;
             let metadata = metadata_of(kv, &record);
             may_view = Some(views::check_viewer(kv, &self.principal, &record, &metadata).is_ok());
+            may_review = reviews::check_reviewer(kv, &self.principal, &record, &metadata).is_ok();
             org_unit = metadata.org_unit;
         }
         let has = |permission: &Permission| match (permission, may_view) {
             (Permission::View, Some(may_view)) => may_view,
+            (Permission::Review, _) if !may_review => false,
             _ => self.principal.check(kv, *permission, org_unit.as_deref()).is_ok(),
         };
         Ok(Permission::ALL.iter().copied().filter(has).collect())
@@ -183,6 +224,14 @@ impl<'a> Reader<'a> {
             Record::Note(it) => self.check_evidence_id(kv, it.evidence),
             Record::Relation(it) => self.check_evidence_id(kv, it.evidence),
             Record::MediaCopy(it) => self.check_evidence_id(kv, it.evidence),
+            Record::Sample(it) => {
+                self.principal.check(kv, Permission::Supervise, Some(&it.design.org_unit))
+            }
+            Record::Review(it) => {
+                self.principal.check(kv, Permission::Supervise, None)?;
+                self.check_evidence_id(kv, it.evidence)
+            }
+            Record::Finding(it) => findings::check_reader(kv, &self.principal, it),
             Record::Case(it) => {
                 self.principal.check(kv, Permission::Read, Some(&it.org_unit))?;
                 self.principal.check_cleared(it.classification)
@@ -217,6 +266,9 @@ impl<'a> Reader<'a> {
     }
 
     fn check_subject(&self, kv: &impl KvRead, entry: &CustodyEntry) -> Result<(), Rejection> {
+        if entry.action == CustodyAction::Reviewed {
+            self.principal.check(kv, Permission::Supervise, None)?;
+        }
         if let Some(id) = entry.evidence_id.filter(|id| evidence::load(kv, *id).is_some()) {
             return self.check_evidence_id(kv, id);
         }
@@ -231,6 +283,7 @@ impl<'a> Reader<'a> {
                 None,
                 CustodyAction::DirectoryChanged
                 | CustodyAction::Rejected
+                | CustodyAction::RecordsExported
                 | CustodyAction::SignedIn
                 | CustodyAction::SignedOut,
             ) => {
@@ -304,7 +357,13 @@ pub(crate) fn unit_of_record(record: &Record) -> Option<&str> {
         Record::Hold(it) => it.org_unit.as_deref(),
         Record::Grant(it) => it.org_unit.as_deref(),
         Record::Disposition(it) => it.org_unit.as_deref(),
-        Record::Note(_) | Record::Relation(_) | Record::MediaCopy(_) | Record::Policy(_) => None,
+        Record::Sample(it) => Some(&it.design.org_unit),
+        Record::Finding(it) => Some(&it.org_unit),
+        Record::Note(_)
+        | Record::Review(_)
+        | Record::Relation(_)
+        | Record::MediaCopy(_)
+        | Record::Policy(_) => None,
     }
 }
 

@@ -106,7 +106,7 @@ fn check_certificate(kv: &impl KvRead, person: &Person) -> Result<(), Rejection>
 }
 
 /// Returns the person with this certificate number.
-pub(super) fn holder_of(kv: &impl KvRead, certificate_no: &str) -> Option<Person> {
+pub(crate) fn holder_of(kv: &impl KvRead, certificate_no: &str) -> Option<Person> {
     let holders = record_index::all(kv, &SecondaryIndex::Certificate(certificate_no));
     holders.first().and_then(|id| find_person(kv, id))
 }

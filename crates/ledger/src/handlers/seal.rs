@@ -10,13 +10,14 @@ use super::{
     check_opener,
     checks::reject,
     context::{agency_of, find_case, find_recorder, unassigned},
+    metadata::volume_of,
     moves, no_such_evidence, policy,
     reading::unit_of,
-    retention_status,
+    retention_status, samples,
 };
 use crate::{
     Envelope, Kv, Outcome,
-    custody::{self, NewEntry, SealedSubject, Subject},
+    custody::{self, NewEntry, SamplingUnit, SealedSubject, Subject},
     stored::{
         clock::Clock,
         custody_log,
@@ -87,7 +88,8 @@ pub(super) fn seal(
         // The shards already carry the time of the session, so it must not become earlier.
         retain_until: retain_until.max(session.retain_until),
     };
-    enter(kv, envelope, clock.time, &record);
+    let sampling = assign(kv, &policy, &record);
+    enter(kv, envelope, clock.time, &record, sampling);
     listing::add(kv, Listing::All, evidence_id);
     if let Some(case) = &record.descriptor.case {
         listing::add(kv, Listing::Case(case), evidence_id);
@@ -95,7 +97,6 @@ pub(super) fn seal(
     if let Some(recording) = &record.descriptor.recording {
         listing::add(kv, Listing::Recording(recording), evidence_id);
     }
-    assign(kv, &policy, &record);
     moves::add_sealed(kv, &record, written);
     uploads::remove_open(kv, &record.actor);
     let record = Box::new(record);
@@ -130,8 +131,13 @@ fn check_parts(parts: &SealedParts) -> Result<(), Rejection> {
 }
 
 /// Assigns sealed evidence to the case and stage of its descriptor, if the case is registered and
-/// not archived. Other evidence is unassigned, and belongs to the unit of its uploader or recorder.
-fn assign(kv: &mut impl Kv, policy: &RecordsPolicy, record: &EvidenceRecord) {
+/// not archived. Other evidence belongs to the unit of its uploader or recorder, and is unassigned
+/// unless it is routine. Returns what the custody log publishes of this.
+fn assign(
+    kv: &mut impl Kv,
+    policy: &RecordsPolicy,
+    record: &EvidenceRecord,
+) -> Option<SamplingUnit> {
     let descriptor = &record.descriptor;
     let recorder = descriptor.recorder.as_deref().and_then(|it| find_recorder(kv, it));
     if let Some(recorder) = &recorder {
@@ -145,24 +151,38 @@ fn assign(kv: &mut impl Kv, policy: &RecordsPolicy, record: &EvidenceRecord) {
             && case.state != CaseState::Archived
             && policy.stages_of(case.case_type).contains(&stage)
     };
-    match (case, descriptor.stage) {
+    let case_type = match (case, descriptor.stage) {
         (Some(case), Some(stage)) if accepts(&case, stage) => {
             metadata.org_unit = Some(case.org_unit);
             metadata.case = Some(case.id);
             metadata.stage = Some(stage);
+            Some(case.case_type)
         }
         _ => {
             metadata.org_unit = from.or(recorder.map(|recorder| recorder.org_unit));
-            record_index::set_unassigned(kv, record.evidence_id, true);
+            let routine = metadata.org_unit.as_ref().zip(descriptor.routine);
+            metadata.volume = routine.map(|(unit, kind)| volume_of(policy, unit, kind, record));
+            routine.map(|(_, kind)| kind)
         }
+    };
+    if case_type.is_none() {
+        record_index::set_unassigned(kv, record.evidence_id, true);
     }
+    let sampling = samples::sampling_unit(kv, policy, record, &metadata, case_type);
     if metadata.org_unit.is_some() {
         let by = custody::actor_name(&record.actor);
         revisions::save(kv, Record::Evidence(metadata), record.sealed_at, by, record.seal_index);
     }
+    sampling
 }
 
-fn enter(kv: &mut impl Kv, envelope: &Envelope, now: Timestamp, record: &EvidenceRecord) {
+fn enter(
+    kv: &mut impl Kv,
+    envelope: &Envelope,
+    now: Timestamp,
+    record: &EvidenceRecord,
+    sampling: Option<SamplingUnit>,
+) {
     let parts = &record.parts;
     let missing = Some(parts.missing_shards).filter(|count| *count > 0);
     let parameters = Parameters::default()
@@ -181,6 +201,7 @@ fn enter(kv: &mut impl Kv, envelope: &Envelope, now: Timestamp, record: &Evidenc
             sha256: parts.sha256,
             descriptor_digest,
             retain_until: record.retain_until,
+            sampling,
         })
     });
     assert_eq!(index, record.seal_index, "the entry is the next one of the log");

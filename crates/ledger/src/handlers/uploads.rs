@@ -163,7 +163,9 @@ fn check_complete(policy: &RecordsPolicy, descriptor: &Descriptor) -> Result<(),
     match (policy.incomplete_descriptor, missing.first()) {
         (IncompleteDescriptor::Reject, Some(first)) => {
             let reason = format!("is required; the descriptor lacks {}", missing.join(", "));
-            reject(RejectionCode::FieldRequired, Rule::R4, *first, reason)
+            let is_of_notice = descriptor.missing_notice_fields().any(|it| it == *first);
+            let rule = if is_of_notice { Rule::R31 } else { Rule::R4 };
+            reject(RejectionCode::FieldRequired, rule, *first, reason)
         }
         _ => Ok(()),
     }

@@ -36,6 +36,12 @@ pub(crate) enum SecondaryIndex<'a> {
     Unassigned,
     /// Registered copies of this evidence item.
     CopiesOf(EvidenceId),
+    /// The samples that this actor has drawn.
+    SamplesOf(&'a str),
+    /// Findings that are not closed, by their deadline.
+    FindingsOpen,
+    /// Findings by the time at which they rise to the unit above.
+    FindingsToEscalate,
 }
 
 impl SecondaryIndex<'_> {
@@ -56,6 +62,9 @@ impl SecondaryIndex<'_> {
             Self::DispositionOf(id) => evidence(10, id),
             Self::Unassigned => plain(11),
             Self::CopiesOf(id) => evidence(12, id),
+            Self::SamplesOf(name) => text(13, name),
+            Self::FindingsOpen => plain(14),
+            Self::FindingsToEscalate => plain(15),
         }
     }
 }
@@ -142,6 +151,11 @@ pub(super) fn keys(record: &Record) -> Vec<Vec<u8>> {
             keys
         }
         Record::MediaCopy(copy) => vec![key(SecondaryIndex::CopiesOf(copy.evidence))],
+        Record::Sample(sample) => vec![key(SecondaryIndex::SamplesOf(&sample.drawn_by))],
+        Record::Finding(it) if it.closed.is_none() => {
+            let next = it.escalate_at.map(|at| timed_key(SecondaryIndex::FindingsToEscalate, at));
+            [timed_key(SecondaryIndex::FindingsOpen, it.due)].into_iter().chain(next).collect()
+        }
         _ => Vec::new(),
     }
 }

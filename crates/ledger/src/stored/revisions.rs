@@ -1,8 +1,8 @@
 //! Revisions of records.
 //!
 //! - `0x70 ‖ kind (u8) ‖ ID ‖ 0x00` → `custos.v1.Revision`: the current revision. Numbered IDs (of
-//!   holds, grants, dispositions and copies) follow their length (u8), so that `H10` sorts after
-//!   `H9`.
+//!   holds, grants, dispositions, copies, samples and findings) follow their length (u8), so that
+//!   `H10` sorts after `H9`.
 //! - `0x71 ‖ kind (u8) ‖ ID ‖ 0x00 ‖ revision (u32)` → `custos.v1.Revision`: an earlier revision.
 //! - `0x73 ‖ kind (u8)` → the last number that was assigned (u64).
 
@@ -180,6 +180,8 @@ fn letter(kind: RecordKind) -> Option<char> {
         RecordKind::Grant => Some('G'),
         RecordKind::Disposition => Some('D'),
         RecordKind::MediaCopy => Some('X'),
+        RecordKind::Sample => Some('S'),
+        RecordKind::Finding => Some('F'),
         _ => None,
     }
 }
@@ -200,6 +202,9 @@ fn number(kind: RecordKind) -> u8 {
         RecordKind::Grant => 11,
         RecordKind::Disposition => 12,
         RecordKind::Policy => 13,
+        RecordKind::Sample => 14,
+        RecordKind::Review => 15,
+        RecordKind::Finding => 16,
     }
 }
 

@@ -219,8 +219,10 @@ impl<K: KvRead> States<'_, K> {
     /// Returns whether a record was deleted with its evidence.
     fn is_deleted(&self, record: &Record) -> bool {
         let evidence = record.id().split('/').next().and_then(|id| id.parse().ok());
-        matches!(record.kind(), RecordKind::Evidence | RecordKind::Note | RecordKind::Relation)
-            && evidence.is_some_and(|id| self.is_destroyed(id))
+        matches!(
+            record.kind(),
+            RecordKind::Evidence | RecordKind::Note | RecordKind::Relation | RecordKind::Review
+        ) && evidence.is_some_and(|id| self.is_destroyed(id))
     }
 
     fn is_destroyed(&self, id: EvidenceId) -> bool {

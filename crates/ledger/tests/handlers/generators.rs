@@ -6,8 +6,7 @@ use custos_core::{
     EvidenceSummary, FailureDomain, InclusionProof, Labels, LedgerMember, LedgerMemberId,
     LedgerMemberState, LogIndex, NodeId, NodeIdentity, NodeRecord, NodeRole, ParameterKey,
     Parameters, PlacementGroupId, PlacementGroupRecord, RevokedNode, RunId, Salt, SealedParts,
-    Sha256Hash, ShardDamage, ShardKey, ShardSlot, Timestamp, TokenId, UploadKey, UploadSession,
-    ViewSession,
+    ShardDamage, ShardKey, ShardSlot, Timestamp, TokenId, UploadKey, UploadSession, ViewSession,
     feed::Feed,
     media::{Area, Container, MediaInfo},
     records::{
@@ -60,7 +59,6 @@ generate_values!(
     [u8; 8] => any::<[u8; 8]>(),
     [u8; 16] => any::<[u8; 16]>(),
     [u8; 32] => any::<[u8; 32]>(),
-    Sha256Hash => any::<[u8; 32]>().prop_map(Sha256Hash),
     UploadKey => any::<[u8; 32]>().prop_map(UploadKey),
     Salt => any::<[u8; 16]>().prop_map(Salt),
     NodeId => any::<[u8; 16]>().prop_map(NodeId),
@@ -80,7 +78,6 @@ generate_values!(
     FailureDomain => one_of(FailureDomain::ALL),
     DiskState => one_of(&[DiskState::InService, DiskState::Released, DiskState::Removed]),
     LedgerMemberState => one_of(&[LedgerMemberState::Admitted, LedgerMemberState::Retired]),
-    i32 => any::<i32>(),
     Feed => one_of(Feed::ALL),
     Container => one_of(Container::ALL),
     Box<MediaInfo> => MediaInfo::generate(source).prop_map(Box::new),
@@ -180,7 +177,7 @@ generate_structs! {
     ClockQuery { limit }
     RecordPage { items, next }
     StageReport { stage, items, audio_visual, audio_visual_required }
-    CaseReport { case, stages, missing, truncated }
+    CaseReport { case, stages, missing, missing_items, truncated }
     ClockState {
         time, compliance_time, unconfirmed_ms, proposed_time, restored, confirmed_by,
     }

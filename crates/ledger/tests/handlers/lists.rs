@@ -320,6 +320,7 @@ fn r17_the_last_use_of_a_recorder_is_stored_once_an_hour() {
 #[test]
 fn r1_r9_a_case_report_names_the_stages_without_evidence() {
     let mut agency = Agency::new();
+    agency.update_policy(|policy| policy.case_files.documents.clear());
     agency.create_case("C-1");
     let report = |agency: &Agency| ask(&agency.kv, CaseName { case: "C-1".to_owned() });
     for stage in &Stage::ALL[1..] {

@@ -3,17 +3,9 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    Actor, Descriptor, EvidenceKind, Role, Stage, Timestamp,
-    records::{
-        ApproveDisposition, ApproveGrant, ArchiveCase, AssignEvidence, ByteRange,
-        CancelDisposition, CaseType, ChangeCaseStage, Classification, ClassifyCase,
-        ClassifyEvidence, CloseCase, CompleteDestruction, ConfirmClock, CreateCase,
-        CreateDisposition, CreateGrant, CreateHold, CreateMediaCopy, CreateNote, CreateRelation,
-        DenyGrant, EvidenceFilter, ExecuteDisposition, ExtendRetention, ExternalParty, GrantScope,
-        HoldReason, OrgUnit, Party, Person, Recorder, RecordsCommand, RelationKind, ReleaseHold,
-        ReopenCase, ReportInvalidPolicy, RevokeGrant, Station, UpdateCase, UpdateEvidence,
-        UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateRecorder, UpdateStation,
-    },
+    Actor, Descriptor, EvidenceKind, Role, Rule, Stage, Timestamp,
+    records::*,
+    statistics::{Dimension, Selector, StatisticsFilter},
 };
 use custos_ledger::{Command, Envelope, ViewRequest};
 use data_encoding::HEXLOWER;
@@ -241,6 +233,58 @@ fn use_and_holds() -> Vec<(Actor, Command)> {
     ]
 }
 
+/// Reviews a routine video, and a major case.
+fn supervision() -> Vec<(Actor, Command)> {
+    let (reason, case, finding) =
+        (|| "a reason".to_owned(), || "C-9".to_owned(), || "F1".to_owned());
+    let (position_ms, responsible, due) = (Some(1500), None, None);
+    let routine =
+        Descriptor { case: None, stage: None, routine: Some(CaseType::Fee), ..complete() };
+    let stage = |stage| dev(ChangeCaseStage { case: case(), stage, reason: None });
+    let (org_unit, since) = ("market".to_owned(), Timestamp::from_millis(0));
+    let filter = StatisticsFilter::ever([Selector::new(Dimension::OrgUnit, "market")]);
+    let tags = vec![ReviewTag::NoNotice];
+    vec![
+        (station(), open(9, routine)),
+        (station(), seal(9, parts(100))),
+        dev(AssignVolume { evidence: id(9), routine: CaseType::Inspection }),
+        dev(CreateSample {
+            org_unit,
+            since,
+            until: None,
+            per: SampleGroup::Officer,
+            percent: None,
+            count: Some(2),
+        }),
+        (developer(), crate::world::view(9, 0, 100)),
+        dev(CreateReview {
+            evidence: id(9),
+            tags,
+            text: Some(reason()),
+            position_ms,
+            responsible,
+            due,
+        }),
+        dev(ReplyToFinding { finding: finding(), text: reason() }),
+        dev(CloseFinding { finding: finding(), reason: reason() }),
+        dev(crate::agency::new_case("C-9")),
+        stage(Stage::Investigation),
+        stage(Stage::Review),
+        dev(MarkCaseMajor { case: case(), reason: reason() }),
+        dev(CreateLegalReview { case: case(), opinion: LegalOpinion::Lawful, reason: reason() }),
+        dev(CreateFinding {
+            evidence: None,
+            case: Some(case()),
+            rule: Rule::R29,
+            text: reason(),
+            position_ms: None,
+            responsible: None,
+            due,
+        }),
+        dev(ExportRecords { filter, purpose: reason() }),
+    ]
+}
+
 /// Destroys photo 3, and creates dispositions for photo 4, one of them cancelled.
 fn destruction() -> Vec<(Actor, Command)> {
     let reason = || "a reason".to_owned();
@@ -273,6 +317,7 @@ fn commands(world: &mut World) -> Vec<(Envelope, Timestamp)> {
     all.extend(cases());
     all.extend(evidence());
     all.extend(use_and_holds());
+    all.extend(supervision());
     let first = all.len();
     all.extend(destruction());
     let mut stamp = START_MS;
@@ -309,7 +354,7 @@ fn the_bytes_of_records_commands_stay() {
         line(&mut text, &kind, &envelope.encode());
         kinds.insert(kind);
     }
-    assert_eq!(kinds.len(), 32, "one of each kind: {kinds:?}");
+    assert_eq!(kinds.len(), 41, "one of each kind: {kinds:?}");
     check("records_commands.txt", &text);
 }
 
@@ -331,8 +376,8 @@ fn the_bytes_of_records_and_their_custody_entries_stay() {
         }
         line(&mut text, &format!("{} =", HEXLOWER.encode(key)), value);
     }
-    assert_eq!(kinds, (1..=13).collect(), "a record of each kind");
-    assert_eq!(indexes, (1..=12).collect(), "a key of each index");
+    assert_eq!(kinds, (1..=16).collect(), "a record of each kind");
+    assert_eq!(indexes, (1..=15).collect(), "a key of each index");
     assert!(text.lines().any(|line| line.starts_with("10")), "evidence was destroyed");
     check("records_state.txt", &text);
 }

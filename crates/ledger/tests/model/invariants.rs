@@ -168,7 +168,10 @@ fn check_cases(kv: &MemoryKv, model: &Model) -> Result<(), Failure> {
         ensure(counts == counted, "case: counts of evidence", || {
             format!("ledger: {is:?}\nmodel: {counts:?}")
         })?;
-        let lacks = model.missing_in(case) != Missing::Nothing;
+        let lacks = match case.state {
+            custos_core::records::CaseState::Archived => !case.archived_without.is_empty(),
+            _ => model.missing_in(case) != Missing::Nothing,
+        };
         ensure(lacks != is.missing.is_empty(), "case: missing evidence", || {
             format!("ledger: {is:?}\nmodel: {:?}", model.missing_in(case))
         })?;

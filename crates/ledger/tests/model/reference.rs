@@ -221,6 +221,7 @@ impl Check<'_> {
                 self.check_role(Permission::Register);
                 self.text("error", &it.error, 512);
             }
+            _ => crate::request::not_modelled(),
         }
     }
 }

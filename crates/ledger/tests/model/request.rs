@@ -109,13 +109,19 @@ impl Request {
     }
 }
 
+/// The model has no commands of supervision. `handlers/rejections/supervision.rs` and `case_files.rs`
+/// test them.
+pub(crate) fn not_modelled() -> ! {
+    unreachable!("the generator does not make this command")
+}
+
 macro_rules! names {
     ($($variant:ident = $name:literal),+ $(,)?) => {
         /// Names of all records commands.
         pub(crate) const RECORDS_NAMES: &[&str] = &[$($name),+];
 
         fn records_name(command: &RecordsCommand) -> &'static str {
-            match command { $(RecordsCommand::$variant(_) => $name),+ }
+            match command { $(RecordsCommand::$variant(_) => $name,)+ _ => not_modelled() }
         }
     };
 }

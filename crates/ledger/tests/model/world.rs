@@ -4,7 +4,7 @@
 use custos_core::{
     Actor, Blake3Hash, EvidenceId, EvidenceKind, Role, Stage, Timestamp,
     records::{
-        CaseType, CaseTypePolicy, Classification, ClassificationPolicy, HoldReason,
+        CaseFilePolicy, CaseType, CaseTypePolicy, Classification, ClassificationPolicy, HoldReason,
         IncompleteDescriptor, KindPolicy, OrgUnit, Person, Recorder, RecordsPolicy, Station,
         UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
@@ -71,6 +71,11 @@ pub(crate) fn policy() -> RecordsPolicy {
         hold_review_days: 180,
         recorder_silent_days: 30,
         dual_approval_reasons: vec![HoldReason::Litigation, HoldReason::Other],
+        case_files: CaseFilePolicy {
+            documents: Vec::new(),
+            ..RecordsPolicy::standard().case_files
+        },
+        supervision: RecordsPolicy::standard().supervision,
     }
 }
 

@@ -4,5 +4,6 @@ mod feed;
 mod findings;
 mod model;
 mod rebuild;
+mod statistics;
 mod text;
 mod world;

@@ -241,3 +241,39 @@ command!(ExecuteDisposition(ExecuteDispositionRequest [etag]) -> ExecuteDisposit
 
 proto_message!(ConfirmClock => v1::ConfirmClockRequest { reason } header { request_id });
 command!(ConfirmClock(ConfirmClockRequest) -> ConfirmClockResponse {});
+
+proto_message!(MarkCaseMajor => v1::MarkCaseMajorRequest { case, reason } header { request_id, etag });
+command!(MarkCaseMajor(MarkCaseMajorRequest [etag]) -> MarkCaseMajorResponse { case: Case });
+
+proto_message!(CreateLegalReview => v1::CreateLegalReviewRequest {
+    case, opinion, reason,
+} header { request_id, etag });
+command!(CreateLegalReview(CreateLegalReviewRequest [etag]) -> CreateLegalReviewResponse { case: Case });
+
+proto_message!(AssignVolume => v1::AssignVolumeRequest { evidence, routine } header { request_id, etag });
+command!(AssignVolume(AssignVolumeRequest [etag]) -> AssignVolumeResponse { metadata: EvidenceMetadata });
+
+proto_message!(CreateSample => v1::CreateSampleRequest {
+    org_unit, until, per, percent, count,
+} required { since } header { request_id });
+command!(CreateSample(CreateSampleRequest) -> CreateSampleResponse { sample: Sample });
+
+proto_message!(CreateReview => v1::CreateReviewRequest {
+    evidence, tags, text, position_ms, responsible, due,
+} header { request_id });
+command!(CreateReview(CreateReviewRequest) -> CreateReviewResponse { review: Review });
+
+proto_message!(CreateFinding => v1::CreateFindingRequest {
+    evidence, case, rule, text, position_ms, responsible, due,
+} header { request_id });
+command!(CreateFinding(CreateFindingRequest) -> CreateFindingResponse { finding: ReviewFinding });
+
+proto_message!(ReplyToFinding => v1::ReplyToFindingRequest { finding, text } header { request_id, etag });
+command!(ReplyToFinding(ReplyToFindingRequest [etag]) -> ReplyToFindingResponse { finding: ReviewFinding });
+
+proto_message!(CloseFinding => v1::CloseFindingRequest { finding, reason } header { request_id, etag });
+command!(CloseFinding(CloseFindingRequest [etag]) -> CloseFindingResponse { finding: ReviewFinding });
+
+proto_message!(ExportRecords => v1::ExportRecordsRequest {
+    purpose,
+} required { filter } header { request_id });

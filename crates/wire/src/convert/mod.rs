@@ -7,6 +7,7 @@ mod records;
 mod search;
 mod shards;
 mod status;
+mod supervision;
 mod update_mask;
 
 pub use commands::{CommandParts, CommandRequest, PublicCommand, parse_request_id};

@@ -59,6 +59,7 @@ get!(
     GetHoldRequest { hold } -> GetHoldResponse { hold: Hold },
     GetGrantRequest { grant } -> GetGrantResponse { grant: Grant },
     GetDispositionRequest { disposition } -> GetDispositionResponse { disposition: Disposition },
+    GetFindingRequest { finding } -> GetFindingResponse { finding: ReviewFinding },
 );
 
 /// A request for a page of records of one kind.
@@ -166,6 +167,16 @@ list!(ListNotesRequest -> ListNotesResponse { notes: Note }, |it, page| {
 });
 list!(ListRelationsRequest -> ListRelationsResponse { relations: Relation }, |it, page| {
     about_evidence(page, it.evidence)
+});
+list!(ListSamplesRequest -> ListSamplesResponse { samples: Sample }, |it, page| {
+    Ok(ListPage { org_unit: it.org_unit, ..work_list(page, true, RecordList::SamplesNewest) })
+});
+list!(ListReviewsRequest -> ListReviewsResponse { reviews: Review }, |it, page| {
+    about_evidence(page, it.evidence)
+});
+list!(ListFindingsRequest -> ListFindingsResponse { findings: ReviewFinding }, |it, page| {
+    let list = if it.open { RecordList::FindingsOpen } else { RecordList::FindingsNewest };
+    Ok(ListPage { org_unit: it.org_unit, ..work_list(page, true, list) })
 });
 
 /// The IDs of records about evidence begin with its ID.

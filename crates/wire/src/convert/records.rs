@@ -28,7 +28,7 @@ proto_enum!(GrantScope => v1::GrantScope { View, Copy, Original });
 proto_enum!(GrantState => v1::GrantState { Pending, Approved, Denied, Revoked });
 proto_enum!(RecordKind => v1::RecordKind {
     OrgUnit, Person, Recorder, Station, Case, Evidence, Note, Relation, MediaCopy, Hold, Grant,
-    Disposition, Policy,
+    Disposition, Policy, Sample, Review, Finding,
 });
 
 proto_message!(Attribution => v1::Attribution { actor, role, reason } required { at });
@@ -36,7 +36,7 @@ proto_message!(ByteRange => v1::ByteRange { start, end });
 proto_message!(Descriptor => v1::Descriptor {
     kind, captured_at, recorder, officers, case, stage, location, note, file_name, media_type,
     captured_until, recording, sequence, notice_at_ms, device_ahead_ms, station_at, classification,
-    source,
+    source, document, signed_by, landmark, recipient, consent, screenshot, routine,
 });
 proto_message!(OrgUnit => v1::OrgUnit { id, title, parent, active } header { revision });
 proto_message!(Person => v1::Person {
@@ -50,11 +50,11 @@ proto_message!(Party => v1::Party { name, role });
 proto_message!(Case => v1::Case {
     id, case_type, org_unit, title, location, officers, parties, custodian, classification,
     requested_classification, classification_request, stage, state, closed_at, archive_due,
-    archived_at, reason,
+    archived_at, major, legal_review, archived_without, reason,
 } required { opened_at } header { revision });
 proto_message!(EvidenceMetadata => v1::EvidenceMetadata {
     id, org_unit, case, stage, classification, requested_classification, classification_request,
-    descriptor, disposition, authorized_at, reason,
+    descriptor, disposition, authorized_at, reason, volume,
 } required { retain_until } header { revision });
 proto_message!(Note => v1::Note {
     id, evidence, author, text, supersedes, position_ms,
@@ -89,7 +89,7 @@ proto_message!(RecordsPolicy => v1::RecordsPolicy {
     incomplete_descriptor, min_retention_days, kinds, classifications, case_types, late_after_hours,
     clock_tolerance_seconds, archive_days, response_days, max_grant_days, grace_days,
     hold_review_days, recorder_silent_days, dual_approval_reasons,
-} header { revision });
+} required { case_files, supervision } header { revision });
 proto_message!(DestructionRecord => v1::DestructionRecord {
     evidence, size, blake3, sha256, seal_index, disposition, authorization_index, destruction_index,
 } required { sealed_at, destroyed_at });
@@ -100,11 +100,11 @@ proto_message!(RetentionStatus => v1::RetentionStatus {
     evidence, retained_for, retention_expired, holds, disposition,
 } required { retain_until });
 proto_message!(StageReport => v1::StageReport { stage, items, audio_visual, audio_visual_required });
-proto_message!(CaseReport => v1::CaseReport { case, stages, missing, truncated });
+proto_message!(CaseReport => v1::CaseReport { case, stages, missing, missing_items, truncated });
 
 proto_oneof!(Record => v1::revision::Record {
     OrgUnit, Person, Recorder, Station, Case, Evidence, Note, Relation, MediaCopy, Hold, Grant,
-    Disposition, Policy,
+    Disposition, Policy, Sample, Review, Finding,
 });
 
 /// A message that has one kind of record with its revision.
@@ -153,6 +153,9 @@ resources!(
     Grant(Grant),
     Disposition(Disposition),
     Policy(RecordsPolicy),
+    Sample(Sample),
+    Review(Review),
+    Finding(ReviewFinding),
 );
 
 impl ProtoField<v1::Revision> for Revision {
@@ -180,7 +183,7 @@ macro_rules! revision_in_field {
     )+};
 }
 
-revision_in_field!(EvidenceMetadata, Hold);
+revision_in_field!(EvidenceMetadata, Hold, Sample);
 
 fn info_of(revision: &Revision) -> v1::RevisionInfo {
     v1::RevisionInfo {

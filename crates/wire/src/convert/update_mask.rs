@@ -73,6 +73,7 @@ partial_updates! {
         except { id, revision } id |it| Some(&it.station.as_ref()?.id);
     UpdateEvidenceRequest.descriptor: Descriptor {
         captured_at, captured_until, recorder, officers, location, note, file_name, media_type,
-        notice_at_ms, device_ahead_ms, station_at, source,
-    } except { kind, case, stage, recording, sequence, classification } id |it| Some(&it.evidence);
+        notice_at_ms, device_ahead_ms, station_at, source, document, signed_by, landmark, recipient,
+        consent, screenshot,
+    } except { kind, case, stage, recording, sequence, classification, routine } id |it| Some(&it.evidence);
 }

@@ -3,7 +3,10 @@
 use std::fmt::Debug;
 
 use custos_core::{
-    Blake3Hash, Descriptor, EvidenceId, EvidenceKind, LogIndex, Role, Stage, Timestamp, records::*,
+    Blake3Hash, CalendarUnit, Descriptor, EvidenceId, EvidenceKind, LogIndex, Period, Role, Rule,
+    Sha256Hash, Stage, Timestamp,
+    records::*,
+    statistics::{Dimension, Figure, Selector, StatisticsFilter},
 };
 use proptest::{
     arbitrary::any, collection::vec, option, prelude::Strategy, sample::select,
@@ -99,6 +102,16 @@ generate_values!(
     GrantScope => one_of(GrantScope::ALL),
     GrantState => one_of(GrantState::ALL),
     DispositionState => one_of(DispositionState::ALL),
+    i32 => any::<i32>(),
+    Sha256Hash => any::<[u8; 32]>().prop_map(Sha256Hash),
+    Rule => one_of(Rule::ALL),
+    CalendarUnit => one_of(CalendarUnit::ALL),
+    LegalOpinion => one_of(LegalOpinion::ALL),
+    Requirement => one_of(Requirement::ALL),
+    SampleGroup => one_of(SampleGroup::ALL),
+    ReviewTag => one_of(ReviewTag::ALL),
+    Figure => one_of(Figure::ALL),
+    Dimension => one_of(Dimension::ALL),
 );
 
 /// `made!(Type { field: strategy, … })` generates a struct from a strategy for each field.
@@ -132,7 +145,7 @@ generate_structs! {
     Descriptor {
         kind, captured_at, recorder, officers, case, stage, location, note, file_name, media_type,
         captured_until, recording, sequence, notice_at_ms, device_ahead_ms, station_at,
-        classification, source,
+        classification, source, document, signed_by, landmark, recipient, consent, screenshot, routine,
     }
     OrgUnit { id, title, parent, active }
     Person { id, title, role, org_unit, certificate_no, clearance, active }
@@ -146,16 +159,17 @@ generate_structs! {
     RecordsPolicy {
         incomplete_descriptor, min_retention_days, kinds, classifications, case_types,
         late_after_hours, clock_tolerance_seconds, archive_days, response_days, max_grant_days,
-        grace_days, hold_review_days, recorder_silent_days, dual_approval_reasons,
+        grace_days, hold_review_days, recorder_silent_days, dual_approval_reasons, case_files,
+        supervision,
     }
     Case {
         id, case_type, org_unit, title, location, officers, parties, custodian, classification,
         requested_classification, classification_request, stage, state, opened_at, closed_at,
-        archive_due, archived_at, reason,
+        archive_due, archived_at, major, legal_review, archived_without, reason,
     }
     EvidenceMetadata {
         id, org_unit, case, stage, classification, requested_classification,
-        classification_request, retain_until, descriptor, disposition, authorized_at, reason,
+        classification_request, retain_until, descriptor, disposition, authorized_at, reason, volume,
     }
     EvidenceFilter {
         evidence, recording, case, stage, org_unit, recorder, officer, location, kind, from, until,
@@ -215,6 +229,35 @@ generate_structs! {
     CancelDisposition { disposition, reason }
     ExecuteDisposition { disposition }
     CompleteDestruction { disposition, evidence }
+    LegalReview { opinion, by }
+    MissingItem { stage, requirement, names, evidence }
+    DocumentPolicy { name, stage, case_types, signed }
+    CaseFilePolicy { documents, major_case_types, volume_period }
+    SampleWeight { case_type, stage, unassigned, weight, reason }
+    AssessmentWeight { figure, weight }
+    SupervisionPolicy {
+        utc_offset_minutes, sample_percent, sample_weights, review_own_unit, correction_days,
+        assessment_weights,
+    }
+    Period { since, until }
+    Selector { dimension, values }
+    StatisticsFilter { period, selectors }
+    SampleDesign { org_unit, period, per, percent, count }
+    Sample { id, design, seed_size, seed, population, size, drawn_by, drawn_as }
+    Review { id, evidence, reviewer, reviewed_as, tags, text, finding }
+    ReviewFinding {
+        id, evidence, position_ms, case, org_unit, officers, classification, rule, tags, opened, responsible, due,
+        replies, escalated_to, escalate_at, closed,
+    }
+    MarkCaseMajor { case, reason }
+    CreateLegalReview { case, opinion, reason }
+    AssignVolume { evidence, routine }
+    CreateSample { org_unit, since, until, per, percent, count }
+    CreateReview { evidence, tags, text, position_ms, responsible, due }
+    CreateFinding { evidence, case, rule, text, position_ms, responsible, due }
+    ReplyToFinding { finding, text }
+    CloseFinding { finding, reason }
+    ExportRecords { filter, purpose }
 }
 
 macro_rules! union {
@@ -229,6 +272,7 @@ impl Generate for Record {
             OrgUnit(OrgUnit), Person(Person), Recorder(Recorder), Station(Station), Case(Case),
             Evidence(EvidenceMetadata), Note(Note), Relation(Relation), MediaCopy(MediaCopy),
             Hold(Hold), Grant(Grant), Disposition(Disposition), Policy(RecordsPolicy),
+            Sample(Sample), Review(Review), Finding(ReviewFinding),
         })
     }
 }
@@ -274,6 +318,15 @@ pub(crate) fn records_commands(source: &Source) -> BoxedStrategy<RecordsCommand>
         CancelDisposition,
         ExecuteDisposition,
         CompleteDestruction,
+        MarkCaseMajor,
+        CreateLegalReview,
+        AssignVolume,
+        CreateSample,
+        CreateReview,
+        CreateFinding,
+        ReplyToFinding,
+        CloseFinding,
+        ExportRecords,
     )
 }
 

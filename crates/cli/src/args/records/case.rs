@@ -1,16 +1,18 @@
 use clap::{Args, Subcommand};
 use custos_core::{
     Stage,
-    records::{CaseState, CaseType, Classification, Party},
+    records::{CaseState, CaseType, Classification, LegalOpinion, Party},
 };
 
-use super::{RecordArgs, RecordLsArgs, help, named};
+use super::{ReasonedArgs, RecordArgs, RecordLsArgs, help, named};
 
 const HELP: &str = help!(
     "custos case open C-2026-17 --case-type penalty --unit traffic --custodian li.na \\",
     "    --officer 110421 --officer 110422 --party \"Wei Ming=respondent\" --title \"a stall\"",
     "custos case move C-2026-17 --to investigation",
     "custos case show C-2026-17      # evidence by stage, and what is missing",
+    "custos case mark-major C-2026-17 --reason \"a hearing is required\"",
+    "custos case legal-review C-2026-17 --opinion lawful --reason \"facts and law are in order\"",
     "custos case close C-2026-17 --reason \"fined\"",
     "custos case archive C-2026-17",
     "custos case ls --state open --unit traffic",
@@ -30,7 +32,8 @@ Examples:
   custos case report C-2026-17 --json | jq -e '.missing == []'
 
 JSON, one object: case, stages (stage, items, audio_visual, audio_visual_required),
-missing (one line each, rule first), truncated.";
+missing (one line each, rule first), missing_items (stage, requirement, names, evidence),
+truncated.";
 
 /// The commands of `custos case`.
 #[derive(Debug, Subcommand)]
@@ -53,6 +56,21 @@ pub(crate) enum CaseCommand {
         #[arg(long, value_name = "TEXT")]
         reason: Option<String>,
     },
+    /// Mark the decision as major; it then needs a legal review (rule R28)
+    #[command(after_help = HELP)]
+    MarkMajor(ReasonedArgs),
+    /// Record the legal review of a case at the stage review (rule R28)
+    #[command(after_help = HELP)]
+    LegalReview {
+        /// Case ID
+        case: String,
+        /// Result of the review
+        #[arg(long, value_parser = named(LegalOpinion::ALL, LegalOpinion::name))]
+        opinion: LegalOpinion,
+        /// Grounds, recorded in the custody log
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
     /// Close a case and start its archiving period (rule R13)
     #[command(after_help = HELP)]
     Close {
@@ -67,7 +85,7 @@ pub(crate) enum CaseCommand {
     Archive {
         /// Case ID
         case: String,
-        /// Reason to archive an incomplete case (rules R1, R9)
+        /// Reason to archive an incomplete case
         #[arg(long, value_name = "TEXT")]
         override_reason: Option<String>,
     },
@@ -107,7 +125,7 @@ pub(crate) enum CaseCommand {
         #[command(flatten)]
         records: RecordLsArgs,
     },
-    /// Count the evidence of each stage and show what is missing (rules R1, R9)
+    /// Count the evidence of each stage and show what is missing (rules R1, R9, R28 to R33)
     #[command(after_help = REPORT_HELP)]
     Report(RecordArgs),
     /// List every revision of a case

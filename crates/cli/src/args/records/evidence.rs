@@ -67,7 +67,7 @@ pub(crate) enum EvidenceCommand {
     },
 }
 
-/// Fields that are not given do not change. Kind, case, stage, recording, sequence and
+/// Fields that are not given do not change. Kind, case, stage, recording, sequence, routine and
 /// classification cannot change here.
 #[derive(Debug, Args)]
 pub(crate) struct EvidenceUpdateArgs {

@@ -7,6 +7,7 @@ mod grant;
 mod hold;
 mod policy;
 mod register;
+mod review;
 mod tasks;
 
 use clap::{
@@ -24,6 +25,9 @@ pub(crate) use hold::{HoldCommand, HoldPlaceArgs};
 pub(crate) use policy::PolicyCommand;
 pub(crate) use register::{
     PersonCommand, PersonSetArgs, RecorderCommand, StationCommand, UnitCommand,
+};
+pub(crate) use review::{
+    FindingCommand, ReviewCommand, SampleCommand, SampleDrawArgs, VolumeCommand,
 };
 pub(crate) use tasks::{RecordingCommand, TaskList, TasksArgs};
 
@@ -61,6 +65,9 @@ pub(crate) enum RecordsCommands {
     /// Update, assign, classify and relate evidence
     #[command(subcommand)]
     Evidence(EvidenceCommand),
+    /// Keep routine records without a case in volumes
+    #[command(subcommand)]
+    Volume(VolumeCommand),
     /// Add and list notes on evidence
     #[command(subcommand)]
     Note(NoteCommand),
@@ -87,6 +94,15 @@ pub(crate) enum RecordsCommands {
     /// Check recordings for gaps and other faults
     #[command(subcommand)]
     Recording(RecordingCommand),
+    /// Draw random samples of recordings for review
+    #[command(subcommand)]
+    Sample(SampleCommand),
+    /// Record and list the verdicts of reviewers
+    #[command(subcommand)]
+    Review(ReviewCommand),
+    /// Open, answer and close the findings of reviewers
+    #[command(subcommand)]
+    Finding(FindingCommand),
 }
 
 #[derive(Debug, Args)]

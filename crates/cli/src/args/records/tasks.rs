@@ -13,7 +13,8 @@ Each list is in order of urgency. Empty lists are not shown.
 
 JSON, one line per record: list, and the record: version, changed_at, changed_by,
 log_index, kind, id and the other fields of its kind. For the list `findings`, newest
-first: list, kind, evidence, previous, duration_ms, first_number, last_number, text.";
+first: list, kind, evidence, previous, duration_ms, first_number, last_number, text.
+The list `incomplete-cases` also has missing.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
@@ -39,6 +40,7 @@ impl TasksArgs {
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum TaskList {
     Records(RecordList),
+    IncompleteCases,
     Findings,
 }
 
@@ -46,6 +48,7 @@ impl TaskList {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Records(list) => list.name(),
+            Self::IncompleteCases => "incomplete-cases",
             Self::Findings => "findings",
         }
     }
@@ -55,6 +58,8 @@ impl TaskList {
 const DAILY: &[TaskList] = &[
     TaskList::Records(RecordList::ArchiveOverdue),
     TaskList::Records(RecordList::ArchiveDue),
+    TaskList::Records(RecordList::FindingsOpen),
+    TaskList::IncompleteCases,
     TaskList::Records(RecordList::GrantsPending),
     TaskList::Records(RecordList::HoldsToReview),
     TaskList::Records(RecordList::DispositionsPending),

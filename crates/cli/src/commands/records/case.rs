@@ -3,8 +3,9 @@ use std::collections::BTreeMap;
 use custos_core::{
     EvidenceSummary, Stage,
     records::{
-        ArchiveCase, CaseReport, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase, Record,
-        RecordKind, ReopenCase, Revision, StageReport, UpdateCase,
+        ArchiveCase, CaseReport, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase,
+        CreateLegalReview, MarkCaseMajor, Record, RecordKind, ReopenCase, Revision, StageReport,
+        UpdateCase,
     },
     text,
 };
@@ -28,6 +29,12 @@ pub(super) async fn run(session: &Session<'_>, command: CaseCommand) -> Result<(
         CaseCommand::Update(args) => session.execute(update_case(args)).await,
         CaseCommand::Move { case, stage, reason } => {
             session.execute(ChangeCaseStage { case, stage, reason }).await
+        }
+        CaseCommand::MarkMajor(args) => {
+            session.execute(MarkCaseMajor { case: args.id, reason: args.reason }).await
+        }
+        CaseCommand::LegalReview { case, opinion, reason } => {
+            session.execute(CreateLegalReview { case, opinion, reason }).await
         }
         CaseCommand::Close { case, reason } => session.execute(CloseCase { case, reason }).await,
         CaseCommand::Archive { case, override_reason } => {
@@ -171,6 +178,7 @@ fn evidence_row(evidence: &EvidenceSummary) -> Row {
         left("KIND", descriptor.kind),
         right("SIZE", text::size(evidence.size)),
         left("RECORDING", recording),
+        left("DOCUMENT", descriptor.document.or_dash()),
         left("FILE", descriptor.file_name.or_dash()),
     ]
 }
@@ -209,6 +217,7 @@ mod tests {
             case: "C-1".to_owned(),
             stages: Vec::new(),
             missing: missing.iter().map(ToString::to_string).collect(),
+            missing_items: Vec::new(),
             truncated: false,
         };
         let what = "R1: nothing is recorded under review";

@@ -6,6 +6,7 @@ mod grant;
 mod policy;
 mod register;
 mod retention;
+mod review;
 mod tasks;
 
 use custos_client::ClientError;
@@ -29,6 +30,10 @@ pub(super) async fn run(session: &Session<'_>, command: RecordsCommands) -> Resu
         RecordsCommands::Station(command) => register::station(session, command).await,
         RecordsCommands::Case(command) => case::run(session, command).await,
         RecordsCommands::Evidence(command) => evidence::run(session, command).await,
+        RecordsCommands::Volume(command) => review::volume(session, command).await,
+        RecordsCommands::Sample(command) => review::sample(session, command).await,
+        RecordsCommands::Review(command) => review::review(session, command).await,
+        RecordsCommands::Finding(command) => review::finding(session, command).await,
         RecordsCommands::Note(command) => evidence::note(session, command).await,
         RecordsCommands::MediaCopy(command) => evidence::media_copy(session, command).await,
         RecordsCommands::Retention(command) => retention::run(session, command).await,

@@ -4,10 +4,11 @@ use custos_core::{
     continuity::FindingKind,
     records::{RecordList, Revision},
     search::SearchFilter,
+    statistics::{Figure, StatisticsFilter},
 };
 use custos_wire::v1::{
     ArchiveFilter, ListCasesRequest, ListDispositionsRequest, ListEvidenceRequest,
-    ListGrantsRequest, ListHoldsRequest, ListRecordersRequest,
+    ListFindingsRequest, ListGrantsRequest, ListHoldsRequest, ListRecordersRequest,
 };
 use futures::{StreamExt, TryStreamExt};
 use serde::Serialize;
@@ -15,7 +16,7 @@ use serde::Serialize;
 use super::Session;
 use crate::{
     args::{TaskList, TasksArgs},
-    commands::{find, session::page_size},
+    commands::{find, session::page_size, stats::CountedObject},
     error::Result,
     output::{Console, OutputFormat},
     records,
@@ -61,18 +62,21 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
                     findings: FindingKind::ALL.to_vec(),
                     ..SearchFilter::default()
                 };
-                match printer.read(find::findings(client, &filter, page_size)).await {
-                    // The other lists do not need the index.
-                    Err(ClientError::Server(error))
-                        if args.list.is_none()
-                            && error.code == Some(RejectionCode::IndexRebuilding) =>
-                    {
-                        console.warn(&format!("findings are not listed: {error}"))
-                    }
-                    items => {
-                        printer.print(list, "Faults of recordings", &items?, find::finding_row)?
-                    }
-                }
+                let items = printer.read(find::findings(client, &filter, page_size)).await;
+                let items = unless_skipped(console, args, list, items)?;
+                printer.print(list, "Faults of recordings", &items, find::finding_row)?;
+            }
+            TaskList::IncompleteCases => {
+                let filter = StatisticsFilter::of_pending_cases(org_unit);
+                let pages = client.counted(&filter, Figure::IncompleteCases, page_size);
+                let items = unless_skipped(console, args, list, printer.read(pages).await)?;
+                let items: Vec<_> = items.into_iter().map(CountedObject::from).collect();
+                printer.print(
+                    list,
+                    "Cases with an incomplete file",
+                    &items,
+                    CountedObject::incomplete_row,
+                )?;
             }
         }
     }
@@ -80,6 +84,30 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
         console.progress().note("no tasks");
     }
     Ok(())
+}
+
+/// The other lists need neither the index nor the permission to read statistics.
+fn unless_skipped<T>(
+    console: &Console,
+    args: &TasksArgs,
+    list: TaskList,
+    items: Result<Vec<T>, ClientError>,
+) -> Result<Vec<T>> {
+    match items {
+        Err(ClientError::Server(error)) if args.list.is_none() => match error.code {
+            Some(RejectionCode::IndexRebuilding) => {
+                console.warn(&format!("{} are not listed: {error}", list.name()));
+                Ok(Vec::new())
+            }
+            Some(
+                RejectionCode::PermissionDenied
+                | RejectionCode::OutsideScope
+                | RejectionCode::NotFound,
+            ) => Ok(Vec::new()),
+            _ => Err(ClientError::Server(error).into()),
+        },
+        items => Ok(items?),
+    }
 }
 
 struct Printer<'a> {
@@ -168,13 +196,23 @@ fn pages_of(
         }),
         RecordList::Unassigned => evidence(true, org_unit),
         RecordList::RetentionExpired => evidence(false, org_unit),
-        RecordList::All | RecordList::GrantsNewest => unreachable!("`--list` does not accept it"),
+        RecordList::FindingsOpen => {
+            client.list(ListFindingsRequest { org_unit, open: true, page_size, page_token })
+        }
+        RecordList::All
+        | RecordList::GrantsNewest
+        | RecordList::FindingsNewest
+        | RecordList::SamplesNewest => unreachable!("`--list` does not accept it"),
     }
 }
 
 fn heading(list: RecordList) -> &'static str {
     match list {
-        RecordList::All | RecordList::GrantsNewest => "All",
+        RecordList::All
+        | RecordList::GrantsNewest
+        | RecordList::FindingsNewest
+        | RecordList::SamplesNewest => "All",
+        RecordList::FindingsOpen => "Findings of reviewers that await correction",
         RecordList::Unassigned => "Unassigned evidence",
         RecordList::ArchiveDue => "Closed cases to be archived",
         RecordList::ArchiveOverdue => "Closed cases whose archiving is overdue",

@@ -1,6 +1,7 @@
 //! Rejected commands by subject. Each scenario is a test: a table of commands in the order in which
 //! they are sent, with their senders and the code, rule and field of each rejection.
 
+mod case_files;
 mod cases;
 mod cluster;
 mod directory;
@@ -11,6 +12,7 @@ mod holds;
 mod policy;
 mod restore;
 mod revisions;
+mod supervision;
 mod uploads;
 mod views;
 
@@ -216,7 +218,9 @@ to_command! {
     ChangeCaseStage, ClassifyCase, ClassifyEvidence, CloseCase, CompleteDestruction, ConfirmClock,
     CreateCase, CreateDisposition, CreateGrant, CreateHold, CreateMediaCopy, CreateNote,
     CreateRelation, DenyGrant, ExecuteDisposition, ExtendRetention, ReleaseHold, ReopenCase,
-    ReportInvalidPolicy, RevokeGrant, UpdateCase, UpdateEvidence, UpdatePolicy,
+    ReportInvalidPolicy, RevokeGrant, UpdateCase, UpdateEvidence, UpdatePolicy, MarkCaseMajor,
+    CreateLegalReview, AssignVolume, CreateSample, CreateReview, CreateFinding,
+    ReplyToFinding, CloseFinding, ExportRecords,
 }
 
 impl World {

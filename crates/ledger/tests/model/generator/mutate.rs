@@ -154,6 +154,7 @@ impl Generator {
             | RecordsCommand::CreateRelation(_)
             | RecordsCommand::ExecuteDisposition(_)
             | RecordsCommand::CompleteDestruction(_) => {}
+            _ => crate::request::not_modelled(),
         }
     }
 

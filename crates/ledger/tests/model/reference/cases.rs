@@ -6,7 +6,7 @@ use custos_core::{
     Stage,
     records::{
         ArchiveCase, Attribution, Case, CaseState, CaseType, ChangeCaseStage, Classification,
-        ClassifyCase, CloseCase, CreateCase, ReopenCase, UpdateCase,
+        ClassifyCase, CloseCase, CreateCase, MissingItem, ReopenCase, Requirement, UpdateCase,
     },
 };
 
@@ -218,6 +218,9 @@ impl Model {
             closed_at: None,
             archive_due: None,
             archived_at: None,
+            major: None,
+            legal_review: None,
+            archived_without: Vec::new(),
             reason: None,
         };
         self.cases.insert(it.case.clone(), case.clone());
@@ -289,8 +292,19 @@ impl Model {
     }
 
     pub(super) fn do_archive_case(&mut self, it: &ArchiveCase) -> Case {
-        let now = self.now;
+        let (now, case) = (self.now, &self.cases[&it.case]);
+        let lacks = |stage| {
+            let is_needed = self.audio_visual_stages_of(case.case_type).contains(&stage);
+            let requirement = match self.filed_under(&case.id, stage) {
+                (0, _) => Requirement::Evidence,
+                (_, 0) if is_needed => Requirement::AudioVisual,
+                _ => return None,
+            };
+            Some(MissingItem { stage, requirement, names: Vec::new(), evidence: None })
+        };
+        let missing = self.stages_of(case.case_type).into_iter().filter_map(lacks).collect();
         self.change(&it.case, it.override_reason.as_deref(), |case| {
+            case.archived_without = missing;
             case.state = CaseState::Archived;
             case.archived_at = Some(now);
         })
@@ -305,6 +319,7 @@ impl Model {
             case.state = CaseState::Open;
             case.stage = it.stage;
             case.archive_due = None;
+            case.archived_without.clear();
         })
     }
 

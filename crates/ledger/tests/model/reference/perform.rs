@@ -146,6 +146,15 @@ impl Model {
             RecordsCommand::ReportInvalidPolicy(_) => {
                 return Expected::entry(CustodyAction::Rejected, None);
             }
+            RecordsCommand::MarkCaseMajor(_)
+            | RecordsCommand::CreateLegalReview(_)
+            | RecordsCommand::AssignVolume(_)
+            | RecordsCommand::CreateSample(_)
+            | RecordsCommand::CreateReview(_)
+            | RecordsCommand::CreateFinding(_)
+            | RecordsCommand::ReplyToFinding(_)
+            | RecordsCommand::CloseFinding(_)
+            | RecordsCommand::ExportRecords(_) => crate::request::not_modelled(),
             RecordsCommand::CreateCase(it) => {
                 (Record::Case(self.do_create_case(it)), CustodyAction::CaseOpened)
             }

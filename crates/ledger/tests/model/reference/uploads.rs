@@ -108,6 +108,7 @@ impl Model {
             None => self.origin_of(&evidence.uploaded_by, descriptor),
         };
         let metadata = EvidenceMetadata {
+            volume: None,
             id: id.to_string(),
             org_unit,
             case,

@@ -1,0 +1,526 @@
+//! Figures, the records behind them, and the assessment.
+
+use askama::Template;
+use axum::response::Response;
+use custos_core::{
+    Calendar, CalendarUnit, Period, Timestamp,
+    records::{OrgUnit, Record, RecordKind},
+    statistics::{
+        CountedRecord, Counts, Dimension, Figure, GetStatistics, ListCounted, Selector, Statistics,
+        StatisticsFilter, StatisticsRow, percent,
+    },
+};
+use custos_wire::WireError;
+
+use super::{
+    Visit, case_url,
+    item::{Item, Officers},
+};
+use crate::{
+    failure::Failure,
+    page::{Page, render},
+};
+
+const PAGE_ITEMS: usize = 100;
+/// Longer periods are plotted by month.
+const PLOTTED_DAYS_MAX: i64 = 93;
+const BARS_MAX: usize = 120;
+const HEADLINE: [Figure; 5] = [
+    Figure::Hours,
+    Figure::UploadRate,
+    Figure::AssignmentRate,
+    Figure::TimelinessRate,
+    Figure::ReviewRate,
+];
+const PLOTTED: [Figure; 3] = [Figure::Hours, Figure::LateUploads, Figure::Gaps];
+const COLUMNS: [Figure; 11] = [
+    Figure::Items,
+    Figure::Hours,
+    Figure::UploadRate,
+    Figure::AssignmentRate,
+    Figure::TimelinessRate,
+    Figure::ReviewRate,
+    Figure::Gaps,
+    Figure::MissingNotices,
+    Figure::IncompleteCases,
+    Figure::SilentRecorders,
+    Figure::Findings,
+];
+
+/// What the query of a page selects.
+struct Selection {
+    filter: StatisticsFilter,
+    calendar: Calendar,
+    officers: Officers,
+    units: Vec<OrgUnit>,
+}
+
+/// A number that opens the records behind it.
+struct Number {
+    text: String,
+    url: String,
+}
+
+impl Selection {
+    async fn of(visit: &Visit) -> Result<Self, Failure> {
+        let (policy, officers) =
+            tokio::try_join!(visit.console.policy(&visit.actor), Officers::read(visit))?;
+        let calendar = policy.supervision.calendar();
+        let text = visit.query.optional("period").unwrap_or("this-month".to_owned());
+        let period = calendar
+            .parse(&text, visit.page.now)
+            .map_err(|error| WireError::invalid("period", error))?;
+        let mut selectors = Vec::new();
+        for dimension in Dimension::ALL {
+            // A field lists alternatives; several fields must all match.
+            for field in visit.query.all(dimension.name()) {
+                let value = |text: &str| match (dimension, text.trim()) {
+                    (_, "-") => String::new(),
+                    (Dimension::Officer, text) => officers.number(text.to_owned()),
+                    (_, text) => text.to_owned(),
+                };
+                selectors.push(Selector {
+                    dimension: *dimension,
+                    values: field.split('|').map(value).collect(),
+                });
+            }
+        }
+        let filter = StatisticsFilter { period, selectors };
+        filter.check().map_err(WireError::from)?;
+        Ok(Self { filter, calendar, officers, units: units(visit).await? })
+    }
+
+    async fn read(
+        &self,
+        visit: &Visit,
+        filter: &StatisticsFilter,
+        group_by: Option<Dimension>,
+    ) -> Result<Statistics, Failure> {
+        Ok(*visit.read(GetStatistics { filter: filter.clone(), group_by }).await?)
+    }
+
+    fn previous(&self) -> StatisticsFilter {
+        StatisticsFilter {
+            period: self.calendar.previous(self.filter.period),
+            ..self.filter.clone()
+        }
+    }
+
+    fn period(&self) -> String {
+        self.calendar.name(self.filter.period)
+    }
+
+    /// Returns the first and the last day, with the time zone.
+    fn days(&self) -> String {
+        let Period { since, until } = self.filter.period;
+        let [first, last] = [since, Timestamp::from_millis(until.as_millis() - 1)]
+            .map(|it| self.calendar.label(CalendarUnit::Day, it));
+        format!("{first} – {last} (UTC{:+})", f64::from(self.calendar.utc_offset_minutes) / 60.0)
+    }
+
+    fn previous_period(&self) -> String {
+        self.calendar.name(self.previous().period)
+    }
+
+    fn field(&self, dimension: Dimension) -> String {
+        self.filter
+            .selectors
+            .iter()
+            .find(|it| it.dimension == dimension)
+            .map(field)
+            .unwrap_or_default()
+    }
+
+    /// Returns the selectors that the form has no field for, as names and values.
+    fn others(&self) -> Vec<(Dimension, String)> {
+        let mut shown = vec![Dimension::OrgUnit, Dimension::Officer];
+        let others = self
+            .filter
+            .selectors
+            .iter()
+            .filter(|it| shown.extract_if(.., |one| *one == it.dimension).count() == 0);
+        others.map(|it| (it.dimension, field(it))).collect()
+    }
+
+    fn describe(&self, page: &Page) -> String {
+        let selected = self.filter.selectors.iter().map(|Selector { dimension, values }| {
+            let name = |value: &String| match dimension {
+                Dimension::Officer if !value.is_empty() => {
+                    self.officers.names(std::slice::from_ref(value))
+                }
+                Dimension::OrgUnit if !value.is_empty() => self
+                    .units
+                    .iter()
+                    .find(|it| it.id == *value)
+                    .map_or(value, |it| &it.title)
+                    .clone(),
+                _ => key_name(page, *dimension, value),
+            };
+            format!(
+                "{} {}",
+                page.name(dimension),
+                values.iter().map(name).collect::<Vec<_>>().join(" / ")
+            )
+        });
+        let agencies =
+            self.units.iter().filter(|it| it.parent.is_none()).map(|it| it.title.clone());
+        let agencies = agencies.filter(|_| self.field(Dimension::OrgUnit).is_empty());
+        agencies.chain(selected).chain([self.period()]).collect::<Vec<_>>().join(" · ")
+    }
+
+    fn url(&self, path: &str, filter: &StatisticsFilter) -> String {
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        query.append_pair("period", &self.calendar.name(filter.period));
+        query.extend_pairs(filter.selectors.iter().map(|it| (it.dimension.name(), field(it))));
+        format!("{path}?{}", query.finish())
+    }
+
+    fn number(&self, filter: &StatisticsFilter, figure: Figure, counts: &Counts) -> Number {
+        let url = format!("{}&figure={figure}", self.url("/statistics/records", filter));
+        Number { text: figure.format(counts.value(figure)), url }
+    }
+
+    fn line(&self, figure: Figure, now: &Counts, before: &Counts) -> Line {
+        let sources = figure.sources().into_iter().flatten();
+        Line {
+            figure,
+            value: self.number(&self.filter, figure, now),
+            before: self.number(&self.previous(), figure, before),
+            sources: sources.map(|it| (it, self.number(&self.filter, it, now))).collect(),
+        }
+    }
+
+    fn group(
+        &self,
+        page: &Page,
+        by: Dimension,
+        row: &StatisticsRow,
+        all: &Statistics,
+        columns: &[Figure],
+    ) -> Group {
+        let mut filter = self.filter.of_row(by, &row.key, self.calendar);
+        filter.selectors.dedup();
+        let score = row.counts.score(&all.weights);
+        Group {
+            name: row.title.clone().unwrap_or_else(|| key_name(page, by, &row.key)),
+            key: row.title.as_ref().filter(|it| **it != row.key).map(|_| row.key.clone()),
+            url: self.url("/statistics", &filter),
+            numbers: columns.iter().map(|it| self.number(&filter, *it, &row.counts)).collect(),
+            score: Number { text: score_text(score), url: self.url("/assessment", &filter) },
+            rank: score.unwrap_or(-1.0),
+        }
+    }
+}
+
+fn field(selector: &Selector) -> String {
+    let values = selector.values.iter().map(|it| if it.is_empty() { "-" } else { it });
+    values.collect::<Vec<_>>().join("|")
+}
+
+fn key_name(page: &Page, dimension: Dimension, key: &str) -> String {
+    match dimension {
+        _ if key.is_empty() => page.t("(none)", "（无）").to_owned(),
+        Dimension::CaseType | Dimension::CaseState | Dimension::Stage => page.name(key),
+        _ => key.to_owned(),
+    }
+}
+
+fn score_text(score: Option<f64>) -> String {
+    score.map_or("–".to_owned(), percent)
+}
+
+/// A figure with its value in the period before, and the counts of a rate.
+struct Line {
+    figure: Figure,
+    value: Number,
+    before: Number,
+    sources: Vec<(Figure, Number)>,
+}
+
+struct Group {
+    name: String,
+    key: Option<String>,
+    url: String,
+    numbers: Vec<Number>,
+    score: Number,
+    rank: f64,
+}
+
+struct Plot {
+    figure: Figure,
+    highest: Number,
+    bars: Vec<Bar>,
+}
+
+struct Bar {
+    label: String,
+    number: Number,
+    /// From 0 to 100.
+    height: f64,
+}
+
+#[derive(Template)]
+#[template(path = "statistics.html")]
+struct StatisticsScreen {
+    page: Page,
+    selection: Selection,
+    by: Dimension,
+    headline: Vec<Line>,
+    plots: Vec<Plot>,
+    columns: Vec<Figure>,
+    groups: Vec<Group>,
+    rates: Vec<Line>,
+    counts: Vec<Line>,
+}
+
+pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+    let selection = Selection::of(&visit).await?;
+    let Selection { filter, calendar, .. } = &selection;
+    let by =
+        visit.query.parse("by")?.unwrap_or(match selection.field(Dimension::OrgUnit).is_empty() {
+            true => Dimension::OrgUnit,
+            false => Dimension::Officer,
+        });
+    let days = (filter.period.until.as_millis() - filter.period.since.as_millis()) / 86_400_000;
+    let (step, unit) = match days <= PLOTTED_DAYS_MAX {
+        true => (Dimension::Day, CalendarUnit::Day),
+        false => (Dimension::Month, CalendarUnit::Month),
+    };
+    // One after the other, because a ledger member runs only a few at a time.
+    let now = selection.read(&visit, filter, Some(by)).await?;
+    let before = selection.read(&visit, &selection.previous(), None).await?;
+    let over_time = selection.read(&visit, filter, Some(step)).await?;
+    let steps =
+        std::iter::successors(Some(calendar.around(unit, filter.period.since)), |last: &Period| {
+            (last.until < filter.period.until).then(|| calendar.around(unit, last.until))
+        });
+    let labels: Vec<_> = steps.take(BARS_MAX).map(|it| calendar.label(unit, it.since)).collect();
+    let plot = |figure: &Figure| {
+        let number = |label: &String| {
+            selection.number(&filter.of_row(step, label, *calendar), *figure, &over_time.row(label))
+        };
+        let amount = |label: &String| over_time.row(label)[*figure];
+        let highest = labels.iter().max_by_key(|it| amount(it)).expect("a period has a day");
+        let bar = |label: &String| Bar {
+            label: label.clone(),
+            number: number(label),
+            height: 100.0 * amount(label) as f64 / amount(highest).max(1) as f64,
+        };
+        Plot { figure: *figure, highest: number(highest), bars: labels.iter().map(bar).collect() }
+    };
+    let applies = |it: &&Figure| filter.applies_to(it.population());
+    let lines = |all: &[Figure]| {
+        all.iter()
+            .filter(applies)
+            .map(|it| selection.line(*it, &now.total, &before.total))
+            .collect()
+    };
+    let columns: Vec<_> = COLUMNS
+        .iter()
+        .filter(applies)
+        .filter(|it| by.applies_to(it.population()))
+        .copied()
+        .collect();
+    Ok(render(&StatisticsScreen {
+        by,
+        headline: lines(&HEADLINE),
+        plots: PLOTTED.iter().filter(|_| labels.len() > 1).map(plot).collect(),
+        groups: now
+            .rows
+            .iter()
+            .map(|it| selection.group(&visit.page, by, it, &now, &columns))
+            .collect(),
+        columns,
+        rates: lines(Figure::RATES),
+        counts: lines(Figure::COUNTS),
+        page: visit.page,
+        selection,
+    }))
+}
+
+pub(super) async fn units(visit: &Visit) -> Result<Vec<OrgUnit>, Failure> {
+    let units = visit.all(RecordKind::OrgUnit, None).await?.items.into_iter();
+    let units = units.filter_map(|it| match it.record {
+        Record::OrgUnit(unit) => Some(unit),
+        _ => None,
+    });
+    Ok(units.collect())
+}
+
+#[derive(Template)]
+#[template(path = "assessment.html")]
+struct AssessmentScreen {
+    page: Page,
+    selection: Selection,
+    score: String,
+    before: Number,
+    lines: Vec<(Line, u32)>,
+    counts: Vec<Line>,
+    columns: Vec<Figure>,
+    rankings: Vec<(Dimension, Vec<Group>)>,
+    policy_revision: u32,
+    time: Timestamp,
+    log_size: u64,
+}
+
+pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
+    let selection = Selection::of(&visit).await?;
+    let by_unit = selection.read(&visit, &selection.filter, Some(Dimension::OrgUnit)).await?;
+    let now = selection.read(&visit, &selection.filter, Some(Dimension::Officer)).await?;
+    let before = selection.read(&visit, &selection.previous(), None).await?;
+    let line = |figure: Figure| selection.line(figure, &now.total, &before.total);
+    let columns: Vec<_> = now.weights.iter().map(|it| it.figure).collect();
+    let ranking = |(by, all): (Dimension, &Statistics)| {
+        let mut groups: Vec<_> =
+            all.rows.iter().map(|it| selection.group(&visit.page, by, it, all, &columns)).collect();
+        groups.sort_by(|a, b| b.rank.total_cmp(&a.rank));
+        (by, groups)
+    };
+    let rankings = [(Dimension::OrgUnit, &by_unit), (Dimension::Officer, &now)].map(ranking);
+    let is_of_officer = !selection.field(Dimension::Officer).is_empty();
+    let others = [Figure::Hours, Figure::ReviewRate, Figure::MissingNotices, Figure::RecorderUse];
+    Ok(render(&AssessmentScreen {
+        score: score_text(now.total.score(&now.weights)),
+        before: Number {
+            text: score_text(before.total.score(&before.weights)),
+            url: selection.url("/assessment", &selection.previous()),
+        },
+        lines: now.weights.iter().map(|it| (line(it.figure), it.weight)).collect(),
+        counts: others.into_iter().filter(|it| !columns.contains(it)).map(line).collect(),
+        rankings: rankings
+            .into_iter()
+            .filter(|(_, groups)| groups.len() > 1 && !is_of_officer)
+            .collect(),
+        columns,
+        policy_revision: now.policy_revision,
+        time: now.time,
+        log_size: now.log_size,
+        page: visit.page,
+        selection,
+    }))
+}
+
+#[derive(Template)]
+#[template(path = "counted.html")]
+struct RecordsScreen {
+    page: Page,
+    selection: Selection,
+    figure: Figure,
+    line: Line,
+    items: Vec<Item>,
+    rows: Vec<RecordRow>,
+    next: Option<String>,
+}
+
+/// A case, recorder or finding.
+struct RecordRow {
+    id: String,
+    url: Option<String>,
+    title: String,
+    officers: String,
+    state: Vec<String>,
+}
+
+pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
+    let (selection, figure) = (Selection::of(&visit).await?, visit.query.required("figure")?);
+    let (filter, after) = (selection.filter.clone(), visit.query.optional("after"));
+    let total = selection.read(&visit, &filter, None).await?.total;
+    let found = visit.read(ListCounted { filter, figure, after, limit: PAGE_ITEMS }).await?;
+    let (mut items, mut rows, page) = (Vec::new(), Vec::new(), &visit.page);
+    for counted in found.records {
+        let officers = selection.officers.names(counted.values(Dimension::Officer));
+        let CountedRecord { record, evidence, findings, missing, .. } = counted;
+        if let Some(mut evidence) = evidence {
+            evidence.metadata = Some(record);
+            items.push(Item { findings, officers, ..Item::new(evidence, &selection.officers) });
+            continue;
+        }
+        let id = record.record.id().to_owned();
+        let (url, title, state) = match record.record {
+            Record::Case(it) => {
+                (Some(case_url(&id)), it.title, [vec![page.name(it.state)], missing].concat())
+            }
+            Record::Finding(it) => {
+                let state = super::findings::state(page, &it).to_owned();
+                (Some(format!("/findings/{id}")), Some(it.opened.reason), vec![state])
+            }
+            Record::Recorder(it) => (None, it.model, Vec::from_iter(it.issued_to)),
+            _ => (None, None, Vec::new()),
+        };
+        rows.push(RecordRow { id, url, title: title.unwrap_or_default(), officers, state });
+    }
+    Ok(render(&RecordsScreen {
+        next: found.next.map(|it| visit.query.with("after", &it)),
+        line: selection.line(figure, &total, &total),
+        page: visit.page,
+        selection,
+        figure,
+        items,
+        rows,
+    }))
+}
+
+/// Says in one line what a figure counts. `docs/statistics.md` is exact.
+fn meaning(page: &Page, figure: &Figure) -> &'static str {
+    let (english, chinese) = match figure {
+        Figure::Items => ("Evidence that was sealed in the period", "本期封存的证据"),
+        Figure::AudioVisual => ("The items that are video or audio", "其中的视频和音频"),
+        Figure::Hours => ("Length of all video and audio", "音像记录的总时长"),
+        Figure::MissingSegments => {
+            ("Numbers that are missing before these segments", "这些片段之前缺失的编号数")
+        }
+        Figure::Unassigned => ("Items without a case or a volume", "未归入案件或日常监管卷的证据"),
+        Figure::LateUploads => (
+            "Uploaded after the limit, or without a time of capture",
+            "超过时限上传，或没有拍摄时间",
+        ),
+        Figure::Gaps => {
+            ("Segments that follow a gap or a missing segment", "之前有中断或缺失的片段")
+        }
+        Figure::MissingNotices => {
+            ("Recordings in which the party was not notified", "未告知当事人的录制")
+        }
+        Figure::Reviewed => ("Video and audio with a verdict", "已有审查结论的音像记录"),
+        Figure::FailedReviews => ("Reviewed items with a fault", "审查发现问题的音像记录"),
+        Figure::Cases => ("Cases that were opened in the period", "本期立案的案件"),
+        Figure::IncompleteCases => (
+            "Cases that lack something in a stage that they have left",
+            "已完成的环节缺少材料的案件",
+        ),
+        Figure::ArchivesDue => {
+            ("Cases whose archiving deadline is in the period", "归档期限在本期的案件")
+        }
+        Figure::LateArchives => {
+            ("Cases that have missed that deadline", "逾期归档或逾期未归档的案件")
+        }
+        Figure::Recorders => ("Active recorders at the end of the period", "期末在用的记录仪"),
+        Figure::SilentRecorders => {
+            ("Recorders without video or audio in the period", "本期没有音像记录的记录仪")
+        }
+        Figure::Findings => ("Findings that reviewers opened in the period", "本期审查发现的问题"),
+        Figure::OverdueFindings => {
+            ("Findings that were not closed by their deadline", "未按期办结的问题")
+        }
+        Figure::UploadRate => {
+            ("Arrived ÷ (arrived + missing segments)", "已上传 ÷（已上传 + 缺失片段）")
+        }
+        Figure::AssignmentRate => {
+            ("Share of items in a case or a volume", "已归入案件或日常监管卷的比例")
+        }
+        Figure::TimelinessRate => {
+            ("Share of video and audio that was uploaded in time", "按时上传的音像记录比例")
+        }
+        Figure::ContinuityRate => {
+            ("Share of video and audio that follows no gap", "之前没有中断的音像记录比例")
+        }
+        Figure::ReviewRate => ("Share of video and audio with a verdict", "已审查的音像记录比例"),
+        Figure::PassRate => ("Share of reviewed items without a fault", "审查未发现问题的比例"),
+        Figure::CompletenessRate => {
+            ("Share of cases that lack nothing so far", "材料齐全的案件比例")
+        }
+        Figure::ArchiveRate => ("Share of due cases that are not late", "未逾期归档的案件比例"),
+        Figure::RecorderUse => ("Share of recorders that were used", "本期使用过的记录仪比例"),
+        Figure::CorrectionRate => ("Share of findings that are not overdue", "未逾期的问题比例"),
+    };
+    page.t(english, chinese)
+}

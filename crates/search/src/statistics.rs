@@ -1,0 +1,474 @@
+//! The figures of `docs/statistics.md`, and the records behind them.
+//!
+//! Evidence is counted from numbers in the index alone. The index also finds the cases of a period.
+//! They, the recorders and the findings are then read from the snapshot, because deadlines and the
+//! policy change their figures without an entry about them.
+
+use std::{
+    cell::{OnceCell, RefCell},
+    collections::{BTreeMap, BTreeSet, HashMap},
+};
+
+use custos_core::{
+    Actor, Calendar, CalendarUnit, EvidenceId, Period, Rejection, RejectionCode, Rule, Timestamp,
+    records::{CaseState, Record, RecordKind, RecordsPolicy, Revision},
+    statistics::{
+        CountedPage, CountedRecord, Counts, Dimension, Figure, ListCounted, Population, Selector,
+        Statistics, StatisticsFilter, StatisticsRow,
+    },
+};
+use custos_ledger::{
+    KvRead,
+    catalogue::{self, Item, PAGE_BYTES_MAX, ReadScope, Reader, encoded_bytes, page_items},
+    feed,
+};
+use fixedbitset::FixedBitSet;
+use tantivy::Result;
+
+use crate::{
+    condition::{Condition, in_units_and_cleared, keywords},
+    document::{Number, Tag, counted, dimensions, flag},
+    results,
+    view::{Part, View},
+};
+
+/// Most groups of a result, so that it fits into a gRPC message.
+const ROWS_MAX: usize = 10_000;
+/// Most records that are read for a page.
+const READ_MAX: usize = 10_000;
+
+/// Time and ID of a record, by which lists are sorted.
+type Position = (Timestamp, String);
+
+pub(crate) struct Counter<'a, K> {
+    kv: &'a K,
+    view: &'a View,
+    reader: Reader<'a>,
+    scope: ReadScope,
+    filter: StatisticsFilter,
+    now: Timestamp,
+    ancestors: RefCell<HashMap<String, Vec<String>>>,
+    /// The recorders with video or audio in the period.
+    used: OnceCell<BTreeSet<String>>,
+}
+
+pub(crate) fn check_rows(statistics: Statistics) -> std::result::Result<Statistics, Rejection> {
+    if statistics.rows.len() <= ROWS_MAX {
+        return Ok(statistics);
+    }
+    let reason = format!("has more than {ROWS_MAX} groups; select a unit or a shorter period");
+    Err(Rejection::new(RejectionCode::LimitExceeded, Rule::I10, "group_by", reason))
+}
+
+impl<'a, K: KvRead> Counter<'a, K> {
+    /// `kv` must be the state that the view reflects.
+    pub(crate) fn new(
+        kv: &'a K,
+        view: &'a View,
+        actor: &'a Actor,
+        filter: &StatisticsFilter,
+    ) -> std::result::Result<Self, Rejection> {
+        let reader = Reader::new(kv, actor)?;
+        let (filter, scope) = (reader.restrict(kv, filter)?, reader.scope(kv)?);
+        let (now, ancestors, used) = (catalogue::now(kv), RefCell::default(), OnceCell::new());
+        Ok(Self { kv, view, reader, scope, filter, now, ancestors, used })
+    }
+
+    pub(crate) fn statistics(&self, group_by: Option<Dimension>) -> Result<Statistics> {
+        let current = catalogue::current(self.kv, RecordKind::Policy, RecordsPolicy::ID);
+        let current = current.expect("the first entry sets a policy");
+        let at_end = catalogue::before(self.kv, current.clone(), self.filter.period.until);
+        let (calendar, at_end) =
+            (policy_in(&current).supervision.calendar(), at_end.unwrap_or(current));
+        let mut sums =
+            Sums { total: Counts::default(), groups: BTreeMap::new(), calendar, last: None };
+        for (part, docs) in self.evidence(&self.filter.selectors)? {
+            for doc in docs.ones() {
+                let time = Timestamp::from_millis(part.number(Number::Sealed, doc));
+                sums.add(&counts_of(part, doc), time, group_by);
+            }
+            if let Some(dimension) = group_by.filter(|it| !it.is_time()) {
+                part.each_keyword(&counted(dimension, ""), &docs, |key, docs| {
+                    let sum = sums.group(key);
+                    docs.iter().for_each(|doc| *sum += &counts_of(part, *doc));
+                })?;
+            }
+        }
+        use Population::{CasesDue, CasesOpened, Findings, Recorders};
+        for population in [CasesOpened, CasesDue, Recorders, Findings] {
+            let group_by = group_by.filter(|it| it.applies_to(population));
+            for position in self.candidates(population)? {
+                let Some((record, counts)) = self.load(population, &position) else { continue };
+                sums.add(&counts, record.time, group_by);
+                if let Some(dimension) = group_by.filter(|it| !it.is_time()) {
+                    or_empty(record.values(dimension)).for_each(|key| *sums.group(key) += &counts);
+                }
+            }
+        }
+        let is_selected = |key: &String| group_by.is_none_or(|it| self.is_selected(it, key));
+        let groups = sums.groups.into_iter().filter(|(key, _)| is_selected(key)).take(ROWS_MAX + 1);
+        let row = |(key, counts): (String, _)| StatisticsRow {
+            title: self.title(group_by, &key),
+            key,
+            counts,
+        };
+        Ok(Statistics {
+            total: sums.total,
+            rows: groups.map(row).collect(),
+            weights: policy_in(&at_end).supervision.assessment_weights.clone(),
+            policy_revision: at_end.version,
+            time: self.now,
+            log_size: feed::log_size(self.kv),
+        })
+    }
+
+    /// Units above the selected ones and colleagues of the selected officers would have only a part of
+    /// their records, so they get no row.
+    fn is_selected(&self, dimension: Dimension, key: &str) -> bool {
+        let values = match dimension {
+            Dimension::OrgUnit => self.ancestors(key),
+            _ => vec![key.to_owned()],
+        };
+        let mut selectors = self.filter.selectors.iter().filter(|it| it.dimension == dimension);
+        selectors.all(|selector| values.iter().any(|it| selector.values.contains(it)))
+    }
+
+    fn title(&self, dimension: Option<Dimension>, key: &str) -> Option<String> {
+        let found = match dimension? {
+            Dimension::OrgUnit => catalogue::current(self.kv, RecordKind::OrgUnit, key),
+            Dimension::Officer => catalogue::current(
+                self.kv,
+                RecordKind::Person,
+                &catalogue::holder_of(self.kv, key)?,
+            ),
+            _ => None,
+        };
+        match found.map(|it| it.record).filter(|it| self.reader.may_read(self.kv, it))? {
+            Record::OrgUnit(it) => Some(it.title),
+            Record::Person(it) => it.title.or(Some(it.id)),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn page(&self, query: &ListCounted) -> Result<CountedPage> {
+        let (figure, limit) = (query.figure.listed(), page_items(query.limit));
+        let after = query.after.as_deref().and_then(|it| it.split_once('_'));
+        let after = after
+            .and_then(|(ms, id)| Some((Timestamp::from_millis(ms.parse().ok()?), id.to_owned())));
+        let population = figure.population();
+        if population == Population::Evidence {
+            let first = self.first_evidence(figure, after, limit + 1)?.into_iter();
+            let records = first.map(|(time, id, part, doc)| {
+                Ok(((time, id.to_string()), self.load_evidence(figure, part, doc)?))
+            });
+            return paged(records, limit);
+        }
+        let candidates = self.candidates(population)?.into_iter();
+        let records = candidates.filter(|it| Some(it) > after.as_ref()).map(|position| {
+            let found = self.load(population, &position).filter(|(record, counts)| {
+                // The ledger checks again, so that a wrong index cannot disclose a case.
+                counts[figure] > 0 && self.reader.may_read(self.kv, &record.record.record)
+            });
+            Ok((position, found.map(|(record, _)| record)))
+        });
+        paged(records, limit)
+    }
+
+    fn within(&self, number: Number) -> Condition {
+        let Period { since, until } = self.filter.period;
+        // 0 stands for no time.
+        Condition::Within(number, since.as_millis().max(1)..until.as_millis())
+    }
+
+    fn evidence(&self, selectors: &[Selector]) -> Result<Vec<(&'a Part, FixedBitSet)>> {
+        let selected = selectors
+            .iter()
+            .map(|it| keywords(it.values.iter().map(|value| counted(it.dimension, value))));
+        let others = [self.within(Number::Sealed), in_units_and_cleared(&self.scope)];
+        self.view.items(&Condition::All(selected.chain(others).collect()))
+    }
+
+    fn first_evidence(
+        &self,
+        figure: Figure,
+        after: Option<Position>,
+        wanted: usize,
+    ) -> Result<Vec<(Timestamp, EvidenceId, &'a Part, usize)>> {
+        let after = after.and_then(|(time, id)| Some((time, id.parse().ok()?)));
+        let earliest = after.map_or(i64::MIN, |(time, _)| time.as_millis());
+        let (mut first, mut latest) = (BTreeMap::new(), i64::MAX);
+        for (part, docs) in self.evidence(&self.filter.selectors)? {
+            for doc in docs.ones() {
+                let ms = part.number(Number::Sealed, doc);
+                if !(earliest..=latest).contains(&ms) || counts_of(part, doc)[figure] == 0 {
+                    continue;
+                }
+                let key = (Timestamp::from_millis(ms), part.evidence_id(doc));
+                if Some(key) > after {
+                    first.insert(key, (part, doc));
+                }
+                if first.len() > wanted
+                    && let Some(((time, _), _)) = first.pop_last()
+                {
+                    latest = time.as_millis();
+                }
+            }
+        }
+        Ok(first.into_iter().map(|((time, id), (part, doc))| (time, id, part, doc)).collect())
+    }
+
+    fn load_evidence(
+        &self,
+        figure: Figure,
+        part: &Part,
+        doc: usize,
+    ) -> Result<Option<CountedRecord>> {
+        let (kv, id) = (self.kv, part.evidence_id(doc));
+        let Some((mut evidence, item)) = self.reader.evidence(kv, id).zip(Item::load(kv, id))
+        else {
+            return Ok(None);
+        };
+        let may_read = |id| self.reader.evidence(kv, id).is_some();
+        let mut findings = part.findings(doc)?;
+        // The figures count these faults, so they are shown, but without the other evidence.
+        findings.iter_mut().for_each(|it| it.previous = it.previous.filter(|id| may_read(*id)));
+        findings.extend(results::conflicts(kv, self.view, (part, doc), may_read)?);
+        Ok(evidence.metadata.take().map(|record| CountedRecord {
+            record,
+            time: Timestamp::from_millis(part.number(Number::Sealed, doc)),
+            amount: counts_of(part, doc)[figure],
+            keys: dimensions(kv, &item),
+            evidence: Some(evidence),
+            findings,
+            reviews: self.reader.reviews(kv, id),
+            missing: Vec::new(),
+        }))
+    }
+
+    /// Returns the cases, recorders or findings of the period that the reader may read, in order.
+    fn candidates(&self, population: Population) -> Result<Vec<Position>> {
+        let (period, mut found) = (self.filter.period, Vec::new());
+        let is_readable = |it: &Revision| self.reader.may_read(self.kv, &it.record);
+        match population {
+            _ if !self.filter.applies_to(population) => {}
+            Population::Evidence => unreachable!("it is counted in the index"),
+            Population::CasesOpened | Population::CasesDue => {
+                let time =
+                    if population == Population::CasesDue { Number::Last } else { Number::First };
+                let mut all =
+                    Vec::from_iter(self.filter.selectors.iter().filter_map(case_keywords));
+                all.extend([self.within(time), in_units_and_cleared(&self.scope)]);
+                for (part, docs) in self.view.cases(&Condition::All(all))? {
+                    for doc in docs.ones() {
+                        found.push((
+                            Timestamp::from_millis(part.number(time, doc)),
+                            part.case_id(doc)?,
+                        ));
+                    }
+                }
+            }
+            // Nothing is silent in a period that has not started.
+            Population::Recorders if period.since > self.now => {}
+            Population::Recorders => {
+                let mut used = BTreeSet::new();
+                for (part, docs) in self.evidence(&[])? {
+                    part.each_keyword(&counted(Dimension::Recorder, ""), &docs, |id, docs| {
+                        if docs.iter().any(|doc| counts_of(part, *doc)[Figure::AudioVisual] > 0) {
+                            used.insert(id.to_owned());
+                        }
+                    })?;
+                }
+                self.used.get_or_init(|| used);
+                let recorders = catalogue::recorders(self.kv).into_iter();
+                found.extend(recorders.map(|it| (period.since, it.record.id().to_owned())));
+            }
+            Population::Findings => {
+                let opened = catalogue::findings(self.kv).filter_map(|it| match &it.record {
+                    Record::Finding(finding) => Some((finding.opened.at, it)),
+                    _ => None,
+                });
+                let opened = opened.take_while(|(time, _)| *time >= period.since);
+                let opened = opened.filter(|(time, it)| *time < period.until && is_readable(it));
+                found.extend(opened.map(|(time, it)| (time, it.record.id().to_owned())));
+            }
+        }
+        found.sort_unstable();
+        Ok(found)
+    }
+
+    /// Reads a candidate with what it adds to the counts, if the selectors match it.
+    fn load(
+        &self,
+        population: Population,
+        (time, id): &Position,
+    ) -> Option<(CountedRecord, Counts)> {
+        let Self { kv, now, .. } = *self;
+        let record = match population {
+            Population::Findings => catalogue::current(kv, RecordKind::Finding, id),
+            Population::Recorders => {
+                let current = catalogue::current(kv, RecordKind::Recorder, id)?;
+                let at_end = catalogue::before(kv, current, self.filter.period.until);
+                at_end.filter(|it| self.reader.may_read(kv, &it.record))
+            }
+            _ => catalogue::current(kv, RecordKind::Case, id),
+        }?;
+        let (unit, officers, own) = match &record.record {
+            Record::Case(it) => {
+                let state = Selector::new(Dimension::CaseState, it.state);
+                (
+                    &it.org_unit,
+                    it.officers.clone(),
+                    vec![
+                        Selector::new(Dimension::CaseType, it.case_type),
+                        Selector::new(Dimension::Stage, it.stage),
+                        state,
+                    ],
+                )
+            }
+            Record::Finding(it) => (&it.org_unit, it.officers.clone(), Vec::new()),
+            Record::Recorder(it) if it.active => {
+                let number = |holder| catalogue::certificate_at(kv, holder, record.log_index);
+                let officers = Vec::from_iter(it.issued_to.as_deref().and_then(number));
+                (&it.org_unit, officers, vec![Selector::new(Dimension::Recorder, id)])
+            }
+            _ => return None,
+        };
+        let mut keys = vec![
+            Selector { dimension: Dimension::OrgUnit, values: self.ancestors(unit) },
+            Selector { dimension: Dimension::Officer, values: officers },
+        ];
+        keys.extend(own);
+        let mut counted = CountedRecord {
+            record,
+            time: *time,
+            amount: 1,
+            keys,
+            evidence: None,
+            findings: Vec::new(),
+            reviews: Vec::new(),
+            missing: Vec::new(),
+        };
+        let matches = |selector: &Selector| {
+            or_empty(counted.values(selector.dimension))
+                .any(|value| selector.values.iter().any(|it| it == value))
+        };
+        if !self.filter.selectors.iter().all(matches) {
+            return None;
+        }
+        let (all, faulty, is_faulty) = match (&counted.record.record, population) {
+            (Record::Case(it), Population::CasesOpened) => {
+                counted.missing =
+                    catalogue::overdue_in(kv, it).iter().map(ToString::to_string).collect();
+                (Figure::Cases, Figure::IncompleteCases, !counted.missing.is_empty())
+            }
+            (Record::Case(it), _) => {
+                let archived_at = it.archived_at.filter(|_| it.state == CaseState::Archived);
+                (Figure::ArchivesDue, Figure::LateArchives, archived_at.unwrap_or(now) > *time)
+            }
+            (Record::Finding(it), _) => {
+                (Figure::Findings, Figure::OverdueFindings, it.is_overdue(now))
+            }
+            _ => (Figure::Recorders, Figure::SilentRecorders, !self.used.get()?.contains(id)),
+        };
+        Some((counted, Counts::default().with(all, true).with(faulty, is_faulty)))
+    }
+
+    fn ancestors(&self, unit: &str) -> Vec<String> {
+        let mut known = self.ancestors.borrow_mut();
+        known
+            .entry(unit.to_owned())
+            .or_insert_with(|| catalogue::ancestors_of(self.kv, unit))
+            .clone()
+    }
+}
+
+struct Sums {
+    total: Counts,
+    groups: BTreeMap<String, Counts>,
+    calendar: Calendar,
+    /// The last day or month with its name. Documents are roughly in order of time.
+    last: Option<(Period, String)>,
+}
+
+impl Sums {
+    /// Adds to the total, and to a day or month if the groups are those.
+    fn add(&mut self, counts: &Counts, time: Timestamp, group_by: Option<Dimension>) {
+        self.total += counts;
+        let unit = match group_by {
+            Some(Dimension::Day) => CalendarUnit::Day,
+            Some(Dimension::Month) => CalendarUnit::Month,
+            _ => return,
+        };
+        let last = self.last.take().filter(|(period, _)| period.contains(time));
+        let last = last
+            .unwrap_or_else(|| (self.calendar.around(unit, time), self.calendar.label(unit, time)));
+        *self.group(&last.1) += counts;
+        self.last = Some(last);
+    }
+
+    fn group(&mut self, key: &str) -> &mut Counts {
+        self.groups.entry(key.to_owned()).or_default()
+    }
+}
+
+fn counts_of(part: &Part, doc: usize) -> Counts {
+    let (flags, mut counts) = (part.number(Number::Flags, doc), Counts::default());
+    Figure::COUNTS.iter().for_each(|it| counts[*it] = u64::from(flags & flag(*it) != 0));
+    counts
+        .with(Figure::Hours, part.number(Number::DurationMs, doc).unsigned_abs())
+        .with(Figure::MissingSegments, part.number(Number::MissingSegments, doc).unsigned_abs())
+}
+
+/// Returns a condition that spares reading most cases that a selector excludes.
+fn case_keywords(selector: &Selector) -> Option<Condition> {
+    let tag = match selector.dimension {
+        Dimension::CaseState => {
+            return Some(keywords(
+                selector.values.iter().map(|it| counted(Dimension::CaseState, it)),
+            ));
+        }
+        Dimension::OrgUnit => Tag::Unit,
+        Dimension::Officer if !selector.values.contains(&String::new()) => Tag::Owner,
+        _ => return None,
+    };
+    Some(keywords(selector.values.iter().map(|it| tag.of(it))))
+}
+
+fn or_empty(values: &[String]) -> impl Iterator<Item = &str> {
+    values.iter().map(String::as_str).chain(values.is_empty().then_some(""))
+}
+
+fn policy_in(revision: &Revision) -> &RecordsPolicy {
+    let Record::Policy(policy) = &revision.record else {
+        unreachable!("it has the ID of the policy")
+    };
+    policy
+}
+
+/// Takes one page of examined positions, of which some have no record.
+fn paged(
+    mut examined: impl Iterator<Item = Result<(Position, Option<CountedRecord>)>>,
+    limit: usize,
+) -> Result<CountedPage> {
+    let (mut records, mut bytes, mut last) = (Vec::new(), 0, None);
+    for read in 0.. {
+        let Some((position, record)) = examined.next().transpose()? else { break };
+        if records.len() == limit || bytes >= PAGE_BYTES_MAX || read == READ_MAX {
+            let next = last.map(|(time, id): Position| format!("{}_{id}", time.as_millis()));
+            return Ok(CountedPage { records, next });
+        }
+        bytes += record.as_ref().map_or(0, approximate_bytes);
+        records.extend(record);
+        last = Some(position);
+    }
+    Ok(CountedPage { records, next: None })
+}
+
+fn approximate_bytes(record: &CountedRecord) -> usize {
+    let texts = record.keys.iter().flat_map(|it| &it.values).chain(&record.missing);
+    let texts = texts.chain(record.findings.iter().map(|it| &it.text));
+    record.reviews.iter().chain([&record.record]).map(encoded_bytes).sum::<usize>()
+        + record.evidence.as_ref().map_or(0, catalogue::approximate_bytes)
+        + texts.map(|it| it.len() + 4).sum::<usize>()
+        + 100 * record.findings.len()
+}
