@@ -20,7 +20,7 @@ def fields(data):  # a protobuf message as {field number: [values]}
 
 def one(message, number, default=0): return message.get(number, [default])[0]
 def inner(message, number): return fields(one(message, number, b""))
-def millis(time): return one(time, 1) * 1000 + one(time, 2) // 1_000_000
+def millis(time): return ((one(time, 1) + 2**63) % 2**64 - 2**63) * 1000 + one(time, 2) // 1_000_000
 def sha256(data): return hashlib.sha256(data).digest()
 
 def root(hashes):  # RFC 6962
