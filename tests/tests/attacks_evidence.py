@@ -3,6 +3,7 @@
 import hashlib
 import queue
 import struct
+import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -272,14 +273,16 @@ def gateway_reads_and_alters():
     ask = ledger_service.QueryRequest(query=ledger.LedgerQuery(token=dict(secret=link.hex())).SerializeToString())
     check(code(to("ledger", "gateway"), LEDGER + "Query", ask), "PERMISSION_DENIED", "link")
 
+    period = dict(since=dict(seconds=int(time.time()) - 86400), until=dict(seconds=int(time.time()) + 86400))
     for field in ledger.LedgerQuery.DESCRIPTOR.fields:
         if field.name == "token":
             continue
         value = {"records": dict(retention_status=dict(evidence=str(evidence))), "by": dict(reader=record.actor, query=dict(entries={})),
-                 "changes": dict(feed="evidence"), "search": dict(filter={})}
+                 "changes": dict(feed="evidence"), "search": dict(filter={}),
+                 "statistics": dict(filter=dict(period=period)), "counted": dict(filter=dict(period=period), figure="items", limit=1000)}
         request = {field.name: value.get(field.name, {field.TYPE_BYTES: evidence.bytes, field.TYPE_MESSAGE: {}}.get(field.type, 1))}
-        needs_reader = field.name in ("changes", "search")
-        response = query(by=dict(reader=record.actor, query=request)) if needs_reader or field.name in ("links", "permissions") else query(**request)
+        needs_reader = field.name in ("changes", "search", "counted")
+        response = query(by=dict(reader=record.actor, query=request)) if needs_reader or field.name in ("links", "permissions", "statistics") else query(**request)
         assert key[9:] not in response.SerializeToString(), field.name
         assert not needs_reader or str(evidence).encode() in response.SerializeToString(), field.name
     assert key[9:] not in call(*submit, submission(owner, seal=dict(evidence_id=evidence.bytes, parts=record.parts)))
