@@ -5,7 +5,12 @@ use std::{path::PathBuf, time::Duration};
 use clap::{Args, Parser, Subcommand, ValueEnum, builder::RangedU64ValueParser, value_parser};
 use custos_core::{ErasureProfile, EvidenceId};
 
-use crate::{endpoint_guard::Ownership, figures::Output, ledger::Placement};
+use crate::{
+    endpoint_guard::Ownership,
+    figures::Output,
+    ledger::Placement,
+    load::{S3Location, Server},
+};
 
 /// Longest time for one measurement: a minute.
 const SECONDS_MAX: u64 = 60;
@@ -56,6 +61,11 @@ pub(crate) enum Command {
     Ingest(IngestArgs),
     /// Download evidence with several clients: whole items, then random ranges
     Playback(PlaybackArgs),
+    /// Play a day of a city in --seconds: upload peaks at the ends of shifts, views and searches
+    ///
+    /// Operations start on a schedule. Their latencies include the time that they are late. Each
+    /// of the three loads has --clients clients.
+    Mixed(MixedArgs),
     /// Write shards to one disk of the store, and compare with direct writes at the same sync rate
     DiskWrite(DiskWriteArgs),
     /// Fill a disk with small shards, and measure the time to open it after a stop
@@ -120,9 +130,17 @@ pub struct LoadArgs {
     /// Start a temporary cluster with the `custosd` next to this program
     #[arg(long)]
     pub(crate) spawn: bool,
-    /// Process ID of the server, to measure its processor time and memory
-    #[arg(long, value_name = "PID", conflicts_with = "spawn")]
-    pub(crate) server_pid: Option<u32>,
+    /// With --spawn: start a ledger, K+M storage nodes and a gateway as separate processes
+    #[arg(long, requires = "spawn", conflicts_with_all = ["config", "servers"])]
+    pub(crate) processes: bool,
+    /// With --spawn: start this build of `custosd`, to compare two builds
+    #[arg(long, value_name = "FILE", requires = "spawn")]
+    #[arg(conflicts_with_all = ["config", "servers"], value_parser = existing_file)]
+    pub(crate) custosd: Option<PathBuf>,
+    /// Server process whose processor time and memory to measure, such as gateway=4711; can be
+    /// repeated
+    #[arg(long = "server-pid", value_name = "[ROLE=]PID", conflicts_with = "spawn")]
+    pub(crate) servers: Vec<Server>,
     /// Erasure profile of uploads
     #[arg(long, value_name = "K+M", default_value = "4+2")]
     pub(crate) profile: ErasureProfile,
@@ -135,10 +153,10 @@ pub struct LoadArgs {
     /// Seconds after which no operation starts; running operations continue
     #[arg(long = "seconds", default_value = "60", value_parser = seconds::<LOAD_SECONDS_MAX>)]
     pub(crate) start_within: Duration,
-    /// Measure the machine first, and print ratios to its figures
-    #[arg(long)]
-    pub(crate) with_limit: bool,
-    /// Confirm that you own the cluster, which is on another machine
+    /// Also write the figures with plots to this HTML file
+    #[arg(long, value_name = "FILE")]
+    pub(crate) report: Option<PathBuf>,
+    /// Confirm that you own the cluster and the S3 service, if they are on other machines
     #[arg(long)]
     i_own_this_cluster: bool,
 }
@@ -149,10 +167,31 @@ impl LoadArgs {
     }
 }
 
+/// What a load is compared with.
+#[derive(Debug, Args)]
+pub struct CompareArgs {
+    /// Measure the machine first, and print ratios to its figures
+    #[arg(long)]
+    pub(crate) with_limit: bool,
+    /// Also send the load to this S3 bucket, and remove its objects afterwards
+    ///
+    /// Takes AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION from the environment.
+    #[arg(long = "compare", value_name = "s3://BUCKET[/PREFIX]", requires = "s3_endpoint")]
+    pub(crate) s3: Option<S3Location>,
+    /// URL of the S3 service
+    #[arg(long = "compare-endpoint", value_name = "URL", requires = "s3")]
+    pub(crate) s3_endpoint: Option<String>,
+    /// Like --server-pid, for the S3 service
+    #[arg(long = "compare-pid", value_name = "[ROLE=]PID", requires = "s3")]
+    pub(crate) s3_servers: Vec<Server>,
+}
+
 #[derive(Debug, Args)]
 pub struct IngestArgs {
     #[command(flatten)]
     pub(crate) load: LoadArgs,
+    #[command(flatten)]
+    pub(crate) compare: CompareArgs,
     /// Number of files that all clients upload together
     #[arg(long, default_value_t = 32, value_parser = count(OPERATIONS_MAX))]
     pub(crate) files: u64,
@@ -165,8 +204,10 @@ pub struct IngestArgs {
 pub struct PlaybackArgs {
     #[command(flatten)]
     pub(crate) load: LoadArgs,
+    #[command(flatten)]
+    pub(crate) compare: CompareArgs,
     /// Evidence to download; can be repeated [default: upload files first]
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", conflicts_with = "s3")]
     pub(crate) evidence: Vec<EvidenceId>,
     /// Number of files to upload first if there is no --evidence
     #[arg(long, default_value_t = 4, value_parser = count(CLIENTS_MAX))]
@@ -183,6 +224,27 @@ pub struct PlaybackArgs {
     /// Size of each random range
     #[arg(long, default_value = "1MiB", value_parser = size::<RANGE_BYTES_MAX>)]
     pub(crate) range_bytes: u64,
+}
+
+#[derive(Debug, Args)]
+pub struct MixedArgs {
+    #[command(flatten)]
+    pub(crate) load: LoadArgs,
+    /// Number of uploads in the day
+    #[arg(long, default_value_t = 120, value_parser = count(OPERATIONS_MAX))]
+    pub(crate) files: u64,
+    /// Size of each file, such as 64MiB
+    #[arg(long, default_value = "16MiB", value_parser = size::<FILE_BYTES_MAX>)]
+    pub(crate) size: u64,
+    /// Number of clips that are watched in the day
+    #[arg(long, default_value_t = 400, value_parser = count(OPERATIONS_MAX))]
+    pub(crate) views: u64,
+    /// Size of each clip
+    #[arg(long, default_value = "4MiB", value_parser = size::<RANGE_BYTES_MAX>)]
+    pub(crate) clip_bytes: u64,
+    /// Number of searches in the day
+    #[arg(long, default_value_t = 1000, value_parser = count(OPERATIONS_MAX))]
+    pub(crate) searches: u64,
 }
 
 #[derive(Debug, Args)]
@@ -341,6 +403,12 @@ fn size<const MAX: u64>(text: &str) -> Result<u64, String> {
     valid.ok_or_else(|| format!("must be 1 to {MAX} bytes, such as 65536, 64KiB, 8MiB or 1GiB"))
 }
 
+/// Returns an absolute path, which is not looked up in `PATH` if it is run.
+fn existing_file(text: &str) -> Result<PathBuf, String> {
+    let path = std::fs::canonicalize(text).map_err(|error| error.to_string())?;
+    if path.is_file() { Ok(path) } else { Err("expected a file".to_owned()) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -392,6 +460,16 @@ mod tests {
             "ingest --profile 3+1",
             "ingest --spawn --config c.toml",
             "ingest --spawn --server-pid 1",
+            "ingest --server-pid gateway",
+            "ingest --processes",
+            "ingest --processes --config c.toml",
+            "ingest --custosd Cargo.toml",
+            "ingest --spawn --custosd missing",
+            "ingest --spawn --custosd src",
+            "ingest --compare s3://bucket",
+            "ingest --compare-pid 1",
+            "mixed --with-limit",
+            "mixed --views 0",
             "disk-write --shard-bytes 65MiB",
             "disk-open --shards 5000001",
             "ledger --clients 1,257",

@@ -2,7 +2,7 @@
 
 use std::{
     fs::{self, File},
-    path::Path,
+    path::{Path, PathBuf},
     process::Stdio,
 };
 
@@ -14,13 +14,27 @@ use crate::ready_child::{ReadyChild, StopBy};
 /// Lines of the log that are shown if a process does not start.
 const LOG_TAIL_LINES: usize = 20;
 
-/// Starts the `custosd` next to this program and waits until it is ready.
-pub(crate) async fn start(log: &Path, configure: impl FnOnce(&mut Command)) -> Result<ReadyChild> {
+/// Returns the `custosd` next to this program.
+pub(crate) fn program() -> Result<PathBuf> {
     let program = std::env::current_exe().context("the path of this program")?;
     let program = program.with_file_name("custosd");
     let shown = program.display();
     ensure!(program.is_file(), "{shown} does not exist: build custos-server in the same profile");
-    let mut command = Command::new(&program);
+    Ok(program)
+}
+
+/// Starts the `custosd` next to this program and waits until it is ready.
+pub(crate) async fn start(log: &Path, configure: impl FnOnce(&mut Command)) -> Result<ReadyChild> {
+    start_program(&program()?, log, configure).await
+}
+
+/// Like [`start`], with any build of `custosd`.
+pub(crate) async fn start_program(
+    program: &Path,
+    log: &Path,
+    configure: impl FnOnce(&mut Command),
+) -> Result<ReadyChild> {
+    let mut command = Command::new(program);
     command.env_remove("RUST_LOG").env_remove("CUSTOS_LOG").stderr(log_to(log)?);
     configure(&mut command);
     let started = ReadyChild::start("custosd", StopBy::Signal, command).await;

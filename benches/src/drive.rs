@@ -48,6 +48,8 @@ pub(crate) struct Tally {
     pub(crate) bytes: u64,
     pub(crate) latencies: Latencies,
     pub(crate) to_first_byte: Latencies,
+    /// The successful operations, with the times of their ends.
+    pub(crate) operations: Vec<(Instant, Operation)>,
     /// The errors of failed operations. Each ended its client.
     pub(crate) errors: Vec<Error>,
     pub(crate) elapsed: Duration,
@@ -61,6 +63,7 @@ impl Tally {
             bytes: 0,
             latencies: Latencies::new(),
             to_first_byte: Latencies::new(),
+            operations: Vec::new(),
             errors: Vec::new(),
             elapsed: Duration::ZERO,
         }
@@ -70,6 +73,7 @@ impl Tally {
         match outcome {
             Ok(operation) => {
                 self.done += 1;
+                self.operations.push((Instant::now(), operation));
                 self.bytes += operation.bytes;
                 self.latencies.record(operation.latency);
                 if let Some(latency) = operation.to_first_byte {

@@ -50,6 +50,7 @@ pub async fn run(cli: Cli) -> Result<()> {
         Command::Limit(args) => limit::run(args, output).await,
         Command::Ingest(args) => load::ingest(args, output).await,
         Command::Playback(args) => load::playback(args, output).await,
+        Command::Mixed(args) => load::mixed(args, output).await,
         Command::DiskWrite(args) => disk::write(args, output).await,
         Command::DiskOpen(args) => disk::open(args, output).await,
         Command::Ledger(args) => ledger::ledger(args, output).await,

@@ -1,49 +1,46 @@
-use std::time::Duration;
-
 use anyhow::{Result, ensure};
 
 use super::{
     put_worker::PutWorker,
-    report::{Kind, Run},
+    report::{Kind, System},
+    runner::Runner,
+    s3::{Objects, S3PutWorker},
     target::Target,
 };
 use crate::{
-    args::{IngestArgs, LimitArgs, LoadArgs, TEMPORARY_BYTES_MAX},
-    drive::Bounds,
-    figures::{self, Output},
-    limit::{self, Baseline},
+    args::{IngestArgs, TEMPORARY_BYTES_MAX},
+    figures::Output,
 };
-
-/// For running operations to end after the last has started.
-const GRACE: Duration = Duration::from_secs(120);
 
 /// The command `ingest`.
 pub(crate) async fn ingest(args: &IngestArgs, output: Output) -> Result<()> {
-    let IngestArgs { load, files, size } = args;
-    let clients = load.clients.min(*files);
-    check_temporary_bytes(clients, *size)?;
-    let baseline = measure_baseline(load, output).await?;
-    let target = Target::prepare(load).await?;
-    let mut workers = Vec::new();
-    for seed in 0..clients {
-        let file = target.write_file(seed, *size).await?;
-        workers.push(PutWorker { client: target.client()?, file, profile: load.profile });
+    let IngestArgs { ref load, ref compare, files, size } = *args;
+    let clients = load.clients.min(files);
+    check_temporary_bytes(clients, size)?;
+    let objects = Objects::connect(compare, load.ownership(), size).await?;
+    let mut runner = Runner::new(load, output)?;
+    if compare.with_limit {
+        runner.measure_machine().await?;
     }
-    let run = Run {
-        kind: Kind::Ingest,
-        profile: load.profile,
-        bounds: bounds(load, *files),
-        server: target.server,
-        baseline: baseline.as_ref(),
-        output,
+    let target = Target::prepare(load).await?;
+    let runs = async {
+        let (mut workers, mut paths) = (Vec::new(), Vec::new());
+        for seed in 0..clients {
+            let file = target.write_file(seed, size).await?;
+            paths.push(file.clone());
+            workers.push(PutWorker { client: target.client()?, file, profile: load.profile });
+        }
+        runner.run((System::Custos, &target.servers), Kind::Ingest, files, workers).await?;
+        let Some(objects) = &objects else { return Ok(()) };
+        let worker = |file| S3PutWorker { objects: objects.clone(), file, size };
+        let workers = paths.into_iter().map(worker).collect();
+        let s3 = (System::S3, &compare.s3_servers[..]);
+        let outcome = runner.run(s3, Kind::Ingest, files, workers).await;
+        outcome.and(objects.remove().await)
     };
-    let outcome = run.run(workers).await;
+    let outcome = runs.await;
     target.close().await?;
     outcome
-}
-
-pub(super) fn bounds(args: &LoadArgs, operations: u64) -> Bounds {
-    Bounds { operations, start_within: args.start_within, grace: GRACE }
 }
 
 pub(super) fn check_temporary_bytes(files: u64, size: u64) -> Result<()> {
@@ -53,15 +50,4 @@ pub(super) fn check_temporary_bytes(files: u64, size: u64) -> Result<()> {
          {TEMPORARY_BYTES_MAX} bytes: use fewer clients or smaller files"
     );
     Ok(())
-}
-
-/// Measures the machine and prints the figures, if the user selected this.
-pub(super) async fn measure_baseline(args: &LoadArgs, output: Output) -> Result<Option<Baseline>> {
-    if !args.with_limit {
-        return Ok(None);
-    }
-    let (each, dir) = (Duration::from_secs(2), args.dir.clone());
-    let baseline = limit::measure(&LimitArgs { each, dir, parts: Vec::new() }).await?;
-    figures::print(&baseline, output)?;
-    Ok(Some(baseline))
 }

@@ -3,9 +3,11 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 
 use super::{
-    ingest::{bounds, check_temporary_bytes, measure_baseline},
+    ingest::check_temporary_bytes,
     put_worker::PutWorker,
-    report::{Kind, Run},
+    report::{Kind, System},
+    runner::Runner,
+    s3::{Objects, S3GetWorker},
     stream_worker::{Item, Part, StreamWorker},
     target::Target,
 };
@@ -16,52 +18,56 @@ pub(crate) async fn playback(args: &PlaybackArgs, output: Output) -> Result<()> 
     if args.evidence.is_empty() {
         check_temporary_bytes(1, args.size)?;
     }
-    let baseline = measure_baseline(&args.load, output).await?;
+    let objects = Objects::connect(&args.compare, args.load.ownership(), args.size).await?;
+    let mut runner = Runner::new(&args.load, output)?;
+    if args.compare.with_limit {
+        runner.measure_machine().await?;
+    }
     let target = Target::prepare(&args.load).await?;
-    let runs = async {
-        let items = items(args, &target).await?;
-        let run = |kind, operations| Run {
-            kind,
-            profile: args.load.profile,
-            bounds: bounds(&args.load, operations),
-            server: target.server,
-            baseline: baseline.as_ref(),
-            output,
-        };
-        if args.streams > 0 {
-            let whole = workers(args, &target, &items, args.streams, |_| Part::Whole)?;
-            run(Kind::PlaybackWhole, args.streams).run(whole).await?;
-        }
-        if args.random_ranges > 0 {
-            let bytes = args.range_bytes;
-            let part = |seed| Part::RandomRange { bytes, random: Content::new(seed) };
-            let ranges = workers(args, &target, &items, args.random_ranges, part)?;
-            run(Kind::PlaybackRanges, args.random_ranges).run(ranges).await?;
-        }
-        anyhow::Ok(())
-    };
-    let outcome = runs.await;
+    let mut outcome = run(args, &mut runner, &target, objects.as_ref()).await;
+    if let Some(objects) = objects {
+        outcome = outcome.and(objects.remove().await);
+    }
     target.close().await?;
     outcome
 }
 
-fn workers(
+async fn run(
     args: &PlaybackArgs,
+    runner: &mut Runner<'_>,
     target: &Target,
-    items: &Arc<[Item]>,
-    operations: u64,
-    part: impl Fn(u64) -> Part,
-) -> Result<Vec<StreamWorker>> {
-    (0..args.load.clients.min(operations))
-        .map(|client| {
-            let part = part(client);
-            Ok(StreamWorker { client: target.client()?, items: items.clone(), part })
-        })
-        .collect()
+    objects: Option<&Objects>,
+) -> Result<()> {
+    let items = items(args, target, objects).await?;
+    let loads = [(Kind::PlaybackWhole, args.streams), (Kind::PlaybackRanges, args.random_ranges)];
+    for (kind, operations) in loads.into_iter().filter(|&(_, operations)| operations > 0) {
+        // Both systems get the same ranges.
+        let parts = (0..args.load.clients.min(operations)).map(|seed| match kind {
+            Kind::PlaybackRanges => {
+                Part::RandomRange { bytes: args.range_bytes, random: Content::new(seed) }
+            }
+            _ => Part::Whole,
+        });
+        let worker =
+            |part| Ok(StreamWorker { client: target.client()?, items: items.clone(), part });
+        let workers = parts.clone().map(worker).collect::<Result<_>>()?;
+        runner.run((System::Custos, &target.servers), kind, operations, workers).await?;
+        if let Some(objects) = objects {
+            let (count, size) = (args.files, args.size);
+            let worker = |part| S3GetWorker { objects: objects.clone(), count, size, part };
+            let s3 = (System::S3, &args.compare.s3_servers[..]);
+            runner.run(s3, kind, operations, parts.map(worker).collect()).await?;
+        }
+    }
+    Ok(())
 }
 
-/// Returns the evidence that the user selected, or uploads some.
-async fn items(args: &PlaybackArgs, target: &Target) -> Result<Arc<[Item]>> {
+/// Returns the evidence that the user selected, or uploads some. Uploads also go to `objects`.
+async fn items(
+    args: &PlaybackArgs,
+    target: &Target,
+    objects: Option<&Objects>,
+) -> Result<Arc<[Item]>> {
     let client = target.client()?;
     let mut items = Vec::new();
     for &evidence_id in &args.evidence {
@@ -74,9 +80,11 @@ async fn items(args: &PlaybackArgs, target: &Target) -> Result<Arc<[Item]>> {
             let file = target.write_file(seed, args.size).await?;
             let worker = PutWorker { client: client.clone(), file: file.clone(), profile };
             let receipt = worker.put().await.context("upload of the evidence to download")?.receipt;
+            if let Some(objects) = objects {
+                objects.put(seed, &file).await?;
+            }
             std::fs::remove_file(&file).with_context(|| format!("{}", file.display()))?;
-            let (evidence_id, size) = (receipt.evidence_id, receipt.size);
-            items.push(Item { evidence_id, size, blake3: receipt.blake3 });
+            items.push(receipt.into());
         }
     }
     Ok(items.into())

@@ -39,13 +39,13 @@ impl Ratios {
             Some(figure? / baseline.filter(|baseline| *baseline > 0.0)?)
         };
         let (stream, work, of_disk) = match compared.kind {
-            Kind::Ingest => {
+            Kind::Ingest | Kind::MixedUploads => {
                 let shards = compared.profile.total() as f64 / compared.profile.data() as f64;
                 let written = compared.mib_per_s.map(|speed| speed * shards);
                 let work = sum([cpu(Measure::Seal), cpu(Measure::Sha256)]);
                 (Measure::GrpcUpTls, work, ratio(written, speed(Measure::DiskWrite)))
             }
-            Kind::PlaybackWhole | Kind::PlaybackRanges => {
+            Kind::PlaybackWhole | Kind::PlaybackRanges | Kind::MixedViews | Kind::MixedSearches => {
                 (Measure::GrpcDownTls, cpu(Measure::Open), None)
             }
         };

@@ -6,7 +6,7 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 use custos_client::{Client, StreamOptions};
-use custos_core::{Blake3Hash, EvidenceId};
+use custos_core::{Blake3Hash, EvidenceId, Receipt};
 
 use crate::{
     content::Content,
@@ -19,6 +19,12 @@ pub(super) struct Item {
     pub(super) evidence_id: EvidenceId,
     pub(super) size: u64,
     pub(super) blake3: Blake3Hash,
+}
+
+impl From<Receipt> for Item {
+    fn from(receipt: Receipt) -> Self {
+        Self { evidence_id: receipt.evidence_id, size: receipt.size, blake3: receipt.blake3 }
+    }
 }
 
 /// The part of an item to download.
@@ -50,7 +56,7 @@ impl Worker for StreamWorker {
 }
 
 impl Part {
-    fn range(&mut self, size: u64) -> Range<u64> {
+    pub(super) fn range(&mut self, size: u64) -> Range<u64> {
         match self {
             Self::Whole => 0..size,
             Self::RandomRange { bytes, random } => {

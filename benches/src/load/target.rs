@@ -4,17 +4,18 @@ use anyhow::{Context, Result};
 use custos_client::{Client, ClientConfig};
 use tempfile::TempDir;
 
-use crate::{
-    args::LoadArgs, content::Content, custosd, endpoint_guard, process_probe::ProcessProbe,
-    ready_child::ReadyChild, temp_dir,
+use super::{
+    servers::{self, Server},
+    spawned::Spawned,
 };
+use crate::{args::LoadArgs, content::Content, custosd, endpoint_guard, temp_dir};
 
 /// The cluster to load, and a directory for files to upload.
 pub(super) struct Target {
     config: ClientConfig,
-    spawned: Option<ReadyChild>,
-    /// The process of the server, if known.
-    pub(super) server: Option<ProcessProbe>,
+    spawned: Option<Spawned>,
+    /// The server processes that are known.
+    pub(super) servers: Vec<Server>,
     dir: TempDir,
 }
 
@@ -22,25 +23,22 @@ impl Target {
     /// Reads the configuration of a cluster that may be loaded, or starts a cluster.
     pub(super) async fn prepare(args: &LoadArgs) -> Result<Self> {
         let dir = temp_dir(&args.dir)?;
-        let (config, spawned, server) = if args.spawn {
-            let data = dir.path().join("data");
-            let cluster = custosd::start(&dir.path().join("custosd.log"), |command| {
-                command.arg("dev").arg("--data").arg(&data);
-                command.args(["--listen", "127.0.0.1:0", "--profile", &args.profile.to_string()]);
-            })
-            .await?;
-            let server = ProcessProbe::of(cluster.pid()?);
-            (data.join("client.toml"), Some(cluster), Some(server))
+        let (config, servers, spawned) = if args.spawn {
+            let program = args.custosd.clone().map_or_else(custosd::program, Ok)?;
+            let mut cluster = Spawned::new(program, dir.path(), args.profile);
+            let config = if args.processes {
+                cluster.start_processes().await?
+            } else {
+                cluster.start_one_process().await?
+            };
+            (config, cluster.servers()?, Some(cluster))
         } else {
-            let config = ClientConfig::locate(args.config.as_deref());
-            (config, None, args.server_pid.map(ProcessProbe::of))
+            servers::usage(&args.servers).context("--server-pid")?;
+            let config = ClientConfig::load(&ClientConfig::locate(args.config.as_deref()))?;
+            (config, args.servers.clone(), None)
         };
-        let config = ClientConfig::load(&config)?;
         endpoint_guard::check(&config.endpoint, args.ownership())?;
-        if let Some(server) = server {
-            server.cpu().context("--server-pid")?;
-        }
-        Ok(Self { config, spawned, server, dir })
+        Ok(Self { config, spawned, servers, dir })
     }
 
     /// Returns a client with its own connection.
