@@ -73,6 +73,25 @@ impl ChunkCipher {
         tag_bytes.copy_from_slice(tag.as_ref());
     }
 
+    /// Like [`seal`](Self::seal), but reads the plaintext from elsewhere.
+    pub(crate) fn seal_into(&self, piece: Piece, plain: &[u8], sealed: &mut [u8]) {
+        let (text, tag) = sealed.split_at_mut(plain.len());
+        self.0
+            .seal_out_of_place_scatter(piece.nonce(), Aad::empty(), plain, text, &[], tag)
+            .expect("the layout has space for the text and the tag");
+    }
+
+    /// Decrypts into `plain`, which must have the length of the plaintext.
+    pub(crate) fn open_into(
+        &self,
+        piece: Piece,
+        sealed: &[u8],
+        plain: &mut [u8],
+    ) -> Result<(), Unspecified> {
+        let (text, tag) = sealed.split_last_chunk::<FRAME_TAG_BYTES>().ok_or(Unspecified)?;
+        self.0.open_separate_gather(piece.nonce(), Aad::empty(), text, tag, plain)
+    }
+
     /// Decrypts in place and returns the plaintext.
     pub(crate) fn open<'a>(
         &self,

@@ -106,18 +106,50 @@ impl ChunkDecoder {
         frame: usize,
         sealed: &'a mut [u8],
     ) -> Result<&'a mut [u8], OpenError> {
-        let Self { evidence_id, chunk, .. } = *self;
+        self.check_frame_len(outboard, frame, sealed)?;
+        let opened = self.cipher.open(Piece::Frame(frame), &[], sealed);
+        let plain = opened.map_err(|_| self.undecryptable(frame))?;
+        self.verify(outboard, frame, plain)?;
+        Ok(plain)
+    }
+
+    /// Like [`frame`](Self::frame), but writes the plaintext to `plain`, which must have its length.
+    ///
+    /// # Errors
+    /// Those of [`frame`](Self::frame). The content of `plain` is then undefined.
+    pub fn frame_into(
+        &self,
+        outboard: &Outboard,
+        frame: usize,
+        sealed: &[u8],
+        plain: &mut [u8],
+    ) -> Result<(), OpenError> {
+        self.check_frame_len(outboard, frame, sealed)?;
+        let opened = self.cipher.open_into(Piece::Frame(frame), sealed, plain);
+        opened.map_err(|_| self.undecryptable(frame))?;
+        self.verify(outboard, frame, plain)
+    }
+
+    fn check_frame_len(
+        &self,
+        outboard: &Outboard,
+        frame: usize,
+        sealed: &[u8],
+    ) -> Result<(), OpenError> {
         assert_eq!(outboard.leaves().len(), self.layout.frames(), "outboard of another chunk");
-        let expected = self.layout.frame_plain_len(frame) + FRAME_TAG_BYTES;
-        self.check_len("sealed frame", expected, sealed)?;
-        let plain = self
-            .cipher
-            .open(Piece::Frame(frame), &[], sealed)
-            .map_err(|_| OpenError::Frame { evidence_id, chunk, frame })?;
+        self.check_len("sealed frame", self.layout.frame_plain_len(frame) + FRAME_TAG_BYTES, sealed)
+    }
+
+    fn undecryptable(&self, frame: usize) -> OpenError {
+        OpenError::Frame { evidence_id: self.evidence_id, chunk: self.chunk, frame }
+    }
+
+    fn verify(&self, outboard: &Outboard, frame: usize, plain: &[u8]) -> Result<(), OpenError> {
+        let Self { evidence_id, chunk, .. } = *self;
         if frame_cv(plain, frame_offset(self.offset, frame)) != outboard.leaves()[frame] {
             return Err(OpenError::FrameMismatch { evidence_id, chunk, frame });
         }
-        Ok(plain)
+        Ok(())
     }
 
     fn check_len(

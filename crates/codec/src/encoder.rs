@@ -7,7 +7,7 @@ use crate::{
     ChainingValue, ChunkLayout, DataKey, ManifestEntry, Sha256Midstate, ShardHash, ShardHeader,
     chaining_value::CV_BYTES,
     chunk_cipher::{ChunkCipher, Piece},
-    erasure::encode_parity,
+    erasure::encode_parity_and_visit,
     layout::SEALED_FRAME_BYTES,
     shard_header::{chunk_offset, frame_offset, progress_bytes},
     tree::{frame_cv, frame_root, root_hash, subtree_cv},
@@ -72,8 +72,8 @@ impl ChunkEncoder {
         }
     }
 
-    /// Copies `plain` up to the end of the chunk, encrypts complete frames, and returns the number
-    /// of copied bytes.
+    /// Takes `plain` up to the end of the chunk, and returns the number of taken bytes. Only parts
+    /// of frames are copied; whole ones are encrypted directly into the buffer.
     ///
     /// # Panics
     /// If `buffer` is shorter than `ChunkLayout::new(profile, chunk_size).total_len()`.
@@ -85,9 +85,14 @@ impl ChunkEncoder {
             let in_frame = self.plain_len % FRAME_BYTES;
             let (piece, after) = rest.split_at(rest.len().min(FRAME_BYTES - in_frame));
             let at = self.plain_len / FRAME_BYTES * SEALED_FRAME_BYTES + in_frame;
-            buffer[at..at + piece.len()].copy_from_slice(piece);
             self.plain_len += piece.len();
             rest = after;
+            if piece.len() == FRAME_BYTES {
+                let frame = self.hash_frame(piece);
+                self.cipher.seal_into(frame, piece, &mut buffer[at..at + SEALED_FRAME_BYTES]);
+                continue;
+            }
+            buffer[at..at + piece.len()].copy_from_slice(piece);
             if self.plain_len.is_multiple_of(FRAME_BYTES) {
                 self.seal_frame(buffer);
             }
@@ -122,10 +127,14 @@ impl ChunkEncoder {
         self.seal_outboard(&layout, buffer);
         let data_len = self.profile.data() * layout.shard_len();
         buffer[layout.sealed_len()..data_len].fill(0);
-        encode_parity(self.profile, layout.shard_len(), &mut buffer[..layout.total_len()]);
+        let mut hashers = vec![blake3::Hasher::new(); self.profile.total()];
+        let shards = &mut buffer[..layout.total_len()];
+        encode_parity_and_visit(self.profile, layout.shard_len(), shards, |shard, block| {
+            hashers[shard].update(block);
+        });
         let hash = self.hash();
-        let shards = buffer[..layout.total_len()].chunks_exact(layout.shard_len());
-        let header = self.header(hash.cv, sha256_after, shards.map(ShardHash::of).collect());
+        let shard_hashes = hashers.iter().map(|it| ShardHash::truncated(it.finalize())).collect();
+        let header = self.header(hash.cv, sha256_after, shard_hashes);
         let slots = (0..).map(ShardSlot).take(self.profile.total());
         let headers = slots.map(|slot| ShardHeader { slot, ..header.clone() }.encode()).collect();
         SealedChunk { layout, hash, entry: header.entry(), headers }
@@ -145,12 +154,18 @@ impl ChunkEncoder {
         let frame = self.leaves.len();
         let layout = ChunkLayout::new(self.profile, self.plain_len);
         let range = layout.frame_range(frame);
-        let plain = &buffer[range.start..range.start + layout.frame_plain_len(frame)];
+        let frame = self.hash_frame(&buffer[range.start..][..layout.frame_plain_len(frame)]);
+        self.cipher.seal(frame, &[], &mut buffer[range]);
+    }
+
+    /// Adds the leaf of the next frame, and returns that frame.
+    fn hash_frame(&mut self, plain: &[u8]) -> Piece {
+        let frame = self.leaves.len();
         self.leaves.push(frame_cv(plain, frame_offset(self.offset, frame)));
         if frame == 0 && self.offset == 0 {
             self.first_frame_root = frame_root(plain);
         }
-        self.cipher.seal(Piece::Frame(frame), &[], &mut buffer[range]);
+        Piece::Frame(frame)
     }
 
     fn seal_outboard(&self, layout: &ChunkLayout, buffer: &mut [u8]) {

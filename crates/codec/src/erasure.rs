@@ -9,7 +9,7 @@ use reed_solomon_erasure::galois_8::{self, ReedSolomon};
 use crate::OpenError;
 
 /// Bytes of each shard that are processed at a time. k + m such blocks fit a second-level cache.
-const BLOCK_BYTES: usize = 32 << 10;
+const BLOCK_BYTES: usize = 64 << 10;
 
 fn code(profile: ErasureProfile) -> &'static ReedSolomon {
     static CODES: [OnceLock<ReedSolomon>; ErasureProfile::ALL.len()] =
@@ -31,6 +31,17 @@ fn blocks(shard_len: usize) -> impl Iterator<Item = Range<usize>> {
 /// # Panics
 /// If the length of `buffer` is not n · `shard_len`.
 pub fn encode_parity(profile: ErasureProfile, shard_len: usize, buffer: &mut [u8]) {
+    encode_parity_and_visit(profile, shard_len, buffer, |_, _| {});
+}
+
+/// Like [`encode_parity`]. Also passes each block of each shard to `visit`, with the index of the
+/// shard, while it is in the processor's cache.
+pub(crate) fn encode_parity_and_visit(
+    profile: ErasureProfile,
+    shard_len: usize,
+    buffer: &mut [u8],
+    mut visit: impl FnMut(usize, &[u8]),
+) {
     assert_eq!(buffer.len(), profile.total() * shard_len, "buffer must have n shards");
     let (data, parity) = buffer.split_at_mut(profile.data() * shard_len);
     for block in blocks(shard_len) {
@@ -39,6 +50,8 @@ pub fn encode_parity(profile: ErasureProfile, shard_len: usize, buffer: &mut [u8
         let mut outputs: Vec<&mut [u8]> =
             parity.chunks_exact_mut(shard_len).map(|shard| &mut shard[block.clone()]).collect();
         code(profile).encode_sep(&inputs, &mut outputs).expect("blocks have the same length");
+        let all = inputs.into_iter().chain(outputs.into_iter().map(|block| &*block));
+        all.enumerate().for_each(|(shard, block)| visit(shard, block));
     }
 }
 

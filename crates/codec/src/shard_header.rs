@@ -30,7 +30,11 @@ pub struct ShardHash([u8; SHARD_HASH_BYTES]);
 impl ShardHash {
     #[must_use]
     pub fn of(payload: &[u8]) -> Self {
-        Self(FieldReader::new(blake3::hash(payload).as_bytes()).array())
+        Self::truncated(blake3::hash(payload))
+    }
+
+    pub(crate) fn truncated(hash: blake3::Hash) -> Self {
+        Self(FieldReader::new(hash.as_bytes()).array())
     }
 }
 
