@@ -1,9 +1,9 @@
+use std::collections::VecDeque;
 use std::ops::{Deref, DerefMut};
-use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::limits::READ_MEMORY_KEPT_BYTES_MAX;
+use crate::limits::{BUFFERS_KEPT_BYTES_MAX, BUFFERS_KEPT_MAX};
 use crate::record::BLOCK_BYTES;
 
 /// A fixed-size buffer that starts at a multiple of 4 KiB, as `O_DIRECT` requires.
@@ -39,44 +39,58 @@ impl DerefMut for AlignedBuffer {
     }
 }
 
-/// Reuses read buffers, because touching fresh memory costs more than reading into it.
-#[derive(Debug, Default)]
-pub(crate) struct BufferPool {
-    kept: Mutex<Vec<AlignedBuffer>>,
+/// The buffers of all disks of the process. Touching fresh memory costs more than reading into it.
+static POOL: BufferPool = BufferPool::new();
+
+#[derive(Debug)]
+struct BufferPool {
+    /// Least recently used first.
+    kept: Mutex<VecDeque<AlignedBuffer>>,
 }
 
 impl BufferPool {
-    /// Returns a buffer of at least `len` bytes with undefined content.
-    pub(crate) fn take(self: &Arc<Self>, len: usize) -> PooledBuffer {
+    const fn new() -> Self {
+        Self { kept: Mutex::new(VecDeque::new()) }
+    }
+
+    fn take(&'static self, len: usize) -> PooledBuffer {
+        let size = len.next_multiple_of(BLOCK_BYTES);
         let recycled = {
             let mut kept = self.kept.lock();
-            // A small read must not hold a much larger buffer.
-            let fits = |buffer: &AlignedBuffer| buffer.len >= len && buffer.len / 4 <= len;
-            kept.iter().position(fits).map(|at| kept.swap_remove(at))
+            // Much larger memory would waste bytes that no budget counts.
+            let fits = |buffer: &AlignedBuffer| (size..=size + size / 4).contains(&buffer.len);
+            // The most recently used buffer may still be in the processor's cache.
+            kept.iter().rposition(fits).and_then(|at| kept.remove(at))
         };
-        let size = len.next_multiple_of(16 * BLOCK_BYTES);
-        let buffer = recycled.unwrap_or_else(|| AlignedBuffer::new(size));
-        PooledBuffer { buffer: Some(buffer), pool: self.clone() }
+        PooledBuffer { buffer: recycled.or_else(|| Some(AlignedBuffer::new(size))), pool: self }
     }
 
     fn put_back(&self, buffer: AlignedBuffer) {
         let mut kept = self.kept.lock();
-        let bytes_kept: usize = kept.iter().map(|buffer| buffer.len).sum();
-        if bytes_kept + buffer.len <= READ_MEMORY_KEPT_BYTES_MAX {
-            kept.push(buffer);
+        kept.push_back(buffer);
+        let mut bytes: usize = kept.iter().map(|buffer| buffer.len).sum();
+        while bytes > BUFFERS_KEPT_BYTES_MAX || kept.len() > BUFFERS_KEPT_MAX {
+            bytes -= kept.pop_front().map_or(0, |buffer| buffer.len);
         }
     }
 }
 
-/// A buffer that returns to its pool when dropped.
+/// A buffer that a disk reads and writes without a copy. It is reused after it is dropped.
 #[derive(Debug)]
-pub(crate) struct PooledBuffer {
+pub struct PooledBuffer {
     buffer: Option<AlignedBuffer>,
-    pool: Arc<BufferPool>,
+    pool: &'static BufferPool,
 }
 
 impl PooledBuffer {
-    pub(crate) fn bytes_mut(&mut self) -> &mut [u8] {
+    /// Returns a buffer of at least `len` bytes. It can have the content of its earlier use.
+    #[must_use]
+    pub fn take(len: usize) -> Self {
+        POOL.take(len)
+    }
+
+    /// Returns all bytes of the buffer.
+    pub fn bytes_mut(&mut self) -> &mut [u8] {
         self.buffer.as_mut().expect("present until dropped")
     }
 }
@@ -101,21 +115,24 @@ mod tests {
 
     #[test]
     fn buffers_are_aligned_and_reused() {
-        let pool = Arc::new(BufferPool::default());
-        let mut first = pool.take(100_000);
+        static POOL: BufferPool = BufferPool::new();
+        let mut first = POOL.take(100_000);
         let address = first.bytes_mut().as_ptr();
         assert!(first.as_ref().len() >= 100_000);
         assert_eq!(address.align_offset(BLOCK_BYTES), 0);
         drop(first);
-        assert_eq!(pool.take(90_000).as_ref().as_ptr(), address, "the same memory is used again");
+        assert_eq!(POOL.take(90_000).as_ref().as_ptr(), address, "the same memory is used again");
     }
 
     #[test]
     fn a_pool_holds_at_most_its_limit() {
-        let pool = Arc::new(BufferPool::default());
-        let many: Vec<_> = (0..20).map(|_| pool.take(1 << 20)).collect();
-        drop(many);
-        let kept: usize = pool.kept.lock().iter().map(|buffer| buffer.len).sum();
-        assert!(kept <= READ_MEMORY_KEPT_BYTES_MAX);
+        static POOL: BufferPool = BufferPool::new();
+        for len in [1 << 20, 1] {
+            let many: Vec<_> = (0..300).map(|_| POOL.take(len)).collect();
+            drop(many);
+            let kept = POOL.kept.lock();
+            assert!(kept.iter().map(|buffer| buffer.len).sum::<usize>() <= BUFFERS_KEPT_BYTES_MAX);
+            assert!(kept.len() <= BUFFERS_KEPT_MAX);
+        }
     }
 }

@@ -4,8 +4,11 @@ use crate::aligned::AlignedBuffer;
 use crate::disk::DiskFile;
 use crate::record::BLOCK_BYTES;
 
-/// Collects records in an aligned buffer and writes them in large pieces. Payloads arrive from the
-/// network unaligned, so they are copied; this takes about a tenth of the time of a write.
+/// Shorter payloads are copied, so that several of them share a write.
+const UNCOPIED_BYTES_MIN: usize = 1 << 20;
+
+/// Collects records in an aligned buffer and writes them in large pieces. A large payload that is
+/// aligned itself is written from where it is.
 pub(crate) struct BlockWriter<'a> {
     file: &'a dyn DiskFile,
     buffer: &'a mut AlignedBuffer,
@@ -20,6 +23,16 @@ impl<'a> BlockWriter<'a> {
     }
 
     pub(crate) fn push(&mut self, mut bytes: &[u8]) -> io::Result<()> {
+        let is_aligned = |at: usize| at.is_multiple_of(BLOCK_BYTES);
+        if bytes.len() >= UNCOPIED_BYTES_MIN
+            && is_aligned(bytes.as_ptr().addr())
+            && is_aligned(self.filled)
+        {
+            let (blocks, rest) = bytes.split_at(bytes.len() - bytes.len() % BLOCK_BYTES);
+            self.file.write_both_at([&self.buffer[..self.filled], blocks], self.offset)?;
+            self.offset += (self.filled + blocks.len()) as u64;
+            (self.filled, bytes) = (0, rest);
+        }
         while !bytes.is_empty() {
             if self.filled == self.buffer.len() {
                 self.flush()?;

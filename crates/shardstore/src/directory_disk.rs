@@ -1,12 +1,12 @@
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Read, Write};
+use std::io::{self, IoSlice, Read, Write};
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use custos_fsutil::{DirectoryLock, sync_directory, sync_parent};
 use rustix::fs::{Advice, FallocateFlags, OFlags, SeekFrom};
-use rustix::io::Errno;
+use rustix::io::{Errno, pwritev, retry_on_intr};
 
 use crate::aligned::AlignedBuffer;
 use crate::disk::{Disk, DiskFile, DiskSpace, FileAccess};
@@ -192,6 +192,19 @@ impl DiskFile for DirectoryFile {
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         self.file.write_all_at(bytes, offset)
+    }
+
+    fn write_both_at(&self, parts: [&[u8]; 2], mut offset: u64) -> io::Result<()> {
+        let written = retry_on_intr(|| pwritev(&self.file, &parts.map(IoSlice::new), offset))?;
+        // After a short write, the next one returns the reason.
+        let end = offset + written as u64;
+        for part in parts {
+            let done = end.saturating_sub(offset).min(part.len() as u64);
+            let rest = &part[usize::try_from(done).expect("within the part")..];
+            self.write_all_at(rest, offset + done)?;
+            offset += part.len() as u64;
+        }
+        Ok(())
     }
 
     fn sync_data(&self) -> io::Result<()> {

@@ -104,6 +104,12 @@ pub(crate) trait DiskFile: fmt::Debug + Send + Sync {
     /// written.
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
 
+    /// Like [`write_all_at`](Self::write_all_at), for consecutive bytes in two buffers.
+    fn write_both_at(&self, [first, second]: [&[u8]; 2], offset: u64) -> io::Result<()> {
+        self.write_all_at(first, offset)?;
+        self.write_all_at(second, offset + first.len() as u64)
+    }
+
     /// Makes content and length durable. After an error, written data may be lost even if a later
     /// sync succeeds.
     fn sync_data(&self) -> io::Result<()>;

@@ -5,7 +5,6 @@ use custos_core::Fullness;
 use custos_ports::{Quarantined, ShardError, ShardKey};
 use parking_lot::{Mutex, RwLock};
 
-use crate::aligned::BufferPool;
 use crate::disk::{Disk, DiskSpace};
 use crate::extents::extent_name;
 use crate::fullness::Holdings;
@@ -23,7 +22,6 @@ pub(crate) struct DiskState {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) index: Index,
     pub(crate) read_files: ReadFiles,
-    pub(crate) buffers: Arc<BufferPool>,
     pub(crate) options: Options,
     /// Bytes that are preallocated in open extents and not written yet.
     pub(crate) ahead_bytes: AtomicU64,
@@ -47,7 +45,6 @@ impl DiskState {
             disk,
             index,
             read_files: ReadFiles::default(),
-            buffers: Arc::new(BufferPool::default()),
             options,
             ahead_bytes: AtomicU64::new(0),
             recycled_bytes: AtomicU64::new(0),

@@ -67,6 +67,7 @@ mod simulation;
 mod usage;
 mod writer;
 
+pub use aligned::PooledBuffer;
 pub use custos_core::DiskId;
 pub use error::OpenError;
 pub use local_disk::LocalDisk;

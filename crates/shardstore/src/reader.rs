@@ -4,6 +4,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use custos_ports::{ShardError, ShardKey, ShardRead};
 
+use crate::aligned::PooledBuffer;
 use crate::disk_state::DiskState;
 use crate::index_entry::IndexEntry;
 use crate::record::{BLOCK_BYTES, CHECK_BYTES, RecordBody, RecordHead};
@@ -95,7 +96,7 @@ pub(crate) fn read_record(
     let head_len = usize::from(entry.head_blocks) * BLOCK_BYTES;
     let verified = verified_range(&range, entry.payload_len as usize);
     let body_len = verified.len().next_multiple_of(BLOCK_BYTES);
-    let mut memory = state.buffers.take(head_len + body_len);
+    let mut memory = PooledBuffer::take(head_len + body_len);
     let (head_bytes, rest) = memory.bytes_mut().split_at_mut(head_len);
     let body_bytes = &mut rest[..body_len];
     let body_offset = location.offset() + (head_len + verified.start) as u64;

@@ -3,7 +3,7 @@ use std::path::Path;
 
 use custos_core::Timestamp;
 use custos_ports::{ShardError, ShardStore, ShardWrite};
-use custos_shardstore::{DiskId, LocalDisk, OpenMode, Options};
+use custos_shardstore::{DiskId, LocalDisk, OpenMode, Options, PooledBuffer};
 
 use crate::support::{
     assert_absent, assert_whole, create, extent, files_named, flip, open, remove_index, shard,
@@ -100,4 +100,31 @@ async fn closing_a_disk_frees_preallocated_space() {
     drop(disk);
     // Extent header, record head and two payload blocks.
     assert_eq!(len(), 4 * 4096);
+}
+
+#[tokio::test]
+async fn i1_payloads_that_are_written_without_a_copy_are_found_by_a_scan() {
+    let dir = tempfile::tempdir().expect("tempdir");
+    let lens = [100, 1 << 20, (1 << 20) + 5, 2 << 20, 4096, (3 << 20) - 1, 7];
+    let shards = (0..).zip(lens).map(|(number, len)| {
+        let shard = shard(number, len);
+        let mut buffer = PooledBuffer::take(len);
+        buffer.bytes_mut().fill(0xee);
+        buffer.bytes_mut()[..len].copy_from_slice(&shard.payload);
+        ShardWrite { payload: bytes::Bytes::from_owner(buffer).slice(..len), ..shard }
+    });
+    let shards: Vec<_> = shards.collect();
+    let disk = std::sync::Arc::new(create(dir.path()));
+    // Concurrent, so that they share commits.
+    let writes = shards.iter().cloned().map(|shard| {
+        let disk = disk.clone();
+        async move { disk.write(shard).await.expect("written") }
+    });
+    writes.collect::<tokio::task::JoinSet<()>>().join_all().await;
+    drop(disk);
+    remove_index(dir.path());
+    let disk = open(dir.path());
+    for shard in &shards {
+        assert_whole(&disk, shard).await;
+    }
 }
