@@ -7,11 +7,12 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use custos_transport::{Credentials, TlsError};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     SanType,
 };
-use tonic::transport::{Certificate, ClientTlsConfig, Identity, ServerTlsConfig};
+use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
 pub(crate) const CA_FILE: &str = "ca.pem";
 
@@ -49,9 +50,16 @@ pub(crate) fn key_file(node: &str) -> String {
     format!("{node}.key.pem")
 }
 
-/// Returns the configuration of a server that requires client certificates.
-pub(crate) fn server_tls(dir: &Path, node: &str) -> Result<ServerTlsConfig> {
-    Ok(ServerTlsConfig::new().identity(identity(dir, node)?).client_ca_root(authority(dir)?))
+/// Calls `with` with the certificates of a node.
+pub(crate) fn with_credentials<T>(
+    dir: &Path,
+    node: &str,
+    with: impl FnOnce(Credentials<'_>) -> Result<T, TlsError>,
+) -> Result<T> {
+    let (ca, certificate) = (read(dir, CA_FILE)?, read(dir, &certificate_file(node))?);
+    let key = read(dir, &key_file(node))?;
+    let [ca_pem, certificate_pem, key_pem] = [&ca, &certificate, &key].map(String::as_bytes);
+    with(Credentials { ca_pem, certificate_pem, key_pem }).map_err(anyhow::Error::from_boxed)
 }
 
 pub(crate) fn client_tls(dir: &Path, node: &str) -> Result<ClientTlsConfig> {

@@ -6,10 +6,14 @@ use std::{
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use custos_core::limits;
+use custos_transport::{
+    CONNECTION_WINDOW_BYTES, Connector, Direct, Encoded, FRAME_BYTES_MAX, MessageReader,
+    STREAM_WINDOW_BYTES,
+};
 use custos_wire::v1::{
-    StreamEvidenceRequest, UploadChunk, UploadEvidenceRequest, UploadFinish, UploadStart,
-    playback_service_client::PlaybackServiceClient, stream_evidence_response,
-    upload_evidence_request::Message, upload_evidence_response,
+    StreamEvidenceRequest, StreamEvidenceResponse, UploadChunk, UploadEvidenceRequest,
+    UploadFinish, UploadStart, playback_service_client::PlaybackServiceClient,
+    stream_evidence_response, upload_evidence_request::Message, upload_evidence_response,
     upload_service_client::UploadServiceClient,
 };
 use futures::stream;
@@ -25,11 +29,6 @@ use crate::{
     work::{Stopwatch, cpu_s_per_gib},
 };
 
-/// HTTP/2 settings of both ends, the same as in the server. With the default frame size of 16 KiB,
-/// receiving takes nearly twice the processor time.
-pub(super) const STREAM_WINDOW_BYTES: u32 = 4 << 20;
-pub(super) const CONNECTION_WINDOW_BYTES: u32 = 8 << 20;
-pub(super) const FRAME_BYTES_MAX: u32 = 1 << 20;
 /// Name in the certificate of client and server.
 pub(super) const NODE: &str = "raw-grpc";
 /// Bytes in one message of the client.
@@ -66,16 +65,23 @@ async fn start_server(tls_dir: Option<&Path>) -> Result<ReadyChild> {
 }
 
 async fn connect(address: &str, tls_dir: Option<&Path>) -> Result<Channel> {
-    let scheme = if tls_dir.is_some() { "https" } else { "http" };
-    let mut endpoint = Endpoint::from_shared(format!("{scheme}://{address}"))?
-        .tcp_nodelay(true)
-        .initial_stream_window_size(STREAM_WINDOW_BYTES)
-        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-        .max_frame_size(FRAME_BYTES_MAX);
-    if let Some(dir) = tls_dir {
-        endpoint = endpoint.tls_config(certificates::client_tls(dir, NODE)?)?;
-    }
-    endpoint.connect().await.with_context(|| format!("connection to {address}"))
+    let channel = match tls_dir {
+        Some(dir) => {
+            let url = format!("https://{address}");
+            let connector =
+                certificates::with_credentials(dir, NODE, |it| Connector::new(&url, it))?;
+            connector.endpoint().connect_with_connector(connector).await
+        }
+        None => {
+            Endpoint::from_shared(format!("http://{address}"))?
+                .initial_stream_window_size(STREAM_WINDOW_BYTES)
+                .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+                .max_frame_size(FRAME_BYTES_MAX)
+                .connect()
+                .await
+        }
+    };
+    channel.with_context(|| format!("connection to {address}"))
 }
 
 /// Measures a stream that returns the number of transferred bytes.
@@ -96,7 +102,7 @@ async fn measure_stream(
 async fn push(channel: Channel, each: Duration) -> Result<u64> {
     let piece: Bytes = Content::new(2).bytes(PIECE_BYTES).into();
     let start = Instant::now();
-    let request = |message| UploadEvidenceRequest { message: Some(message) };
+    let request = |message| Encoded::with_payload(UploadEvidenceRequest { message: Some(message) });
     let pieces = (0..STREAM_BYTES_MAX / PIECE_BYTES as u64)
         .take_while(move |_| start.elapsed() < each)
         .map(move |i| UploadChunk { offset: i * PIECE_BYTES as u64, data: piece.clone() });
@@ -104,8 +110,9 @@ async fn push(channel: Channel, each: Duration) -> Result<u64> {
         .chain(pieces.map(Message::Chunk))
         .chain([Message::Finish(UploadFinish::default())])
         .map(request);
-    let mut uploads = UploadServiceClient::new(channel);
-    let mut responses = uploads.upload_evidence(stream::iter(messages)).await?.into_inner();
+    let mut uploads = UploadServiceClient::new(Direct::client(channel));
+    let request = custos_transport::request(stream::iter(messages));
+    let mut responses = uploads.upload_evidence(request).await?.into_inner();
     while let Some(response) = responses.message().await? {
         if let Some(upload_evidence_response::Message::Receipt(receipt)) = response.message {
             return Ok(receipt.size);
@@ -116,15 +123,14 @@ async fn push(channel: Channel, each: Duration) -> Result<u64> {
 
 /// Receives until the time is over, and returns the number of bytes.
 async fn pull(channel: Channel, each: Duration) -> Result<u64> {
-    let mut playback = PlaybackServiceClient::new(channel)
-        .max_decoding_message_size(limits::GRPC_MESSAGE_BYTES_MAX);
+    let mut playback = PlaybackServiceClient::new(Direct::client(channel));
     let request =
         StreamEvidenceRequest { end: Some(STREAM_BYTES_MAX), ..StreamEvidenceRequest::default() };
     let start = Instant::now();
-    let mut messages = playback.stream_evidence(request).await?.into_inner();
+    let mut messages = MessageReader::of_response(playback.stream_evidence(request).await?).await?;
     let mut bytes = 0;
     while start.elapsed() < each {
-        let Some(message) = messages.message().await? else { break };
+        let Some(message) = messages.message::<StreamEvidenceResponse>().await? else { break };
         if let Some(stream_evidence_response::Message::Frames(batch)) = message.message {
             bytes += batch.frames.iter().map(|frame| frame.data.len() as u64).sum::<u64>();
         }

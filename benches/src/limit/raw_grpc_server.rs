@@ -4,16 +4,21 @@ use std::{
 };
 
 use anyhow::{Context, Result};
-use bytes::Bytes;
+use bytes::Buf;
 use custos_core::units::FRAME_BYTES;
+use custos_transport::{
+    CONNECTION_WINDOW_BYTES, Direct, Encoded, FRAME_BYTES_MAX, FrameBatchBuffer, MessageReader,
+    STREAM_WINDOW_BYTES, TlsStream, respond,
+};
 use custos_wire::v1::{
-    AbortUploadRequest, AbortUploadResponse, Frame, FrameBatch, StreamEnd, StreamEvidenceRequest,
+    AbortUploadRequest, AbortUploadResponse, StreamEnd, StreamEvidenceRequest,
     StreamEvidenceResponse, StreamHead, UploadEvidenceRequest, UploadEvidenceResponse,
     UploadProgress, UploadReceipt, UploadStarted,
     playback_service_server::{PlaybackService, PlaybackServiceServer},
     stream_evidence_response, upload_evidence_request, upload_evidence_response,
     upload_service_server::{UploadService, UploadServiceServer},
 };
+use futures::{FutureExt, TryStreamExt, stream};
 use tokio::{io::AsyncReadExt, sync::mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{
@@ -21,13 +26,12 @@ use tonic::{
     transport::{Server, server::TcpIncoming},
 };
 
-use super::raw_grpc::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, NODE, STREAM_WINDOW_BYTES};
-use crate::{certificates, content::Content, sample_chunk::CHUNK_SIZE};
+use super::raw_grpc::NODE;
+use crate::{certificates, sample_chunk::CHUNK_SIZE};
 
 /// Frames in one message, and the sizes of queues, the same as in the gateway.
-const FRAMES_PER_MESSAGE: usize = 8;
+const FRAMES_PER_MESSAGE: usize = 4;
 const RESPONSES_MAX: usize = 16;
-const MESSAGES_AHEAD: usize = 8;
 
 /// Implements the streaming services without storing anything.
 #[derive(Debug, Clone, Copy)]
@@ -44,13 +48,17 @@ pub(super) async fn serve(tls_dir: Option<&Path>) -> Result<()> {
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .max_frame_size(FRAME_BYTES_MAX);
-    if let Some(dir) = tls_dir {
-        server = server.tls_config(certificates::server_tls(dir, NODE)?)?;
-    }
-    let server = server
-        .add_service(UploadServiceServer::new(Sink))
-        .add_service(PlaybackServiceServer::new(Sink))
-        .serve_with_incoming(incoming);
+    let router = server
+        .add_service(Direct::server(UploadServiceServer::new(Sink)))
+        .add_service(Direct::server(PlaybackServiceServer::new(Sink)));
+    let server = match tls_dir {
+        Some(dir) => {
+            let config = certificates::with_credentials(dir, NODE, |it| it.server_config())?;
+            let accept = move |socket| TlsStream::accept(config.clone(), socket);
+            router.serve_with_incoming(incoming.and_then(accept)).boxed()
+        }
+        None => router.serve_with_incoming(incoming).boxed(),
+    };
     println!("ready {address}");
     tokio::select! {
         served = server => served?,
@@ -71,11 +79,12 @@ impl UploadService for Sink {
 
     async fn upload_evidence(
         &self,
-        request: Request<Streaming<UploadEvidenceRequest>>,
+        mut request: Request<Streaming<UploadEvidenceRequest>>,
     ) -> Result<Response<Self::UploadEvidenceStream>, Status> {
         let (responses, receiver) = mpsc::channel(RESPONSES_MAX);
         tokio::spawn(async move {
-            if let Err(status) = receive(request.into_inner(), &responses).await {
+            if let Err(status) = receive(MessageReader::of_request(&mut request), &responses).await
+            {
                 let _disconnected = responses.send(Err(status)).await;
             }
         });
@@ -91,12 +100,12 @@ impl UploadService for Sink {
 }
 
 async fn receive(
-    mut requests: Streaming<UploadEvidenceRequest>,
+    mut requests: MessageReader,
     responses: &Responses<UploadEvidenceResponse>,
 ) -> Result<(), Status> {
     let chunk_bytes = CHUNK_SIZE.bytes() as u64;
     let mut offset = 0;
-    while let Some(request) = requests.message().await? {
+    while let Some((request, data)) = requests.with_payload::<UploadEvidenceRequest>().await? {
         let response = match request.message {
             Some(upload_evidence_request::Message::Start(_)) => {
                 upload_evidence_response::Message::Started(UploadStarted {
@@ -105,9 +114,9 @@ async fn receive(
                     chunk_size: u32::try_from(chunk_bytes).expect("at most 64 MiB"),
                 })
             }
-            Some(upload_evidence_request::Message::Chunk(data)) => {
+            Some(upload_evidence_request::Message::Chunk(_)) => {
                 let chunk = offset / chunk_bytes;
-                offset += data.data.len() as u64;
+                offset += data.remaining() as u64;
                 if offset / chunk_bytes == chunk {
                     continue;
                 }
@@ -132,34 +141,21 @@ async fn receive(
 
 #[tonic::async_trait]
 impl PlaybackService for Sink {
-    type StreamEvidenceStream = ReceiverStream<Result<StreamEvidenceResponse, Status>>;
+    type StreamEvidenceStream = custos_transport::Responses<StreamEvidenceResponse>;
 
     async fn stream_evidence(
         &self,
         request: Request<StreamEvidenceRequest>,
     ) -> Result<Response<Self::StreamEvidenceStream>, Status> {
         let end = request.into_inner().end.unwrap_or(0);
-        let (messages, receiver) = mpsc::channel(MESSAGES_AHEAD);
-        tokio::spawn(send_frames(end, messages));
-        Ok(Response::new(ReceiverStream::new(receiver)))
-    }
-}
-
-/// Sends `end` bytes in frames, unless the client disconnects.
-async fn send_frames(end: u64, messages: Responses<StreamEvidenceResponse>) {
-    let frame: Bytes = Content::new(1).bytes(FRAME_BYTES).into();
-    let frame = Frame { parents: Bytes::new(), data: frame };
-    let frames = vec![frame; FRAMES_PER_MESSAGE];
-    let batch_bytes = (FRAMES_PER_MESSAGE * FRAME_BYTES) as u64;
-    let head = StreamHead { size: end, end, ..StreamHead::default() };
-    let batches = (0..end.div_ceil(batch_bytes))
-        .map(|_| stream_evidence_response::Message::Frames(FrameBatch { frames: frames.clone() }));
-    let stream = std::iter::once(stream_evidence_response::Message::Head(head))
-        .chain(batches)
-        .chain([stream_evidence_response::Message::End(StreamEnd {})]);
-    for message in stream {
-        if messages.send(Ok(StreamEvidenceResponse { message: Some(message) })).await.is_err() {
-            return;
-        }
+        let batch = FrameBatchBuffer::new(&vec![(Vec::new(), FRAME_BYTES); FRAMES_PER_MESSAGE]);
+        let batches = end.div_ceil((FRAMES_PER_MESSAGE * FRAME_BYTES) as u64);
+        let batch = Encoded::from(batch.freeze());
+        let encode = |message| Encoded::of(&StreamEvidenceResponse { message: Some(message) });
+        let head = StreamHead { size: end, end, ..StreamHead::default() };
+        let messages = std::iter::once(encode(stream_evidence_response::Message::Head(head)))
+            .chain((0..batches).map(move |_| batch.clone()))
+            .chain([encode(stream_evidence_response::Message::End(StreamEnd {}))]);
+        Ok(respond(stream::iter(messages.map(Ok))))
     }
 }

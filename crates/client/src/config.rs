@@ -3,6 +3,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use custos_core::with_causes;
+use custos_transport::{Connector, Credentials};
 use serde::Deserialize;
 
 use crate::ClientError;
@@ -81,12 +83,20 @@ impl ClientConfig {
             }
             Ok(bytes)
         };
-        Ok(Self {
+        let config = Self {
             ca_pem: pem("ca", &raw.ca)?,
             certificate_pem: pem("certificate", &raw.certificate)?,
             key_pem: pem("key", &raw.key)?,
             endpoint: raw.endpoint,
-        })
+        };
+        config.connector().map_err(error)?;
+        Ok(config)
+    }
+
+    pub(crate) fn connector(&self) -> Result<Connector, String> {
+        let Self { endpoint, ca_pem, certificate_pem, key_pem } = self;
+        let credentials = Credentials { ca_pem, certificate_pem, key_pem };
+        Connector::new(endpoint, credentials).map_err(|error| with_causes(&*error))
     }
 }
 
@@ -98,8 +108,15 @@ mod tests {
         let folder = tempfile::tempdir().expect("temporary folder");
         let path = folder.path().join("client.toml");
         fs::write(&path, text).expect("written");
-        for name in ["ca.pem", "me.pem", "me.key.pem"] {
-            fs::write(folder.path().join(name), "-----BEGIN X-----").expect("written");
+        let [own, other] = [(); 2]
+            .map(|()| rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("made"));
+        for (name, pem) in [
+            ("ca.pem", own.cert.pem()),
+            ("me.pem", own.cert.pem()),
+            ("me.key.pem", own.signing_key.serialize_pem()),
+            ("other.key.pem", other.signing_key.serialize_pem()),
+        ] {
+            fs::write(folder.path().join(name), pem).expect("written");
         }
         ClientConfig::load(&path)
     }
@@ -119,6 +136,9 @@ mod tests {
             (&GOOD.replace("ca = ", "cb = "), "cb"),
             (&GOOD.replace("me.key.pem", "gone.pem"), "gone.pem"),
             (&GOOD.replace("https://", "http://"), "https://"),
+            (&GOOD.replace(":1", ":99999"), "port"),
+            (&GOOD.replace("me.key.pem", "me.pem"), "`key` has no"),
+            (&GOOD.replace("me.key.pem", "other.key.pem"), "not a valid pair"),
         ] {
             let error = load(text).expect_err("invalid").to_string();
             assert!(error.contains("client.toml") && error.contains(names), "{error}");

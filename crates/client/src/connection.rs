@@ -2,6 +2,7 @@ use std::{io, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use custos_core::{limits, with_causes};
+use custos_transport::Direct;
 use custos_wire::{
     Rpc,
     v1::{
@@ -11,10 +12,8 @@ use custos_wire::{
 };
 use tokio::time::{Instant, sleep, timeout};
 use tonic::{
-    ConnectError, Request, Status, Streaming,
-    client::Grpc,
-    codegen::http::uri::PathAndQuery,
-    transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity},
+    ConnectError, Request, Status, client::Grpc, codegen::http::uri::PathAndQuery,
+    transport::Channel,
 };
 use tonic_prost::ProstCodec;
 
@@ -33,15 +32,11 @@ pub(crate) const RETRY_PAUSES: ExponentialBuilder = ExponentialBuilder::new()
     .without_max_times();
 /// The status of a call follows its last message at once.
 const STATUS_WAIT: Duration = Duration::from_secs(1);
-const STREAM_WINDOW_BYTES: u32 = 4 << 20;
-const CONNECTION_WINDOW_BYTES: u32 = 8 << 20;
-/// The default of 16 KiB costs half of the receiving speed.
-const FRAME_BYTES_MAX: u32 = 1 << 20;
 
 /// Lets a call end after its last message. Otherwise the server can count it as cancelled.
-pub(crate) async fn wait_for_status<T>(responses: &mut Streaming<T>) {
+pub(crate) async fn wait_for_status(next_message: impl Future) {
     // The last message has decided the outcome.
-    let _ = timeout(STATUS_WAIT, responses.message()).await;
+    let _ = timeout(STATUS_WAIT, next_message).await;
 }
 
 /// A connection to a cluster. Cheap to clone; connects at the first call and after a failure.
@@ -59,23 +54,14 @@ impl Client {
     /// [`ClientError::Connect`] if endpoint, certificate or key are invalid. Whether the server
     /// responds shows at the first call.
     pub fn connect(config: &ClientConfig) -> Result<Self, ClientError> {
-        let error =
-            |reason: String| ClientError::Connect { endpoint: config.endpoint.clone(), reason };
-        let tls = ClientTlsConfig::new()
-            .ca_certificate(Certificate::from_pem(&config.ca_pem))
-            .identity(Identity::from_pem(&config.certificate_pem, &config.key_pem));
-        let channel = Endpoint::from_shared(config.endpoint.clone())
-            .map_err(|source| error(source.to_string()))?
-            .tls_config(tls)
-            .map_err(|source| error(with_causes(&source)))?
+        let error = |reason| ClientError::Connect { endpoint: config.endpoint.clone(), reason };
+        let connector = config.connector().map_err(error)?;
+        let channel = connector
+            .endpoint()
             .connect_timeout(CONNECT_TIMEOUT)
-            .tcp_nodelay(true)
-            .initial_stream_window_size(STREAM_WINDOW_BYTES)
-            .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-            .max_frame_size(FRAME_BYTES_MAX)
             .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
             .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
-            .connect_lazy();
+            .connect_with_connector_lazy(connector);
         Ok(Self { channel, endpoint: config.endpoint.clone(), connect_for: CONNECT_FOR })
     }
 
@@ -134,13 +120,12 @@ impl Client {
         .await
     }
 
-    pub(crate) fn uploads(&self) -> UploadServiceClient<Channel> {
-        UploadServiceClient::new(self.channel.clone())
+    pub(crate) fn uploads(&self) -> UploadServiceClient<Direct<Channel>> {
+        UploadServiceClient::new(Direct::client(self.channel.clone()))
     }
 
-    pub(crate) fn playback(&self) -> PlaybackServiceClient<Channel> {
-        PlaybackServiceClient::new(self.channel.clone())
-            .max_decoding_message_size(limits::GRPC_MESSAGE_BYTES_MAX)
+    pub(crate) fn playback(&self) -> PlaybackServiceClient<Direct<Channel>> {
+        PlaybackServiceClient::new(Direct::client(self.channel.clone()))
     }
 
     pub(crate) fn cluster(&self) -> ClusterServiceClient<Channel> {
@@ -198,7 +183,46 @@ fn is_about_certificate(error: &rustls::Error) -> bool {
                 | Alert::CertificateRequired
                 | Alert::UnknownCA
                 | Alert::AccessDenied
+                // The signature is that of another authority with the same name.
+                | Alert::DecryptError
         ),
         _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use custos_transport::{Credentials, TlsStream};
+    use custos_wire::v1::GetCaseRequest;
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_certificate_that_the_server_rejects_is_never_reported_as_a_network_failure() {
+        let [(server, server_key), (foreign, foreign_key)] = [(); 2].map(|()| {
+            let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("made");
+            (made.cert.pem().into_bytes(), made.signing_key.serialize_pem().into_bytes())
+        });
+        let tls = Credentials { ca_pem: &server, certificate_pem: &server, key_pem: &server_key };
+        let tls = tls.server_config().expect("valid");
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let endpoint = format!("https://{}", listener.local_addr().expect("an address"));
+        tokio::spawn(async move {
+            while let Ok((socket, _)) = listener.accept().await {
+                TlsStream::accept(tls.clone(), socket).await.expect_err("rejected");
+            }
+        });
+        let config = ClientConfig {
+            endpoint,
+            ca_pem: server,
+            certificate_pem: foreign,
+            key_pem: foreign_key,
+        };
+        for _ in 0..30 {
+            let client = Client::connect(&config).expect("valid").connect_for(Duration::ZERO);
+            let error = client.call(GetCaseRequest::default()).await.expect_err("rejected");
+            assert!(matches!(error, ClientError::Untrusted { .. }), "{error}");
+        }
     }
 }

@@ -7,6 +7,7 @@ use std::{
 
 use backon::BackoffBuilder;
 use custos_core::{Descriptor, ErasureProfile, EvidenceId, Receipt, UploadKey};
+use custos_transport::Encoded;
 use custos_wire::{
     ProtoField,
     v1::{
@@ -20,7 +21,7 @@ use tokio::{
     task::JoinHandle,
     time::{Instant, timeout},
 };
-use tokio_stream::wrappers::ReceiverStream;
+use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 use tonic::Streaming;
 use tracing::{debug, warn};
 
@@ -199,8 +200,10 @@ impl Put<'_> {
         let start = upload_evidence_request::Message::Start(self.start.clone());
         let start = UploadEvidenceRequest { message: Some(start) };
         messages.try_send(start).expect("a new channel has capacity");
+        let request =
+            custos_transport::request(ReceiverStream::new(receiver).map(Encoded::with_payload));
         let mut uploads = self.client.uploads();
-        let response = uploads.upload_evidence(ReceiverStream::new(receiver)).await;
+        let response = uploads.upload_evidence(request).await;
         let mut responses = response.map_err(|error| self.client.error_of(error))?.into_inner();
         let opened = timeout(OPEN_MAX, self.next_response(&mut responses)).await;
         let opened = opened.unwrap_or_else(|_| Err(self.no_response()))?;
@@ -267,7 +270,7 @@ impl Put<'_> {
         match responses.message().await {
             Ok(Some(UploadEvidenceResponse { message: Some(message) })) => {
                 if matches!(message, Message::Receipt(_)) {
-                    wait_for_status(responses).await;
+                    wait_for_status(responses.message()).await;
                 }
                 Ok(message)
             }

@@ -4,6 +4,7 @@ use backon::BackoffBuilder;
 use bytes::Bytes;
 use custos_codec::RangeVerifier;
 use custos_core::{Blake3Hash, EvidenceId, LogIndex, records::GrantScope};
+use custos_transport::MessageReader;
 use custos_wire::{
     ProtoField,
     v1::{
@@ -12,7 +13,7 @@ use custos_wire::{
     },
 };
 use tokio::time::Instant;
-use tonic::Streaming;
+use tonic::Response;
 use tracing::warn;
 
 use crate::{
@@ -78,7 +79,7 @@ pub struct VerifiedStream {
 }
 
 struct OpenStream {
-    messages: Streaming<StreamEvidenceResponse>,
+    messages: MessageReader,
     verifier: RangeVerifier,
     frames: VecDeque<Frame>,
 }
@@ -132,8 +133,11 @@ impl Client {
     async fn open_messages(
         &self,
         request: StreamEvidenceRequest,
-    ) -> Result<(StreamHead, Streaming<StreamEvidenceResponse>), ClientError> {
-        let open = || async { self.playback().stream_evidence(request.clone()).await };
+    ) -> Result<(StreamHead, MessageReader), ClientError> {
+        let open = || async {
+            let response = self.playback().stream_evidence(request.clone()).await?;
+            MessageReader::of_response(response).await.map(Response::new)
+        };
         let mut messages = self.send(open).await?;
         match messages.message().await.map_err(|error| self.error_of(error))? {
             Some(StreamEvidenceResponse { message: Some(Message::Head(head)) }) => {
@@ -216,7 +220,7 @@ impl VerifiedStream {
                     open.frames = batch.frames.into();
                 }
                 Some(StreamEvidenceResponse { message: Some(Message::End(_)) }) => {
-                    wait_for_status(&mut open.messages).await;
+                    wait_for_status(open.messages.message::<StreamEvidenceResponse>()).await;
                     let open = self.open.take().expect("opened above");
                     open.verifier.finish().map_err(unproven)?;
                     if self.at != self.range.end {

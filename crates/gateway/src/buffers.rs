@@ -77,6 +77,12 @@ impl BufferPool {
         count * (len + ALIGNMENT).next_multiple_of(BLOCK_BYTES)
     }
 
+    /// Returns whether the share or the whole budget is nearly used up.
+    pub(crate) fn is_short(&self) -> bool {
+        let blocks = self.share.available_permits().min(self.shared.budget.available_permits());
+        blocks * BLOCK_BYTES < self.shared.limit_bytes / 4
+    }
+
     /// Waits for a buffer of `len` bytes. Its content is unspecified.
     pub(crate) async fn acquire(&self, len: usize) -> Result<Buffer, GatewayError> {
         let reservation = self.reserve(len + ALIGNMENT).await?;
@@ -102,7 +108,11 @@ impl BufferPool {
         match tokio::time::timeout(*wait_max, acquire).await {
             Ok(permits) => Ok(Reservation { permits: permits.map(|it| it.expect("never closed")) }),
             Err(_) => {
-                let message = format!("all {limit_bytes} bytes of transfer buffers are in use");
+                let message = format!(
+                    "the transfer buffers are in use: {} MiB for this certificate, or {SHARES} \
+                     times as much for all; retry with fewer calls",
+                    limit_bytes >> 20
+                );
                 Err(GatewayError::new(ErrorKind::Exhausted, message))
             }
         }

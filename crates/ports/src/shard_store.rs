@@ -1,6 +1,7 @@
 use std::ops::Range;
 
 use async_trait::async_trait;
+use bytes::Bytes;
 use custos_core::{
     ChunkIndex, DeletionAuthorization, DiskReport, Epoch, ErrorKind, EvidenceId, PlacementGroupId,
     Quarantined, ShardEntry, ShardKey, ShardPage, ShardRead, ShardWrite,
@@ -30,6 +31,19 @@ pub trait ShardStore: Send + Sync {
         key: &ShardKey,
         range: Option<Range<u64>>,
     ) -> Result<ShardRead, ShardError>;
+
+    /// Like [`read`](Self::read), for a caller that does not need the payload in one buffer.
+    ///
+    /// # Errors
+    /// Those of [`read`](Self::read).
+    async fn read_pieces(
+        &self,
+        key: &ShardKey,
+        range: Range<u64>,
+    ) -> Result<ShardPieces, ShardError> {
+        let ShardRead { header, payload } = self.read(key, Some(range)).await?;
+        Ok(ShardPieces { header, pieces: vec![payload] })
+    }
 
     /// Lists the shards of an evidence item after `after`, sorted by key.
     ///
@@ -98,6 +112,13 @@ pub trait ShardStore: Send + Sync {
     ) -> Result<(), ShardError>;
 
     async fn status(&self) -> DiskReport;
+}
+
+/// The header of a shard, and a range of its payload in consecutive pieces.
+#[derive(Debug, Clone)]
+pub struct ShardPieces {
+    pub header: Bytes,
+    pub pieces: Vec<Bytes>,
 }
 
 /// Returns a hash that cannot be computed without the whole shard and the random challenge.

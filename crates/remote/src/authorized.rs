@@ -12,6 +12,7 @@ use std::{
 use custos_core::{Actor, ClusterMap, EvidenceId};
 use custos_ledger::{Command, Envelope};
 use custos_ports::{Entropy, Ledger};
+use custos_transport::{Direct, DirectFuture};
 use custos_wire::{
     WireError,
     internal_v1::{self, write_request},
@@ -119,9 +120,10 @@ pub async fn record_rejection(request: &Extensions, evidence_id: Option<Evidence
 }
 
 /// A service that rejects revoked nodes, and every call that the caller's role may not make.
+/// Its handlers of payloads get the bodies directly.
 #[derive(Clone)]
 pub struct Authorized<S> {
-    service: S,
+    service: Direct<S>,
     map: Arc<dyn Fn() -> Arc<ClusterMap> + Send + Sync>,
     log: Option<Arc<RejectionLog>>,
 }
@@ -129,7 +131,7 @@ pub struct Authorized<S> {
 impl<S> Authorized<S> {
     /// Serves the nodes that are not revoked in the current `map`.
     pub fn new(service: S, map: impl Fn() -> Arc<ClusterMap> + Send + Sync + 'static) -> Self {
-        Self { service, map: Arc::new(map), log: None }
+        Self { service: Direct::server(service), map: Arc::new(map), log: None }
     }
 
     /// Also records the rejected calls.
@@ -158,7 +160,7 @@ where
 {
     type Response = http::Response<Body>;
     type Error = Infallible;
-    type Future = Either<BoxFuture<'static, Result<Self::Response, Infallible>>, S::Future>;
+    type Future = Either<BoxFuture<'static, Result<Self::Response, Infallible>>, DirectFuture<S>>;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         self.service.poll_ready(context)

@@ -9,12 +9,8 @@ pub const BULK_CONNECTIONS: usize = 2;
 /// Most concurrent calls to one endpoint, separately for payloads and other calls. It includes
 /// calls that wait for the peer. Further calls fail.
 pub const CALLS_PER_ENDPOINT_MAX: usize = 2048;
-/// Bytes that a stream can send before the receiver has processed them.
-pub const STREAM_WINDOW_BYTES: u32 = 4 << 20;
-/// Bytes that all streams of a connection can send before the receiver has processed them.
-pub const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
-/// Largest HTTP/2 frame.
-pub const FRAME_BYTES_MAX: u32 = 1 << 20;
+/// A read of at most this size, such as the first of a stream, has its own connection.
+pub const SHORT_READ_BYTES_MAX: u64 = 192 << 10;
 /// Largest part of a shard in one message.
 pub const PIECE_BYTES_MAX: usize = 1 << 20;
 /// Most shards in one listing or deletion.

@@ -1,8 +1,11 @@
 //! Splits the payload of a shard into messages, and assembles and verifies it.
 
-use bytes::{Bytes, BytesMut};
+use std::ops::Range;
+
+use bytes::{Buf, Bytes};
 pub use crc_fast::crc32_iscsi as crc32c;
 use crc_fast::{CrcAlgorithm, Digest};
+use custos_transport::{Pieces, PiecesBuilder};
 
 use crate::limits::PIECE_BYTES_MAX;
 
@@ -27,54 +30,40 @@ pub enum PayloadError {
     Checksum { expected: u32, found: u32 },
 }
 
-/// Assembles a received payload.
-pub struct PayloadAssembly {
+/// Checks the length and the checksum of a payload while it arrives.
+pub struct PayloadCheck {
     expected: usize,
     crc32c: u32,
     digest: Digest,
-    first: Bytes,
-    rest: BytesMut,
     received: usize,
 }
 
-impl PayloadAssembly {
-    /// The caller must check `expected` against its limit. That much memory is allocated when the
-    /// second piece arrives.
+impl PayloadCheck {
     #[must_use]
     pub fn new(expected: usize, crc32c: u32) -> Self {
-        let digest = Digest::new(CrcAlgorithm::Crc32Iscsi);
-        Self { expected, crc32c, digest, first: Bytes::new(), rest: BytesMut::new(), received: 0 }
+        Self { expected, crc32c, digest: Digest::new(CrcAlgorithm::Crc32Iscsi), received: 0 }
     }
 
-    /// # Errors
-    /// If the piece is empty or too long, or the payload exceeds the announced length.
-    pub fn push(&mut self, piece: Bytes) -> Result<(), PayloadError> {
-        if !(1..=PIECE_BYTES_MAX).contains(&piece.len()) {
-            return Err(PayloadError::Piece { len: piece.len() });
-        }
-        if piece.len() > self.expected - self.received {
-            return Err(PayloadError::TooLong { expected: self.expected });
-        }
-        self.digest.update(&piece);
-        if self.received == 0 {
-            self.first = piece.clone();
-        } else {
-            if self.rest.is_empty() {
-                // A single allocation, regardless of the number of pieces.
-                self.rest.reserve(self.expected);
-                self.rest.extend_from_slice(&self.first);
-            }
-            self.rest.extend_from_slice(&piece);
-        }
-        self.received += piece.len();
-        Ok(())
-    }
-
-    /// Returns the payload, without a copy if it has only one piece.
+    /// Adds the data of a message, and returns its place in the payload.
     ///
     /// # Errors
+    /// If the data is empty or too long, or the payload exceeds the announced length.
+    pub fn push(&mut self, data: &Pieces) -> Result<Range<usize>, PayloadError> {
+        let len = data.remaining();
+        if !(1..=PIECE_BYTES_MAX).contains(&len) {
+            return Err(PayloadError::Piece { len });
+        }
+        if len > self.expected - self.received {
+            return Err(PayloadError::TooLong { expected: self.expected });
+        }
+        data.iter().for_each(|bytes| self.digest.update(bytes));
+        self.received += len;
+        Ok(self.received - len..self.received)
+    }
+
+    /// # Errors
     /// If the payload is incomplete or has another checksum.
-    pub fn finish(self) -> Result<Bytes, PayloadError> {
+    pub fn finish(self) -> Result<(), PayloadError> {
         let (expected, found) = (self.expected, self.received);
         if found != expected {
             return Err(PayloadError::TooShort { expected, found });
@@ -83,7 +72,46 @@ impl PayloadAssembly {
         if found != self.crc32c {
             return Err(PayloadError::Checksum { expected: self.crc32c, found });
         }
-        Ok(if self.rest.is_empty() { self.first } else { self.rest.freeze() })
+        Ok(())
+    }
+}
+
+/// Collects and checks a received payload.
+pub struct PayloadAssembly {
+    check: PayloadCheck,
+    pieces: PiecesBuilder,
+}
+
+impl PayloadAssembly {
+    /// The caller must check `expected` against its limit.
+    #[must_use]
+    pub fn new(expected: usize, crc32c: u32) -> Self {
+        Self { check: PayloadCheck::new(expected, crc32c), pieces: PiecesBuilder::new(expected) }
+    }
+
+    /// # Errors
+    /// Those of [`PayloadCheck::push`].
+    pub fn push(&mut self, data: impl Into<Pieces>) -> Result<(), PayloadError> {
+        let data = data.into();
+        self.check.push(&data)?;
+        Vec::from(data).into_iter().for_each(|bytes| self.pieces.push(bytes));
+        Ok(())
+    }
+
+    /// Returns the payload in the buffers in which it has arrived.
+    ///
+    /// # Errors
+    /// Those of [`PayloadCheck::finish`].
+    pub fn into_pieces(self) -> Result<Pieces, PayloadError> {
+        self.check.finish().map(|()| self.pieces.finish())
+    }
+
+    /// Returns the payload in one buffer.
+    ///
+    /// # Errors
+    /// Those of [`PayloadCheck::finish`].
+    pub fn finish(self) -> Result<Bytes, PayloadError> {
+        self.into_pieces().map(|mut pieces| pieces.copy_to_bytes(pieces.remaining()))
     }
 }
 

@@ -10,13 +10,13 @@ use std::{
 };
 
 use custos_remote::Caller;
+use custos_transport::TlsStream;
 use futures::Stream;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
-    net::{TcpListener, TcpStream},
+    net::TcpListener,
     sync::mpsc,
 };
-use tokio_rustls::server::TlsStream;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::Connected;
 
@@ -61,12 +61,11 @@ async fn run(
     let mut handshakes = Strangers::new(listener);
     loop {
         let (address, stream) = tokio::select! {
-            finished = handshakes.next(|stream| tls.acceptor().accept(stream)) => finished,
+            finished = handshakes.next(|stream| TlsStream::accept(tls.server_config(), stream)) => finished,
             () = ready.closed() => return,
         };
         let Ok(stream) = stream else { continue };
-        let certificates = stream.get_ref().1.peer_certificates().unwrap_or_default();
-        let caller = Caller::of(certificates.first().map(AsRef::as_ref));
+        let caller = Caller::of(stream.peer_certificate().map(AsRef::as_ref));
         let (class, name) =
             (if caller.is_node() { &limits.nodes } else { &limits.clients }, caller.name());
         let Ok(slots) = class.admit(&name, address) else {
@@ -123,7 +122,7 @@ impl Class {
 
 /// A connection of a client with a valid certificate.
 pub(crate) struct Connection {
-    stream: TlsStream<TcpStream>,
+    stream: TlsStream,
     account: Arc<Account>,
     _slots: [Claim; 2],
 }

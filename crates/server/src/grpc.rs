@@ -6,6 +6,7 @@ use custos_gateway::{Gateway, services};
 use custos_ledger_node::LedgerHandler;
 use custos_remote::access::Authorized;
 use custos_storage_node::ShardHandler;
+use custos_transport::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES};
 use custos_wire::internal_v1::{
     ledger_service_server::LedgerServiceServer, shard_service_server::ShardServiceServer,
 };
@@ -18,12 +19,6 @@ use crate::{ServerError, message_budget::MessageBudget, metrics::CallMetrics};
 type Layers = Stack<MessageBudget, Identity>;
 pub(crate) type Router = tonic::transport::server::Router<Stack<CallMetrics, Layers>>;
 
-/// HTTP/2 flow-control window of a stream.
-pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;
-/// HTTP/2 flow-control window of a connection.
-pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
-/// Largest HTTP/2 frame.
-const FRAME_BYTES_MAX: u32 = 1 << 20;
 /// Concurrent streams of a connection; more wait at the client.
 const STREAMS_PER_CONNECTION_MAX: u32 = 128;
 /// Interval between keepalive pings on an idle connection.

@@ -9,6 +9,7 @@
 // The future of a start contains the futures of all roles.
 #![recursion_limit = "256"]
 
+mod allocator;
 mod authority;
 mod cli;
 mod clock;
@@ -77,16 +78,16 @@ use crate::{
     wiring::ServerDeps,
 };
 
-/// Faster than the system allocator for the many small allocations of commands and messages.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
+/// Tasks after which a busy worker looks for network events. A task that moves content runs for
+/// about 0.3 ms, so the default of 61 would delay each message by up to 20 ms.
+const TASKS_PER_EVENT_POLL: u32 = 3;
 /// Threads for blocking reads. Each disk has a lower limit.
 const BLOCKING_THREADS_MAX: usize = 256;
 /// Longest wait for aborted tasks when the process ends.
 const RUNTIME_STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
 fn main() -> ExitCode {
+    allocator::configure();
     match dispatch(Cli::parse().command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -138,8 +139,12 @@ fn runtime(config: Option<&ServerConfig>) -> Result<Runtime, ServerError> {
     // workers would mostly wake each other.
     let is_ledger_only =
         config.is_some_and(|config| config.storage.is_none() && config.gateway.is_none());
-    runtime::Builder::new_multi_thread()
-        .worker_threads(if is_ledger_only { processors.div_ceil(2) } else { processors })
+    let mut builder = runtime::Builder::new_multi_thread();
+    match is_ledger_only {
+        true => builder.worker_threads(processors.div_ceil(2)),
+        false => builder.worker_threads(processors).event_interval(TASKS_PER_EVENT_POLL),
+    };
+    builder
         .enable_all()
         .thread_name("custosd")
         .max_blocking_threads(BLOCKING_THREADS_MAX)

@@ -14,6 +14,7 @@ use std::{
 use bytes::Bytes;
 use custos_core::{ErrorKind, limits::GRPC_MESSAGE_BYTES_MAX};
 use custos_remote::Caller;
+use custos_transport::{CONNECTION_WINDOW_BYTES, PREFIX_BYTES, STREAM_WINDOW_BYTES};
 use custos_wire::WireError;
 use futures::future::{BoxFuture, Either};
 use hyper::{
@@ -24,15 +25,10 @@ use parking_lot::Mutex;
 use tonic::{Status, body::Body, codegen::Service};
 use tower_layer::Layer;
 
-use crate::{
-    grpc::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES},
-    quota::{Claim, Exceeded, Quota},
-};
+use crate::quota::{Claim, Exceeded, Quota};
 
 /// Smaller response data does not count, so that the outcome of a command is not discarded.
 const RESPONSE_COUNTED_BYTES_MIN: usize = 16 << 10;
-/// A gRPC message starts with one byte of flags and four bytes of length.
-const PREFIX_BYTES: usize = 5;
 
 /// The caller of one connection, and its budget.
 pub(crate) struct Account {

@@ -1,15 +1,12 @@
 //! The certificates of a process: checked at the start, and read again when they are renewed.
 
-use std::{error::Error, path::Path, sync::Arc, time::Duration};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use custos_core::{ErrorKind, NodeIdentity, NodeRole, with_causes};
 use custos_remote::{Channels, PeerTls, nodes_in};
+use custos_transport::TlsError;
 use parking_lot::RwLock;
-use rustls::{
-    RootCertStore,
-    pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject},
-    server::{WebPkiClientVerifier, danger::ClientCertVerifier},
-};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject};
 use tokio::{sync::watch, task::spawn_blocking, time::sleep};
 use tokio_rustls::TlsAcceptor;
 use x509_parser::prelude::{FromDer, Pem, X509Certificate};
@@ -24,13 +21,11 @@ use crate::{
 /// Interval at which the files are read. Notifications would miss the links that Kubernetes swaps.
 pub(crate) const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 
-type TlsError = Box<dyn Error + Send + Sync>;
-
 /// The current certificates of this process, for the connections that it accepts and opens.
 pub(crate) struct Certificates {
     config: ServerConfig,
     pem: watch::Sender<PeerTls>,
-    acceptor: RwLock<TlsAcceptor>,
+    acceptor: RwLock<Arc<rustls::ServerConfig>>,
     metrics: CertificateMetrics,
 }
 
@@ -53,7 +48,7 @@ impl Certificates {
         }))
     }
 
-    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+    pub(crate) fn server_config(&self) -> Arc<rustls::ServerConfig> {
         self.acceptor.read().clone()
     }
 
@@ -118,8 +113,8 @@ pub(crate) fn install_crypto_provider() {
 }
 
 /// Requires client certificates that the cluster's authority signed.
-fn acceptor(files: &TlsFiles, pem: &PeerTls) -> Result<TlsAcceptor, ServerError> {
-    server_config(pem).map(|config| Arc::new(config).into()).map_err(|error| invalid(files, &error))
+fn acceptor(files: &TlsFiles, pem: &PeerTls) -> Result<Arc<rustls::ServerConfig>, ServerError> {
+    pem.credentials().server_config().map_err(|error| invalid(files, &error))
 }
 
 fn invalid(TlsFiles { ca, certificate, key }: &TlsFiles, error: &TlsError) -> ServerError {
@@ -137,19 +132,11 @@ fn certificates(pem: &str) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     Ok(CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>()?)
 }
 
-fn verifier(tls: &PeerTls) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
-    let mut roots = RootCertStore::empty();
-    for authority in certificates(&tls.ca_pem)? {
-        roots.add(authority)?;
-    }
-    Ok(WebPkiClientVerifier::builder(Arc::new(roots)).build()?)
-}
-
 /// Checks that a process with the same authorities accepts the certificate now.
 fn verify(tls: &PeerTls) -> Result<(), TlsError> {
     let chain = certificates(&tls.certificate_pem)?;
     let (own, intermediates) = chain.split_first().ok_or("the certificate is missing")?;
-    verifier(tls)?.verify_client_cert(own, intermediates, UnixTime::now())?;
+    tls.credentials().client_verifier()?.verify_client_cert(own, intermediates, UnixTime::now())?;
     Ok(())
 }
 
@@ -167,15 +154,6 @@ fn check_hosts(config: &ServerConfig, tls: &PeerTls) -> Result<(), TlsError> {
         }
     }
     Ok(())
-}
-
-fn server_config(tls: &PeerTls) -> Result<rustls::ServerConfig, TlsError> {
-    let key = PrivateKeyDer::from_pem_slice(tls.key_pem.as_bytes())?;
-    let mut config = rustls::ServerConfig::builder()
-        .with_client_cert_verifier(verifier(tls)?)
-        .with_single_cert(certificates(&tls.certificate_pem)?, key)?;
-    config.alpn_protocols = vec![b"h2".to_vec()];
-    Ok(config)
 }
 
 /// Reads a certificate and its key for browsers, which have no certificate of their own.

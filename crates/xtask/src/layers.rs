@@ -12,7 +12,7 @@ const LAYERS: &[&[&str]] = &[
     &["custos-core", "custos-fsutil", "custos-rocksdb"],
     &["custos-codec", "custos-media", "custos-wire"],
     &["custos-ledger"],
-    &["custos-ports"],
+    &["custos-ports", "custos-transport"],
     &[
         "custos-raftstore",
         "custos-shardstore",

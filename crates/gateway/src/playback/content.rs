@@ -2,14 +2,13 @@
 
 use std::{ops::Range, sync::Arc};
 
-use bytes::Bytes;
 use custos_codec::{
     ChainingValue, DataKey, EvidenceManifest, OpenError, RangeProver, evidence_hash,
     write_partial_frame,
 };
 use custos_core::{ChunkIndex, EvidenceRecord, LogIndex, ViewSession, units::FRAME_BYTES};
 
-use super::{ChunkSource, fetch::OpenedChunk};
+use super::{ChunkSource, opened_chunk::OpenedChunk, shared_reads::Viewer};
 use crate::{Gateway, GatewayError};
 
 pub(super) const FRAME: u64 = FRAME_BYTES as u64;
@@ -25,9 +24,10 @@ struct Opened {
     record: EvidenceRecord,
     log_index: LogIndex,
     key: DataKey,
-    manifest: EvidenceManifest,
+    manifest: Arc<EvidenceManifest>,
     /// Chaining value of each chunk from the manifest; empty for a single chunk.
     chunk_cvs: Vec<ChainingValue>,
+    _viewer: Viewer,
 }
 
 /// Frames of one chunk.
@@ -58,12 +58,12 @@ impl Content {
     pub(crate) async fn open(gateway: Gateway, view: ViewSession) -> Result<Self, GatewayError> {
         let ViewSession { log_index, record, wrapped_key } = view;
         let key = gateway.inner.deps.key_ring.unwrap(&wrapped_key, record.evidence_id)?;
-        let manifest = gateway.fetch_manifest(&record).await?;
+        let viewer = gateway.inner.shared_reads.join(record.evidence_id);
+        let fetch = || async { gateway.fetch_manifest(&record).await.map(Arc::new) };
+        let manifest = viewer.manifest.get_or_try_init(fetch).await?.clone();
         let chunk_cvs = chunk_cvs(&key, &record, &manifest)?;
-        Ok(Self {
-            gateway,
-            opened: Arc::new(Opened { record, log_index, key, manifest, chunk_cvs }),
-        })
+        let opened = Opened { record, log_index, key, manifest, chunk_cvs, _viewer: viewer };
+        Ok(Self { gateway, opened: Arc::new(opened) })
     }
 
     pub(super) fn record(&self) -> &EvidenceRecord {
@@ -86,17 +86,16 @@ impl Content {
         })
     }
 
-    /// Reads frames, and verifies them against the sealed hash.
+    /// Reads frames, and verifies their outboard against the sealed hash.
     pub(super) async fn fetch(&self, part: ChunkPart) -> Result<OpenedChunk, GatewayError> {
         let Opened { record, key, manifest, chunk_cvs, .. } = &*self.opened;
         let (evidence_id, chunk) = (record.evidence_id, ChunkIndex(part.index));
         let entry = manifest.entry(chunk).expect("the range is within the evidence");
         let source = ChunkSource::of_evidence(record, chunk, entry);
-        let opened = self.gateway.fetch_chunk(key, source, part.frames).await?;
-        // The frames match the outboard already.
+        let mut opened = self.gateway.fetch_chunk(key, source, part.frames).await?;
         let matches = match chunk_cvs.get(part.index as usize) {
             Some(cv) => opened.outboard.cv() == *cv,
-            None => opened.hash_if_only() == record.parts.blake3,
+            None => opened.hash_if_only().await? == record.parts.blake3,
         };
         if !matches {
             let reason = OpenError::WrongChunk { evidence_id, chunk };
@@ -136,7 +135,7 @@ impl Content {
         self.each_frame(&range, |chunk, offset, frame| {
             let prover = prover.get_or_insert_with(|| self.prover(range.clone(), chunk));
             out.extend(prover.parents_before(offset / FRAME, chunk.outboard.leaves()));
-            write_partial_frame(&frame, offset, &range, out);
+            write_partial_frame(frame, offset, &range, out);
         })
         .await
     }
@@ -144,13 +143,15 @@ impl Content {
     async fn each_frame(
         &self,
         range: &Range<u64>,
-        mut visit: impl FnMut(&OpenedChunk, u64, Bytes),
+        mut visit: impl FnMut(&OpenedChunk, u64, &[u8]),
     ) -> Result<(), GatewayError> {
-        let mut frames = frames_of(range);
+        let (mut frames, mut plain) = (frames_of(range), Vec::new());
         while let Some(part) = self.first_part(frames.clone()) {
-            let chunk = self.fetch(part.clone()).await?;
+            let mut chunk = self.fetch(part.clone()).await?;
             for frame in part.frames.clone() {
-                visit(&chunk, (part.first + frame as u64) * FRAME, chunk.frame(frame));
+                plain.resize(chunk.frame_len(frame), 0);
+                chunk.frame_into(frame, &mut plain).await?;
+                visit(&chunk, (part.first + frame as u64) * FRAME, &plain);
             }
             frames.start = part.end();
         }

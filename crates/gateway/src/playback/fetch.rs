@@ -1,83 +1,48 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use custos_codec::{ChunkDecoder, ChunkLayout, DataKey, OpenError, Outboard, ShardHeader};
-use custos_core::{Blake3Hash, ShardSlot, units};
+use custos_codec::{ChunkLayout, DataKey, ShardHeader};
+use custos_core::ShardSlot;
 use futures::{StreamExt, stream::FuturesUnordered};
 use tokio::time::{Instant, timeout_at};
-use tracing::{debug, warn};
 
-use super::source::ChunkSource;
+use super::{
+    opened_chunk::{OpenedChunk, SealedBytes},
+    source::ChunkSource,
+};
 use crate::{
     Gateway, GatewayError,
-    assigned_disks::AssignedDisks,
     error::{DirectReadError, ShardUnusable},
     stores::{Operation, StoreAccess},
 };
 
-/// Decrypted and verified frames of a chunk.
-pub(crate) struct OpenedChunk {
-    pub(super) layout: ChunkLayout,
-    pub(crate) outboard: Outboard,
-    /// The encrypted chunk, in which the frames are decrypted in place.
-    pub(super) bytes: Bytes,
-    pub(super) frames: Range<usize>,
-}
-
-impl OpenedChunk {
-    /// Returns the plaintext of a requested frame.
-    pub(crate) fn frame(&self, frame: usize) -> Bytes {
-        assert!(self.frames.contains(&frame), "frame {frame} was not requested");
-        let start = self.layout.frame_range(frame).start;
-        let left = self.layout.plain_len() - frame * units::FRAME_BYTES;
-        self.bytes.slice(start..start + left.min(units::FRAME_BYTES))
-    }
-
-    /// Returns the BLAKE3 hash of the evidence if this is its only chunk.
-    pub(crate) fn hash_if_only(&self) -> Blake3Hash {
-        let first = if self.layout.frames() == 1 { self.frame(0) } else { Bytes::new() };
-        self.outboard.hash_if_only(&first)
-    }
-}
-
 impl Gateway {
-    /// Reads and verifies frames of a chunk: from the data shards if they are fast and intact,
-    /// otherwise from any k shards.
+    /// Reads frames of a chunk: from the data shards if they are fast and intact, otherwise from
+    /// any k shards.
     pub(crate) async fn fetch_chunk(
         &self,
         key: &DataKey,
         source: ChunkSource,
         frames: Range<usize>,
     ) -> Result<OpenedChunk, GatewayError> {
-        let assigned = self.assigned_disks(source.placement_group, source.profile).await?;
         self.inner.hedging.earn();
-        let reason = match self.fetch_direct(key, source, &assigned, frames.clone()).await {
+        let direct = self.fetch_direct(source, frames).await;
+        let reason = match direct.and_then(|it| Ok(OpenedChunk::new(self, key, source, it)?)) {
             Ok(opened) => return Ok(opened),
             Err(DirectReadError::Gateway(error)) => return Err(error),
             Err(reason) => reason,
         };
-        let (evidence, chunk) = (source.evidence_id, source.chunk);
-        match &reason {
-            DirectReadError::Slow => self.metrics().hedged_reads.inc(),
-            _ => self.metrics().degraded_reads.inc(),
-        };
-        match &reason {
-            DirectReadError::Slow | DirectReadError::Suspect { .. } => {
-                debug!(%evidence, %chunk, %reason, "reading a chunk from other shards");
-            }
-            _ => warn!(%evidence, %chunk, %reason, "reading a chunk from other shards"),
-        }
-        self.fetch_rebuilt(key, source, &assigned, frames).await
+        let rebuilt = self.fetch_rebuilt(source, reason).await?;
+        OpenedChunk::new(self, key, source, rebuilt).map_err(|error| source.damaged(error))
     }
 
     /// Reads only the bytes that the frames need from the data shards.
     async fn fetch_direct(
         &self,
-        key: &DataKey,
         source: ChunkSource,
-        assigned: &AssignedDisks,
         frames: Range<usize>,
-    ) -> Result<OpenedChunk, DirectReadError> {
+    ) -> Result<(ShardHeader, SealedBytes), DirectReadError> {
+        let assigned = self.assigned_disks(source.placement_group, source.profile).await?;
         let layout = source.layout();
         let mut wanted = Vec::new();
         for piece in pieces(&layout, &frames) {
@@ -87,17 +52,22 @@ impl Gateway {
             }
             wanted.push((piece, store));
         }
-        let data_bytes = layout.shard_len() * source.profile.data();
-        let mut buffer = self.playback_buffers.acquire(data_bytes).await?;
+        let bytes = wanted.iter().map(|(piece, _)| piece.len).sum();
+        let reservation = self.playback_buffers.reserve(bytes).await?;
+        let hedging = &self.inner.hedging;
         let mut reads: FuturesUnordered<_> = wanted
             .into_iter()
             .map(|(piece, store)| async move {
-                let started = Instant::now();
-                let read = store.read(&source.key(piece.slot), Some(piece.range())).await;
-                (piece, store, started.elapsed(), read)
+                let (key, started) = (source.key(piece.slot), Instant::now());
+                let read = async {
+                    let read = store.read_range(&key, piece.range()).await;
+                    read.inspect(|_| hedging.record(started.elapsed()))
+                };
+                let read = self.inner.shared_reads.read(key, piece.range(), read).await;
+                (piece, store, read)
             })
             .collect();
-        let hedging = &self.inner.hedging;
+        let mut parts = Vec::new();
         let delay = hedging.delay();
         let hedge_at = Instant::now() + delay;
         let mut can_hedge = true;
@@ -117,20 +87,19 @@ impl Gateway {
                 can_hedge = false;
                 continue;
             };
-            let Some((piece, store, took, read)) = next else { break };
+            let Some((piece, store, read)) = next else { break };
             let read = read.map_err(ShardUnusable::Store)?;
-            hedging.record(took);
             let found = check_header(source, piece.slot, &store, &read.header)?;
-            check_len(&store, read.payload.len(), piece.len)?;
+            check_len(&store, read.pieces.iter().map(Bytes::len).sum(), piece.len)?;
             header.get_or_insert(found);
-            let start = usize::from(piece.slot.0) * layout.shard_len() + piece.start;
-            buffer[start..start + piece.len].copy_from_slice(&read.payload);
+            let mut start = usize::from(piece.slot.0) * layout.shard_len() + piece.start;
+            for bytes in read.pieces {
+                start += bytes.len();
+                parts.push((start - bytes.len(), bytes));
+            }
         }
-        drop(reads);
         let header = header.ok_or_else(|| GatewayError::internal("a chunk has no shards"))?;
-        let decoder = ChunkDecoder::new(key, &header);
-        let outboard = open_frames(&decoder, &layout, &frames, &mut buffer)?;
-        Ok(OpenedChunk { layout, outboard, bytes: buffer.freeze(), frames })
+        Ok((header, SealedBytes::direct(parts, reservation)))
     }
 }
 
@@ -158,20 +127,6 @@ fn check_len(store: &StoreAccess, found: usize, expected: usize) -> Result<(), S
         return Ok(());
     }
     Err(ShardUnusable::Length { store: store.name().to_owned(), found, expected })
-}
-
-/// Decrypts and verifies frames in place.
-pub(super) fn open_frames(
-    decoder: &ChunkDecoder,
-    layout: &ChunkLayout,
-    frames: &Range<usize>,
-    sealed: &mut [u8],
-) -> Result<Outboard, OpenError> {
-    let outboard = decoder.outboard(&mut sealed[layout.outboard_range()])?;
-    for frame in frames.clone() {
-        decoder.frame(&outboard, frame, &mut sealed[layout.frame_range(frame)])?;
-    }
-    Ok(outboard)
 }
 
 /// A contiguous part of one data shard.
@@ -219,7 +174,7 @@ fn pieces(layout: &ChunkLayout, frames: &Range<usize>) -> Vec<Piece> {
 
 #[cfg(test)]
 mod tests {
-    use custos_core::ErasureProfile;
+    use custos_core::{ErasureProfile, units};
 
     use super::*;
 

@@ -6,8 +6,11 @@ mod fetch;
 mod grant_watch;
 mod hedging;
 mod link_file;
+mod opened_chunk;
+mod pace;
 mod rebuild;
 mod shard_reads;
+mod shared_reads;
 mod source;
 mod view;
 
@@ -17,5 +20,6 @@ pub(crate) use hedging::Hedging;
 pub(crate) use link_file::ParsedFiles;
 pub use link_file::{LinkFile, READ_BYTES_MAX};
 pub(crate) use rebuild::EncodedShard;
+pub(crate) use shared_reads::SharedReads;
 pub(crate) use source::ChunkSource;
 pub use view::{StreamRequest, View};

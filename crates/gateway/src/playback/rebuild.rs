@@ -1,22 +1,12 @@
-use std::ops::Range;
-
 use bytes::Bytes;
 use custos_codec::{
-    ChunkDecoder, DataKey, EvidenceManifest, OpenError, ShardHash, ShardHeader, encode_shard,
-    rebuild_data,
+    EvidenceManifest, OpenError, ShardHash, ShardHeader, encode_shard, rebuild_data,
 };
 use custos_core::{ChunkIndex, EvidenceRecord, ShardSlot};
+use tracing::{debug, warn};
 
-use super::{
-    fetch::{OpenedChunk, open_frames},
-    shard_reads::ShardReads,
-    source::ChunkSource,
-};
-use crate::{
-    Gateway, GatewayError,
-    assigned_disks::AssignedDisks,
-    buffers::{Reservation, with_guard},
-};
+use super::{opened_chunk::SealedBytes, shard_reads::ShardReads, source::ChunkSource};
+use crate::{Gateway, GatewayError, buffers::Reservation, error::DirectReadError};
 
 /// Shards that were encoded again from other shards.
 pub(crate) struct Recoded {
@@ -38,24 +28,30 @@ impl Gateway {
     /// on assigned disks in the background.
     pub(super) async fn fetch_rebuilt(
         &self,
-        key: &DataKey,
         source: ChunkSource,
-        assigned: &AssignedDisks,
-        frames: Range<usize>,
-    ) -> Result<OpenedChunk, GatewayError> {
-        let layout = source.layout();
-        let data_bytes = layout.shard_len() * source.profile.data();
+        reason: DirectReadError,
+    ) -> Result<(ShardHeader, SealedBytes), GatewayError> {
+        let (evidence, chunk) = (source.evidence_id, source.chunk);
+        match &reason {
+            DirectReadError::Slow => self.metrics().hedged_reads.inc(),
+            _ => self.metrics().degraded_reads.inc(),
+        };
+        match &reason {
+            DirectReadError::Slow | DirectReadError::Suspect { .. } => {
+                debug!(%evidence, %chunk, %reason, "reading a chunk from other shards");
+            }
+            _ => warn!(%evidence, %chunk, %reason, "reading a chunk from other shards"),
+        }
+        let assigned = self.assigned_disks(source.placement_group, source.profile).await?;
+        let data_bytes = source.shard_len() * source.profile.data();
         // k shards and the rebuilt chunk.
         let mut reservation = self.playback_buffers.reserve(2 * data_bytes).await?;
-        let (shards, findings) = ShardReads::gather(self, assigned, source).await?;
-        let (header, mut sealed) = rebuild(source, shards)?;
-        let outboard = open_frames(&ChunkDecoder::new(key, &header), &layout, &frames, &mut sealed);
-        let outboard = outboard.map_err(|error| source.damaged(error))?;
+        let (shards, findings) = ShardReads::gather(self, &assigned, source).await?;
+        let (header, sealed) = rebuild(source, shards)?;
         self.report_damage(source, findings);
         // Releases the memory of the shards, which the read of the next chunk may need.
         reservation.shrink(data_bytes);
-        let bytes = with_guard(sealed, reservation);
-        Ok(OpenedChunk { layout, outboard, bytes, frames })
+        Ok((header, SealedBytes::rebuilt(sealed, reservation)))
     }
 
     /// Reads the manifest of sealed evidence from any intact copy.

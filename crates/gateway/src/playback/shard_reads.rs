@@ -96,7 +96,7 @@ impl<'a> ShardReads<'a> {
         let gateway = self.gateway.clone();
         let read = async move {
             let started = Instant::now();
-            let read = store.read(&key, None).await;
+            let read = store.read(&key).await;
             gateway.inner.hedging.record(started.elapsed());
             (slot, store, read)
         };

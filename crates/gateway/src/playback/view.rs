@@ -1,22 +1,34 @@
-use std::ops::Range;
+use std::{ops::Range, pin::pin, time::Duration};
 
-use bytes::Bytes;
 use custos_codec::RangeProver;
 use custos_core::{
     Actor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection, RejectionCode, Rule,
     ViewSession,
 };
 use custos_ledger::{Command, GetEvidenceSummary, ViewRequest};
+use custos_transport::{EncodedFrames, FrameBatchBuffer};
 use custos_wire::WireError;
-use tokio::task::JoinHandle;
+use tokio::{
+    task::JoinHandle,
+    time::{Instant, timeout},
+};
 use tracing::Instrument;
 
 use super::{
     content::{ChunkPart, Content, frames_of},
-    fetch::OpenedChunk,
     grant_watch::GrantWatch,
+    opened_chunk::OpenedChunk,
+    pace::Pace,
 };
 use crate::{Gateway, GatewayError, metrics::RunningGuard};
+
+/// Frames in one message: 256 KiB of data, which stay in the processor's cache until they are sent.
+const FRAMES_PER_MESSAGE: usize = 4;
+/// A range with more frames starts with a read of its first frame alone.
+const FIRST_READ_FRAMES_MAX: u64 = 32;
+
+/// A client that reads nothing for this long has paused.
+const PAUSED_AFTER: Duration = Duration::from_millis(500);
 
 /// A request to stream evidence.
 #[derive(Debug, Clone)]
@@ -35,25 +47,21 @@ impl From<ViewRequest> for StreamRequest {
     }
 }
 
-/// A frame with its proof.
-#[derive(Debug, Clone)]
-pub struct ProvenFrame {
-    /// Parent nodes of the hash tree that were not sent yet, in pre-order, 64 bytes each.
-    pub parents: Bytes,
-    /// Plaintext of the whole frame.
-    pub data: Bytes,
-}
-
 /// A stream of proven frames. The custody log has an entry for it.
 pub struct View {
     pub(super) content: Content,
     /// Created with the first chunk.
     prover: Option<RangeProver>,
     range: Range<u64>,
-    /// Frames that were not returned yet, counted from the start of the evidence.
+    /// Frames after those of `current`, counted from the start of the evidence.
     frames: Range<u64>,
-    /// Read of the next chunk.
-    ahead: Option<JoinHandle<Result<OpenedChunk, GatewayError>>>,
+    /// The frames that are read but not returned yet.
+    current: Option<(ChunkPart, OpenedChunk)>,
+    /// The read of the frames after them.
+    ahead: Option<(ChunkPart, JoinHandle<Result<OpenedChunk, GatewayError>>)>,
+    pace: Pace,
+    /// When frames were last returned.
+    returned_at: Instant,
     watch: Option<GrantWatch>,
     _running: RunningGuard,
 }
@@ -102,7 +110,10 @@ impl Gateway {
             prover: None,
             frames: frames_of(&range),
             range,
+            current: None,
             ahead: None,
+            pace: Pace::default(),
+            returned_at: Instant::now(),
             watch,
             _running: RunningGuard::new(&self.metrics().streams_running),
         })
@@ -134,41 +145,111 @@ impl View {
         self.content.log_index()
     }
 
-    /// Returns the requested frames of the next chunk, or `None` after the last chunk. Starts to
-    /// read the chunk after it.
+    /// Returns the next frames with their proofs, or `None` after the last one.
     ///
     /// # Errors
-    /// If the chunk cannot be read or verified, or the grant has ended (rule R18).
-    pub async fn next_frames(&mut self) -> Result<Option<Vec<ProvenFrame>>, GatewayError> {
-        let Some(part) = self.content.first_part(self.frames.clone()) else { return Ok(None) };
-        let fetch = self.ahead.take().unwrap_or_else(|| self.spawn_fetch(part.clone()));
-        let next = self.content.first_part(part.end()..self.frames.end);
-        self.ahead = next.map(|next| self.spawn_fetch(next));
-        let opened = fetch.await.map_err(GatewayError::internal)??;
+    /// If a chunk cannot be read or verified, or the grant has ended (rule R18). The view must then
+    /// be dropped.
+    pub async fn next_frames(&mut self) -> Result<Option<EncodedFrames>, GatewayError> {
+        let client_took = self.returned_at.elapsed();
+        let (mut part, mut chunk) = match self.current.take() {
+            Some(current) => current,
+            None if self.frames.is_empty() => return Ok(None),
+            None => self.next_part().await?,
+        };
+        let prover =
+            self.prover.get_or_insert_with(|| self.content.prover(self.range.clone(), &chunk));
+        let frames: Vec<_> = part.frames.by_ref().take(FRAMES_PER_MESSAGE).collect();
+        self.pace.record(frames.len(), client_took);
+        let proofs = frames.iter().map(|&frame| {
+            let parents = prover.parents_before(part.first + frame as u64, chunk.outboard.leaves());
+            (parents, chunk.frame_len(frame))
+        });
+        let mut batch = FrameBatchBuffer::new(&proofs.collect::<Vec<_>>());
+        for (index, frame) in frames.into_iter().enumerate() {
+            chunk.frame_into(frame, batch.data_mut(index)).await?;
+        }
+        self.read_on(&mut part, &chunk);
+        self.current = (!part.frames.is_empty()).then_some((part, chunk));
+        self.returned_at = Instant::now();
+        Ok(Some(batch.freeze()))
+    }
+
+    /// Waits until the client is ready for more frames. If it pauses while buffers are short, the
+    /// stream releases its own, and reads their frames again later.
+    pub async fn wait_for_client<T>(&mut self, ready: impl Future<Output = T>) -> T {
+        let mut ready = pin!(ready);
+        loop {
+            if let Ok(ready) = timeout(PAUSED_AFTER, &mut ready).await {
+                return ready;
+            }
+            if self.content.gateway.playback_buffers.is_short() {
+                self.cancel_read();
+                if let Some((part, _)) = self.current.take() {
+                    self.frames.start = part.first + part.frames.start as u64;
+                }
+            }
+        }
+    }
+
+    /// Returns the next frames of one chunk, and reads the frames after them ahead.
+    async fn next_part(&mut self) -> Result<(ChunkPart, OpenedChunk), GatewayError> {
+        let rest_of_chunk = self.content.first_part(self.frames.clone()).expect("frames are left");
+        let (mut part, chunk) = match self.ahead.take() {
+            Some((part, fetch)) => {
+                // Within a chunk it must wait, because this read can return the whole chunk.
+                if part.end() == rest_of_chunk.end() {
+                    self.read_ahead(&part);
+                }
+                (part, fetch.await.map_err(GatewayError::internal)??)
+            }
+            None => {
+                let mut part = rest_of_chunk;
+                if self.frames.end - self.frames.start > FIRST_READ_FRAMES_MAX {
+                    part.frames.end = part.frames.start + 1;
+                }
+                (part.clone(), self.content.fetch(part).await?)
+            }
+        };
+        self.frames.start = part.end();
+        self.read_on(&mut part, &chunk);
         if let Some(watch) = &self.watch {
             watch.check().await?;
         }
-        let leaves = opened.outboard.leaves();
-        let prover =
-            self.prover.get_or_insert_with(|| self.content.prover(self.range.clone(), &opened));
-        self.frames.start = part.end();
-        let proven = part.frames.map(|frame| ProvenFrame {
-            parents: prover.parents_before(part.first + frame as u64, leaves).into(),
-            data: opened.frame(frame),
-        });
-        Ok(Some(proven.collect()))
+        Ok((part, chunk))
     }
 
-    fn spawn_fetch(&self, part: ChunkPart) -> JoinHandle<Result<OpenedChunk, GatewayError>> {
+    /// Starts the read after `part`, unless it runs. If the chunk was rebuilt, it first extends
+    /// `part` to the end of the chunk, so that it is not rebuilt again.
+    fn read_on(&mut self, part: &mut ChunkPart, chunk: &OpenedChunk) {
+        let next = self.content.first_part(self.frames.clone());
+        if let Some(rest) = next.filter(|next| chunk.is_whole() && next.first == part.first) {
+            (part.frames.end, self.frames.start) = (rest.frames.end, rest.end());
+            self.cancel_read();
+        }
+        if self.ahead.is_none() {
+            self.read_ahead(part);
+        }
+    }
+
+    fn read_ahead(&mut self, after: &ChunkPart) {
         let content = self.content.clone();
-        tokio::spawn(async move { content.fetch(part).await }.in_current_span())
+        self.ahead =
+            content.first_part(self.pace.limit(after.end()..self.frames.end)).map(|part| {
+                let fetch = part.clone();
+                (part, tokio::spawn(async move { content.fetch(fetch).await }.in_current_span()))
+            });
+    }
+
+    fn cancel_read(&mut self) {
+        if let Some((_, fetch)) = self.ahead.take() {
+            fetch.abort();
+        }
     }
 }
 
 impl Drop for View {
     fn drop(&mut self) {
-        if let Some(fetch) = self.ahead.take() {
-            fetch.abort();
-        }
+        self.cancel_read();
     }
 }

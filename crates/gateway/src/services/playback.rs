@@ -8,20 +8,21 @@ use std::{
 use custos_core::records::GrantScope;
 use custos_ledger::ViewRequest;
 use custos_remote::actor_of;
+use custos_transport::{Encoded, Responses, respond};
 use custos_wire::{
     WireError, parse_request_id,
     v1::{
-        self, Frame, FrameBatch, StreamEnd, StreamEvidenceRequest, StreamEvidenceResponse,
-        StreamHead, playback_service_server::PlaybackService, stream_evidence_response::Message,
+        self, StreamEnd, StreamEvidenceRequest, StreamEvidenceResponse, StreamHead,
+        playback_service_server::PlaybackService, stream_evidence_response::Message,
     },
 };
-use futures::{FutureExt, Stream, StreamExt, stream::BoxStream};
+use futures::{FutureExt, Stream, StreamExt};
 use tokio::sync::{
     mpsc::{self, error::SendTimeoutError},
     oneshot,
 };
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 use tracing::{Instrument, info_span, warn};
 
 use super::{Api, Reply, parse};
@@ -30,16 +31,14 @@ use crate::{
     playback::{StreamRequest, View},
 };
 
-/// Frames in one message: 512 KiB of data.
-const FRAMES_PER_MESSAGE: usize = 8;
 /// Messages that wait for a slow client.
-const MESSAGES_QUEUED_MAX: usize = 8;
+const MESSAGES_QUEUED_MAX: usize = 1;
 
-type MessageSender = mpsc::Sender<Result<StreamEvidenceResponse, Status>>;
+type MessageSender = mpsc::Sender<Result<Encoded, Status>>;
 
 #[tonic::async_trait]
 impl PlaybackService for Api {
-    type StreamEvidenceStream = BoxStream<'static, Result<StreamEvidenceResponse, Status>>;
+    type StreamEvidenceStream = Responses<StreamEvidenceResponse>;
 
     async fn stream_evidence(
         &self,
@@ -97,20 +96,19 @@ impl PlaybackService for Api {
             }
         };
         tokio::spawn(run.instrument(span));
-        let messages = Messages { queued: ReceiverStream::new(queued), aborted };
-        Ok(Response::new(messages.boxed()))
+        Ok(respond(Messages { queued: ReceiverStream::new(queued), aborted }))
     }
 }
 
 /// The messages of a stream. An abort replaces all queued messages: after a grant is revoked, no
 /// more frames are sent (rule R18).
 struct Messages {
-    queued: ReceiverStream<Result<StreamEvidenceResponse, Status>>,
+    queued: ReceiverStream<Result<Encoded, Status>>,
     aborted: oneshot::Receiver<Status>,
 }
 
 impl Stream for Messages {
-    type Item = Result<StreamEvidenceResponse, Status>;
+    type Item = Result<Encoded, Status>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         // A terminated receiver must not be polled again.
@@ -134,8 +132,7 @@ async fn send_view(
 ) -> Result<(), GatewayError> {
     // Returns whether the client is still connected.
     let send = |message| async {
-        let response = StreamEvidenceResponse { message: Some(message) };
-        match messages.send_timeout(Ok(response), idle_max).await {
+        match messages.send_timeout(Ok(message), idle_max).await {
             Ok(()) => Ok(true),
             Err(SendTimeoutError::Closed(_)) => Ok(false),
             // A client that pauses for long must not keep its buffers.
@@ -149,25 +146,18 @@ async fn send_view(
         end: view.range().end,
         log_index: view.log_index().0,
     };
-    if !send(Message::Head(head)).await? {
+    let encode = |message| Encoded::of(&StreamEvidenceResponse { message: Some(message) });
+    if !send(encode(Message::Head(head))).await? {
         return Ok(());
     }
-    while let Some(proven) = view.next_frames().await? {
-        let mut proven = proven.into_iter().peekable();
-        while proven.peek().is_some() {
-            let frames: Vec<_> = proven
-                .by_ref()
-                .take(FRAMES_PER_MESSAGE)
-                .map(|frame| Frame { parents: frame.parents, data: frame.data })
-                .collect();
-            let bytes = frames.iter().map(|frame| frame.data.len() as u64).sum();
-            if !send(Message::Frames(FrameBatch { frames })).await? {
-                return Ok(());
-            }
-            metrics.playback_bytes.inc_by(bytes);
+    while let Some(frames) = view.next_frames().await? {
+        let bytes = frames.iter().map(|frame| frame.data.len() as u64).sum();
+        if !view.wait_for_client(send(frames.into())).await? {
+            return Ok(());
         }
+        metrics.playback_bytes.inc_by(bytes);
     }
-    send(Message::End(StreamEnd {})).await?;
+    send(encode(Message::End(StreamEnd {}))).await?;
     Ok(())
 }
 
@@ -179,7 +169,7 @@ mod tests {
         let (messages, queued) = mpsc::channel(2);
         let (abort, aborted) = oneshot::channel();
         for _ in 0..2 {
-            messages.try_send(Ok(StreamEvidenceResponse { message: None })).expect("queued");
+            messages.try_send(Ok(Encoded::of(&StreamEvidenceResponse::default()))).expect("queued");
         }
         (messages, abort, Messages { queued: ReceiverStream::new(queued), aborted })
     }

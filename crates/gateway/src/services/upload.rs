@@ -1,5 +1,6 @@
 use custos_core::{Actor, Blake3Hash, ErasureProfile, ErrorKind, UploadKey};
 use custos_remote::actor_of;
+use custos_transport::{MessageReader, Pieces};
 use custos_wire::{
     FieldError, ProtoField, WireError,
     v1::{
@@ -13,7 +14,7 @@ use tokio::{
     time::timeout,
 };
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Code, Request, Response, Status, Streaming};
 use tracing::{Instrument, info_span, warn};
 
 use super::{Api, Reply, parse};
@@ -32,14 +33,14 @@ impl UploadService for Api {
 
     async fn upload_evidence(
         &self,
-        request: Request<Streaming<UploadEvidenceRequest>>,
+        mut request: Request<Streaming<UploadEvidenceRequest>>,
     ) -> Reply<Self::UploadEvidenceStream> {
         let actor = actor_of(&request)?;
         let span = info_span!("upload", actor = %actor.name);
         let (responses, receiver) = mpsc::channel(RESPONSES_QUEUED_MAX);
         let upload = RunningUpload {
             gateway: self.gateway.for_client(&actor),
-            requests: request.into_inner(),
+            requests: MessageReader::of_request(&mut request),
             responses: responses.clone(),
         };
         let idle_max = self.gateway.inner.options.idle_max;
@@ -69,19 +70,19 @@ impl UploadService for Api {
 /// One `UploadEvidence` call.
 struct RunningUpload {
     gateway: Gateway,
-    requests: Streaming<UploadEvidenceRequest>,
+    requests: MessageReader,
     responses: mpsc::Sender<Result<UploadEvidenceResponse, Status>>,
 }
 
 #[allow(clippy::large_enum_variant, reason = "short-lived; a box would allocate for each message")]
 enum Event {
-    Message(Option<RequestMessage>),
+    Message(Option<(RequestMessage, Pieces)>),
     Durable(u64),
 }
 
 impl RunningUpload {
     async fn run(mut self, actor: &Actor) -> Result<(), GatewayError> {
-        let Some(RequestMessage::Start(start)) = self.next_message().await? else {
+        let Some((RequestMessage::Start(start), _)) = self.next_message().await? else {
             return Err(WireError::invalid("start", "must be the first message").into());
         };
         let upload = match self.gateway.open_upload(actor, parse_start(start)?).await? {
@@ -102,10 +103,10 @@ impl RunningUpload {
     async fn receive(&mut self, mut upload: Box<Upload>) -> Result<(), GatewayError> {
         loop {
             match self.next_event(&mut upload).await? {
-                Event::Message(Some(RequestMessage::Chunk(chunk))) => {
-                    upload.push(chunk.offset, &chunk.data).await?;
+                Event::Message(Some((RequestMessage::Chunk(chunk), data))) => {
+                    upload.push_pieces(chunk.offset, &data.iter().collect::<Vec<_>>()).await?;
                 }
-                Event::Message(Some(RequestMessage::Finish(finish))) => {
+                Event::Message(Some((RequestMessage::Finish(finish), _))) => {
                     let blake3 = Blake3Hash::from_slice(&finish.blake3).ok_or_else(|| {
                         let len = finish.blake3.len();
                         WireError::invalid("blake3", format!("is {len} bytes; must be 32"))
@@ -113,7 +114,7 @@ impl RunningUpload {
                     let receipt = upload.finish(finish.size, blake3).await?;
                     return self.respond(ResponseMessage::Receipt(receipt.to_proto())).await;
                 }
-                Event::Message(Some(RequestMessage::Start(_))) => {
+                Event::Message(Some((RequestMessage::Start(_), _))) => {
                     return Err(WireError::invalid("start", "must be sent only once").into());
                 }
                 // The client has disconnected or ended its stream, and can resume the upload.
@@ -147,14 +148,17 @@ impl RunningUpload {
     }
 
     /// Returns `None` if the client has disconnected or ended its stream.
-    async fn next_message(&mut self) -> Result<Option<RequestMessage>, GatewayError> {
+    async fn next_message(&mut self) -> Result<Option<(RequestMessage, Pieces)>, GatewayError> {
         let idle_max = self.gateway.inner.options.idle_max;
-        match timeout(idle_max, self.requests.message()).await {
-            Ok(Ok(Some(UploadEvidenceRequest { message: Some(message) }))) => Ok(Some(message)),
-            Ok(Ok(Some(UploadEvidenceRequest { message: None }))) => {
+        match timeout(idle_max, self.requests.with_payload()).await {
+            Ok(Ok(Some((UploadEvidenceRequest { message: Some(message) }, data)))) => {
+                Ok(Some((message, data)))
+            }
+            Ok(Ok(Some((UploadEvidenceRequest { message: None }, _)))) => {
                 Err(WireError::invalid("message", "is empty or has an unknown type").into())
             }
             Ok(Ok(None)) => Ok(None),
+            Ok(Err(status)) if status.code() == Code::Cancelled => Ok(None),
             Ok(Err(status)) => match WireError::from(status) {
                 // The message is too large or cannot be decoded.
                 WireError { kind: ErrorKind::Invalid | ErrorKind::Internal, message, .. } => {

@@ -2,15 +2,15 @@ use std::{future::Future, ops::Range, pin::pin, sync::Arc, time::Duration};
 
 use custos_core::{ChunkIndex, DiskId, EvidenceId, PlacementGroupId};
 use custos_ports::{
-    DeletionAuthorization, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage, ShardRead,
-    ShardStore, ShardWrite,
+    DeletionAuthorization, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage, ShardPieces,
+    ShardRead, ShardStore, ShardWrite,
 };
 use parking_lot::Mutex;
 use tokio::{
     sync::Semaphore,
     time::{Instant, timeout},
 };
-use tracing::{Instrument, info, info_span, warn};
+use tracing::{Instrument, Span, info, info_span, warn};
 
 use super::{
     Shared,
@@ -127,13 +127,21 @@ impl StoreAccess {
         self.record(Operation::Write, started, &Outcome::Timeout);
     }
 
-    pub(crate) async fn read(
+    pub(crate) async fn read(&self, key: &ShardKey) -> Result<ShardRead, ShardError> {
+        self.call_read("read", self.store.read(key, None).instrument(self.read_span(key))).await
+    }
+
+    pub(crate) async fn read_range(
         &self,
         key: &ShardKey,
-        range: Option<Range<u64>>,
-    ) -> Result<ShardRead, ShardError> {
-        let span = info_span!("shard_read", disk = self.state.name, slot = %key.slot);
-        self.call_read("read", self.store.read(key, range).instrument(span)).await
+        range: Range<u64>,
+    ) -> Result<ShardPieces, ShardError> {
+        let read = self.store.read_pieces(key, range);
+        self.call_read("read", read.instrument(self.read_span(key))).await
+    }
+
+    fn read_span(&self, key: &ShardKey) -> Span {
+        info_span!("shard_read", disk = self.state.name, slot = %key.slot)
     }
 
     /// Lets the store check a shard. The store reads all of it, so the deadline is that of a write.

@@ -58,7 +58,7 @@ impl Upload {
             ([(only, _)], None) => {
                 // Another connection has written the only chunk. Its outboard proves the hash.
                 let source = ChunkSource::of_upload(&self.session, ChunkIndex(0), *only);
-                Ok(self.gateway.fetch_chunk(&self.key, source, 0..1).await?.hash_if_only())
+                self.gateway.fetch_chunk(&self.key, source, 0..1).await?.hash_if_only().await
             }
             (chunks, _) => Ok(evidence_hash(&chunks.iter().map(|(_, cv)| *cv).collect::<Vec<_>>())),
         }

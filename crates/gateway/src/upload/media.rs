@@ -83,8 +83,7 @@ impl Upload {
             playback_buffers: self.gateway.media_buffers.clone(),
             ..self.gateway.clone()
         };
-        let opened = gateway.fetch_chunk(&self.key, source, frame..frame + 1).await?;
-        Ok(opened.frame(frame).to_vec())
+        gateway.fetch_chunk(&self.key, source, frame..frame + 1).await?.frame(frame).await
     }
 }
 

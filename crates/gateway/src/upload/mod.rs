@@ -181,24 +181,40 @@ impl Upload {
     /// If the offset is wrong, the evidence is too large, or no buffer is free. After an error, the
     /// upload must be dropped; the client can resume it.
     pub async fn push(&mut self, offset: u64, data: &[u8]) -> Result<(), GatewayError> {
+        self.push_pieces(offset, &[data]).await
+    }
+
+    /// Like [`push`](Self::push), for data in the buffers in which it was received.
+    pub(crate) async fn push_pieces(
+        &mut self,
+        offset: u64,
+        data: &[&[u8]],
+    ) -> Result<(), GatewayError> {
+        let len = data.iter().map(|piece| piece.len()).sum();
         let (received, max) = (self.received, limits::PUSH_DATA_BYTES_MAX);
         if offset != received {
             let reason = format!("is {offset}, must be {received}");
             return Err(WireError::invalid("offset", reason).into());
         }
-        if !(1..=max).contains(&data.len()) {
-            let reason = format!("has {} bytes, must have 1 to {max}", data.len());
+        if !(1..=max).contains(&len) {
+            let reason = format!("has {len} bytes, must have 1 to {max}");
             return Err(WireError::invalid("data", reason).into());
         }
         let chunk_bytes = self.session.chunk_size.bytes() as u64;
         let size_max =
             limits::EVIDENCE_BYTES_MAX.min(chunk_bytes * u64::from(limits::EVIDENCE_CHUNKS_MAX));
-        if received + data.len() as u64 > size_max {
+        if received + len as u64 > size_max {
             let reason = format!("exceeds the limit of {size_max} bytes");
             return Err(WireError::invalid("data", reason).into());
         }
-        self.outer_frames.push(received, data);
-        let mut rest = data;
+        for piece in data {
+            self.encode(piece).await?;
+        }
+        Ok(())
+    }
+
+    async fn encode(&mut self, mut rest: &[u8]) -> Result<(), GatewayError> {
+        self.outer_frames.push(self.received, rest);
         while !rest.is_empty() {
             if self.current.is_none() {
                 self.current = Some(self.begin_chunk().await?);

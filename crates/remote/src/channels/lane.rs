@@ -7,6 +7,7 @@ use tokio::{
 use tonic::transport::Channel;
 
 use super::{PeerTls, TlsVersion, backoff::Backoff};
+use crate::limits::{CONNECT_TIMEOUT, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT};
 
 /// A connection that is opened on first use. Tonic reconnects by itself, but then each waiting call
 /// makes a separate attempt. Therefore the connection is dropped after a failed attempt, and opened
@@ -47,8 +48,14 @@ impl Lane {
             return Err(reason.to_owned());
         }
         let version = TlsVersion::of(&self.tls);
-        let endpoint = self.tls.borrow().endpoint(&self.endpoint).map_err(|it| it.to_string())?;
-        match endpoint.connect().await {
+        let connector = self.tls.borrow().connector(&self.endpoint).map_err(|it| it.to_string())?;
+        let endpoint = connector
+            .endpoint()
+            .connect_timeout(CONNECT_TIMEOUT)
+            .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
+            .keep_alive_timeout(KEEPALIVE_TIMEOUT)
+            .keep_alive_while_idle(true);
+        match endpoint.connect_with_connector(connector).await {
             Ok(channel) => {
                 backoff.succeeded();
                 let link = Link { channel, opened_at: Instant::now() };

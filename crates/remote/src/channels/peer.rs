@@ -32,6 +32,8 @@ pub(crate) struct Peer {
     control: Lane,
     control_calls: Semaphore,
     bulk: [Lane; BULK_CONNECTIONS],
+    short_reads: Lane,
+    /// Includes short reads.
     bulk_calls: Semaphore,
     next_bulk: AtomicUsize,
 }
@@ -43,12 +45,15 @@ pub(crate) enum Call {
     Control(Instant),
     /// For payloads of shards.
     Bulk(Instant),
+    /// For short payloads that a viewer waits for. They neither queue behind large ones, nor use up
+    /// the streams for other calls if a disk hangs.
+    ShortRead(Instant),
 }
 
 impl Call {
     pub(crate) fn deadline(self) -> Instant {
         match self {
-            Self::Control(deadline) | Self::Bulk(deadline) => deadline,
+            Self::Control(deadline) | Self::Bulk(deadline) | Self::ShortRead(deadline) => deadline,
         }
     }
 }
@@ -88,7 +93,7 @@ impl From<FieldError> for RpcError {
 
 impl Peer {
     pub(super) fn new(endpoint: &str, tls: &watch::Receiver<PeerTls>) -> Result<Self, PeerError> {
-        tls.borrow().endpoint(endpoint)?;
+        tls.borrow().connector(endpoint)?;
         let lane = || Lane::new(endpoint.to_owned(), tls.clone());
         Ok(Self {
             endpoint: endpoint.to_owned(),
@@ -96,6 +101,7 @@ impl Peer {
             control: lane(),
             control_calls: Semaphore::new(CALLS_PER_ENDPOINT_MAX),
             bulk: std::array::from_fn(|_| lane()),
+            short_reads: lane(),
             bulk_calls: Semaphore::new(CALLS_PER_ENDPOINT_MAX),
             next_bulk: AtomicUsize::new(0),
         })
@@ -149,6 +155,7 @@ impl Peer {
         let deadline = call.deadline();
         let (lane, calls) = match call {
             Call::Control(_) => (&self.control, &self.control_calls),
+            Call::ShortRead(_) => (&self.short_reads, &self.bulk_calls),
             Call::Bulk(_) => {
                 let number = self.next_bulk.fetch_add(1, Ordering::Relaxed);
                 (&self.bulk[number % BULK_CONNECTIONS], &self.bulk_calls)

@@ -1,16 +1,10 @@
 use std::fmt;
 
 use custos_core::with_causes;
+use custos_transport::{Connector, Credentials};
 use tokio::sync::watch;
-use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
-use crate::{
-    PeerError,
-    limits::{
-        CONNECT_TIMEOUT, CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, KEEPALIVE_INTERVAL,
-        KEEPALIVE_TIMEOUT, STREAM_WINDOW_BYTES,
-    },
-};
+use crate::PeerError;
 
 /// Certificates for connections to other nodes, in PEM encoding.
 #[derive(Clone, PartialEq, Eq)]
@@ -30,27 +24,21 @@ impl fmt::Debug for PeerTls {
 }
 
 impl PeerTls {
-    /// Configures the connection to an endpoint without opening it.
-    pub(super) fn endpoint(&self, endpoint: &str) -> Result<Endpoint, PeerError> {
-        let error = |reason: String| PeerError::Endpoint { endpoint: endpoint.to_owned(), reason };
-        if !endpoint.starts_with("https://") {
-            return Err(error("must begin with https://".to_owned()));
+    #[must_use]
+    pub fn credentials(&self) -> Credentials<'_> {
+        Credentials {
+            ca_pem: self.ca_pem.as_bytes(),
+            certificate_pem: self.certificate_pem.as_bytes(),
+            key_pem: self.key_pem.as_bytes(),
         }
-        let tls = ClientTlsConfig::new()
-            .ca_certificate(Certificate::from_pem(&self.ca_pem))
-            .identity(Identity::from_pem(&self.certificate_pem, &self.key_pem));
-        Ok(Endpoint::from_shared(endpoint.to_owned())
-            .map_err(|source| error(with_causes(&source)))?
-            .tls_config(tls)
-            .map_err(|source| error(with_causes(&source)))?
-            .connect_timeout(CONNECT_TIMEOUT)
-            .tcp_nodelay(true)
-            .initial_stream_window_size(STREAM_WINDOW_BYTES)
-            .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-            .max_frame_size(FRAME_BYTES_MAX)
-            .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
-            .keep_alive_timeout(KEEPALIVE_TIMEOUT)
-            .keep_alive_while_idle(true))
+    }
+
+    /// Configures the connection to an endpoint without opening it.
+    pub(super) fn connector(&self, endpoint: &str) -> Result<Connector, PeerError> {
+        Connector::new(endpoint, self.credentials()).map_err(|error| PeerError::Endpoint {
+            endpoint: endpoint.to_owned(),
+            reason: with_causes(&*error),
+        })
     }
 }
 

@@ -1,10 +1,9 @@
 use std::net::SocketAddr;
 
+use custos_transport::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES};
 use tokio::{net::TcpListener, runtime::Runtime};
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::{Server, ServerTlsConfig, server::Router};
-
-use crate::limits::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES};
 
 /// A gRPC server at 127.0.0.1 in a separate runtime, so that it can be stopped like a killed
 /// process.

@@ -4,8 +4,9 @@ use async_trait::async_trait;
 use custos_core::{ChunkIndex, DiskId, EvidenceId, NodeReport, PlacementGroupId};
 use custos_ports::{
     DeletionAuthorization, DiskReport, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage,
-    ShardRead, ShardStore, ShardWrite,
+    ShardPieces, ShardRead, ShardStore, ShardWrite,
 };
+use custos_transport::Direct;
 use custos_wire::{
     ProtoField,
     internal_v1::{
@@ -21,7 +22,8 @@ use crate::{
     channels::{Call, CallError, Peer, RpcError},
     cluster::{ClusterMapCache, NoRoute, Route},
     failure::{is_map_outdated, shard_error_from_status},
-    limits::{CALLS_PER_ENDPOINT_MAX, SHARD_ITEMS_MAX},
+    limits::{CALLS_PER_ENDPOINT_MAX, SHARD_ITEMS_MAX, SHORT_READ_BYTES_MAX},
+    payload::PayloadAssembly,
 };
 
 /// A disk of another node.
@@ -68,7 +70,7 @@ impl RemoteShardStore {
             })?;
             let session = |channel| {
                 let (target, map) = (route.target, map.clone());
-                let client = ShardServiceClient::new(channel);
+                let client = ShardServiceClient::new(Direct::client(channel));
                 rpc(Session { client, target, map, deadline: call.deadline() })
             };
             let error = match peer.call(call, session).await {
@@ -157,10 +159,24 @@ impl ShardStore for RemoteShardStore {
         key: &ShardKey,
         range: Option<Range<u64>>,
     ) -> Result<ShardRead, ShardError> {
-        self.call("read", Call::Bulk, self.deadlines.read, |session| {
-            transfer::read(session, *key, range.clone())
-        })
-        .await
+        let lane = if key.chunk == ChunkIndex::MANIFEST { Call::ShortRead } else { Call::Bulk };
+        let read = self.call("read", lane, self.deadlines.read, |session| {
+            transfer::read(session, *key, range.clone(), PayloadAssembly::finish)
+        });
+        read.await.map(|(header, payload)| ShardRead { header, payload })
+    }
+
+    async fn read_pieces(
+        &self,
+        key: &ShardKey,
+        range: Range<u64>,
+    ) -> Result<ShardPieces, ShardError> {
+        let is_short = range.end.saturating_sub(range.start) <= SHORT_READ_BYTES_MAX;
+        let lane = if is_short { Call::ShortRead } else { Call::Bulk };
+        let read = self.call("read", lane, self.deadlines.read, |session| {
+            transfer::read(session, *key, Some(range.clone()), PayloadAssembly::into_pieces)
+        });
+        read.await.map(|(header, pieces)| ShardPieces { header, pieces: pieces.into() })
     }
 
     async fn list(

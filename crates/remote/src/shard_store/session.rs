@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use custos_core::{ClusterMap, DiskId, NodeId};
+use custos_transport::Direct;
 use custos_wire::{
     ProtoField,
     internal_v1::{Responder, shard_service_client::ShardServiceClient},
@@ -15,7 +16,7 @@ use crate::{
 
 /// One attempt to call a storage node.
 pub(super) struct Session {
-    pub(super) client: ShardServiceClient<Channel>,
+    pub(super) client: ShardServiceClient<Direct<Channel>>,
     pub(super) target: ShardTarget,
     pub(super) map: Arc<ClusterMap>,
     pub(super) deadline: Instant,
@@ -24,7 +25,10 @@ pub(super) struct Session {
 impl Session {
     /// Creates a request with the remaining time, after which the node cancels it.
     pub(super) fn request<T>(&self, message: T) -> Request<T> {
-        let mut request = Request::new(message);
+        self.with_deadline(Request::new(message))
+    }
+
+    pub(super) fn with_deadline<T>(&self, mut request: Request<T>) -> Request<T> {
         request.set_timeout(self.deadline.saturating_duration_since(Instant::now()));
         request
     }

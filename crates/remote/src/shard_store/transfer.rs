@@ -2,14 +2,17 @@
 
 use std::{iter, ops::Range};
 
+use bytes::Bytes;
 use custos_core::{
-    ShardKey, ShardRead, ShardWrite,
+    ShardKey, ShardWrite,
     limits::{SHARD_HEADER_BYTES_MAX, SHARD_PAYLOAD_BYTES_MAX},
 };
+use custos_transport::{Encoded, MessageReader};
 use custos_wire::{
     ProtoField,
     internal_v1::{
-        ReadRequest, WriteRequest, read_response::Message as Read, write_request::Message as Write,
+        ReadRequest, ReadResponse, WriteRequest, read_response::Message as Read,
+        write_request::Message as Write,
     },
 };
 
@@ -24,18 +27,20 @@ pub(super) async fn write(mut session: Session, shard: ShardWrite) -> Result<(),
     let head = Write::Head(WriteHead::of(session.target, &shard).to_proto());
     let messages = iter::once(head)
         .chain(payload::pieces(shard.payload).map(Write::Data))
-        .map(|message| WriteRequest { message: Some(message) });
-    let request = session.request(tokio_stream::iter(messages));
+        .map(|message| Encoded::with_payload(WriteRequest { message: Some(message) }));
+    let request = session.with_deadline(custos_transport::request(tokio_stream::iter(messages)));
     let response = session.client.write(request).await?.into_inner();
     session.check_responder(response.responder)
 }
 
-/// Reads a shard or a part of it, and verifies responder, key, length and checksum.
-pub(super) async fn read(
+/// Reads a shard or a part of it, and verifies responder and key. Returns the header, and what
+/// `finish` makes of the payload.
+pub(super) async fn read<T>(
     mut session: Session,
     key: ShardKey,
     range: Option<Range<u64>>,
-) -> Result<ShardRead, RpcError> {
+    finish: fn(PayloadAssembly) -> Result<T, PayloadError>,
+) -> Result<(Bytes, T), RpcError> {
     let unexpected = |reason: String| Err(RpcError::UnexpectedResponse(reason));
     let request = session.request(ReadRequest {
         target: Some(session.target.to_proto()),
@@ -43,8 +48,8 @@ pub(super) async fn read(
         start: range.as_ref().map(|range| range.start),
         end: range.as_ref().map(|range| range.end),
     });
-    let mut response = session.client.read(request).await?.into_inner();
-    let Some(Read::Head(head)) = response.message().await?.and_then(|first| first.message) else {
+    let mut response = MessageReader::of_response(session.client.read(request).await?).await?;
+    let Some(ReadResponse { message: Some(Read::Head(head)) }) = response.message().await? else {
         return unexpected("the first message is not a head".to_owned());
     };
     session.check_responder(head.responder)?;
@@ -65,13 +70,13 @@ pub(super) async fn read(
         return unexpected(format!("received {len} bytes for the range {range:?}"));
     }
     let mut payload = PayloadAssembly::new(len, head.crc32c);
-    while let Some(next) = response.message().await? {
-        let Some(Read::Data(piece)) = next.message else {
+    while let Some((next, piece)) = response.with_payload::<ReadResponse>().await? {
+        let Some(Read::Data(_)) = next.message else {
             return unexpected("received a second head".to_owned());
         };
         payload.push(piece)?;
     }
-    Ok(ShardRead { header: head.header, payload: payload.finish()? })
+    Ok((head.header, finish(payload)?))
 }
 
 impl From<PayloadError> for RpcError {

@@ -19,10 +19,10 @@ use custos_remote::access::{self, Authorized, RejectionLog};
 use custos_remote::convert::ShardResponder;
 use custos_remote::failure::shard_error_to_status;
 use custos_remote::limits::SHARD_ITEMS_MAX;
+use custos_transport::{MessageReader, Responses, respond};
 use custos_wire::internal_v1 as v1;
 use custos_wire::internal_v1::shard_service_server::{ShardService, ShardServiceServer};
 use custos_wire::{ProtoField, WireError, parse_field};
-use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Extensions, Request, Response, Status, Streaming};
 
 use crate::node::{Node, ServingDisk};
@@ -147,13 +147,14 @@ type Reply<T> = Result<Response<T>, Status>;
 impl ShardService for ShardHandler {
     async fn write(
         &self,
-        request: Request<Streaming<v1::WriteRequest>>,
+        mut request: Request<Streaming<v1::WriteRequest>>,
     ) -> Reply<v1::WriteResponse> {
-        let (_, caller, stream) = request.into_parts();
+        let stream = MessageReader::of_request(&mut request);
+        let (_, caller, _) = request.into_parts();
         self.receive(&caller, stream).await.map(Response::new)
     }
 
-    type ReadStream = ReceiverStream<Result<v1::ReadResponse, Status>>;
+    type ReadStream = Responses<v1::ReadResponse>;
 
     async fn read(
         &self,
@@ -172,7 +173,7 @@ impl ShardService for ShardHandler {
             )
             .await?;
         }
-        self.send(request).await.map(Response::new)
+        self.send(request).await.map(respond)
     }
 
     async fn list(&self, request: Request<v1::ListRequest>) -> Reply<v1::ListResponse> {

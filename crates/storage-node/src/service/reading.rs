@@ -2,10 +2,10 @@ use std::ops::Range;
 
 use custos_core::ShardRead;
 use custos_remote::payload;
+use custos_transport::Encoded;
 use custos_wire::internal_v1::{ReadHead, ReadRequest, ReadResponse, read_response::Message};
 use custos_wire::{ProtoField, WireError};
 use tokio::sync::mpsc;
-use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
@@ -21,7 +21,7 @@ impl ShardHandler {
     pub(super) async fn send(
         &self,
         request: ReadRequest,
-    ) -> Result<ReceiverStream<Result<ReadResponse, Status>>, Status> {
+    ) -> Result<ReceiverStream<Result<Encoded, Status>>, Status> {
         let range = range(&request)?;
         let (disk, key) = self.resolve_shard(request.target.as_ref(), request.key.as_ref()).await?;
         let turn = self.node.reads.try_acquire().map_err(|_| {
@@ -43,24 +43,28 @@ impl ShardHandler {
     }
 }
 
-/// Sends the messages in a separate task, with a timeout that releases the memory if the caller is
-/// too slow.
+/// Queues the messages. Those that do not fit are sent by a separate task, with a timeout that
+/// releases the memory if the caller is too slow.
 fn stream(
     messages: impl Iterator<Item = Message> + Send + 'static,
     reservation: Reservation,
-) -> ReceiverStream<Result<ReadResponse, Status>> {
+) -> ReceiverStream<Result<Encoded, Status>> {
     let (sender, receiver) = mpsc::channel(MESSAGES_AHEAD);
-    tokio::spawn(async move {
-        let _reservation = reservation;
-        for message in messages {
-            let message = Ok(ReadResponse { message: Some(message) });
-            // The caller is gone or too slow.
-            match timeout(READ_MESSAGE_TIMEOUT, sender.send(message)).await {
-                Ok(Ok(())) => {}
-                Ok(Err(_)) | Err(_) => return,
+    let encode = |message| Ok(Encoded::with_payload(ReadResponse { message: Some(message) }));
+    let mut messages = messages.map(encode).peekable();
+    for message in messages.by_ref().take(MESSAGES_AHEAD) {
+        sender.try_send(message).expect("a new channel has capacity");
+    }
+    if messages.peek().is_some() {
+        tokio::spawn(async move {
+            let _reservation = reservation;
+            for message in messages {
+                if sender.send_timeout(message, READ_MESSAGE_TIMEOUT).await.is_err() {
+                    return;
+                }
             }
-        }
-    });
+        });
+    }
     ReceiverStream::new(receiver)
 }
 
