@@ -8,13 +8,27 @@ use custos_client::ClientError;
 use custos_core::ErrorKind;
 use tokio::signal::unix::{SignalKind, signal};
 
-#[tokio::main]
-async fn main() -> ExitCode {
+/// As in `custosd`. With the default, the clients would add tens of milliseconds to each other's
+/// latencies.
+const TASKS_PER_EVENT_POLL: u32 = 3;
+
+/// As for `custos`.
+const EXIT_INTERRUPTED: u8 = 130;
+
+fn main() -> ExitCode {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    let runtime = builder.event_interval(TASKS_PER_EVENT_POLL).enable_all().build();
+    runtime.expect("threads can be started").block_on(run())
+}
+
+async fn run() -> ExitCode {
     let cli = Cli::parse();
     let outcome = tokio::select! {
         outcome = custos_bench::run(cli) => outcome,
         // The return drops child processes and temporary files.
-        () = interrupted() => Err(anyhow::anyhow!("interrupted")),
+        () = interrupted() => {
+            return ExitCode::from(EXIT_INTERRUPTED);
+        }
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
@@ -26,14 +40,14 @@ async fn main() -> ExitCode {
 }
 
 async fn interrupted() {
-    let (Ok(mut interrupt), Ok(mut terminate)) =
-        (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
-    else {
+    let kinds = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];
+    let [Ok(mut interrupt), Ok(mut terminate), Ok(mut hangup)] = kinds.map(signal) else {
         return std::future::pending().await;
     };
     tokio::select! {
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
+        _ = hangup.recv() => {}
     }
 }
 

@@ -1,6 +1,7 @@
+use std::fs::{self, File};
 use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Context, Result, anyhow};
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -32,10 +33,14 @@ pub(super) struct Runner<'a> {
 
 impl<'a> Runner<'a> {
     pub(super) fn new(args: &'a LoadArgs, output: Output) -> Result<Self> {
-        let runner = Self { args, output, baseline: None, reports: Vec::new() };
-        // A wrong path is reported before the load, not after it.
-        runner.write_html()?;
-        Ok(runner)
+        // A wrong path is reported before the load. An earlier report stays until there are figures.
+        if let Some(path) = &args.report {
+            let is_new = !path.exists();
+            let opened = File::options().append(true).create(true).open(path);
+            let checked = opened.and_then(|_| if is_new { fs::remove_file(path) } else { Ok(()) });
+            checked.with_context(|| format!("--report {}", path.display()))?;
+        }
+        Ok(Self { args, output, baseline: None, reports: Vec::new() })
     }
 
     /// Measures the machine and prints its figures. Later reports have ratios to them.

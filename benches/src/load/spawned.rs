@@ -100,7 +100,8 @@ impl Spawned {
         let output = command.kill_on_drop(true).output().await;
         let output = output.with_context(|| format!("{}", self.program.display()))?;
         let message = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "custosd certificate {}: {}", args[0], message.trim());
+        let (kind, status) = (args[0], output.status);
+        ensure!(status.success(), "custosd certificate {kind}: {status} {}", message.trim());
         Ok(())
     }
 

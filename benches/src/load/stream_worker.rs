@@ -13,6 +13,9 @@ use crate::{
     drive::{Operation, Worker},
 };
 
+/// The clients share threads. Each lets the others run after it has verified this much.
+const TURN_BYTES: u64 = 512 << 10;
+
 /// Evidence to download.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Item {
@@ -83,6 +86,9 @@ async fn stream(client: &Client, item: Item, range: Range<u64>) -> Result<Operat
     while let Some(piece) = stream.next().await? {
         to_first_byte.get_or_insert_with(|| start.elapsed());
         bytes += piece.len() as u64;
+        if bytes % TURN_BYTES < piece.len() as u64 {
+            tokio::task::yield_now().await;
+        }
     }
     let latency = start.elapsed();
     ensure!(bytes == range.end - range.start, "{bytes} bytes were received");
