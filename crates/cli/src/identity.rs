@@ -145,7 +145,9 @@ mod tests {
         let out = folder.path().join("zhao.toml");
         let identity = Identity::prepare(&out, "a/zhao.min", Role::Officer).expect("prepared");
         assert!(identity.request_pem().expect("made").contains("CERTIFICATE REQUEST"));
-        identity.write("https://127.0.0.1:7400", &issued()).expect("written");
+        let own = rcgen::CertificateParams::default().self_signed(&identity.key).expect("signed");
+        let issued = IssueCertificateResponse { certificate_pem: own.pem(), ..issued() };
+        identity.write("https://127.0.0.1:7400", &issued).expect("written");
         let config = ClientConfig::load(&out).expect("loads");
         assert_eq!(config.endpoint, "https://127.0.0.1:7400");
         let key = fs::metadata(folder.path().join("a_zhao.min.key.pem")).expect("exists");
