@@ -15,6 +15,9 @@ pub const WEIGHT_WITHOUT_SIZE: u32 = 1024;
 pub const DISKS_MAX: usize = 128;
 /// Longest wait for the next message of a write.
 pub const WRITE_MESSAGE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Longest wait for the ledger before a write. It allows for one member that hangs, and ends before
+/// the gateway considers the write late.
+pub const WRITE_POLICY_TIMEOUT: Duration = Duration::from_secs(7);
 /// Longest wait for a caller to accept the next message of a read.
 pub const READ_MESSAGE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Longest time to refresh the cluster map for a caller with a newer one, and shortest time between

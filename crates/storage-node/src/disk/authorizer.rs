@@ -14,6 +14,9 @@ use custos_ports::{
     ShardError, ShardKey, ShardStore,
 };
 use parking_lot::Mutex;
+use tokio::time::timeout;
+
+use crate::limits::WRITE_POLICY_TIMEOUT;
 
 #[derive(Clone)]
 pub(crate) struct Authorizer {
@@ -31,6 +34,8 @@ pub(crate) enum Failure {
     NotAuthorized(String),
     #[error("no intact copy of the manifest is reachable")]
     NoManifest,
+    #[error("the ledger did not respond within {} s", WRITE_POLICY_TIMEOUT.as_secs())]
+    Late,
     #[error("the cluster map of this node does not have the placement group")]
     NoPlacementGroup,
     #[error(transparent)]
@@ -81,7 +86,8 @@ impl Authorizer {
         disk: DiskId,
         shard: &ShardWrite,
     ) -> Result<Timestamp, Failure> {
-        let policy = self.ledger.read(GetShardPolicy(shard.key.evidence_id)).await?;
+        let policy = self.ledger.read(GetShardPolicy(shard.key.evidence_id));
+        let policy = timeout(WRITE_POLICY_TIMEOUT, policy).await.map_err(|_| Failure::Late)??;
         self.check_shard(store, shard, &policy).await?;
         if policy.manifest.is_some()
             && self.slots(&shard.key)?.get(usize::from(shard.key.slot.0)) != Some(&disk)
