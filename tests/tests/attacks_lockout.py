@@ -156,14 +156,14 @@ def incomplete_messages(server, who):
 
 
 def unread_streams():
-    """Each stream holds the buffer of a chunk. They are more than the gateway has."""
+    """The streams need more buffers than the certificate has. They do not even lock out their own client."""
     content = os.urandom(8 * MIB)
     evidence = put("station", content)
     assert get("station", evidence) == content
-    held = Http2("g0", "station")
-    for _ in range(64):
-        held.request(STREAM, framed(playback.StreamEvidenceRequest(evidence=evidence)), end=True)
-    wait_for("DEADLINE_EXCEEDED", lambda: get("station", evidence, timeout=2))
+    held = [Http2("g0", "station") for _ in range(2)]
+    for connection in held * 100:
+        connection.request(STREAM, framed(playback.StreamEvidenceRequest(evidence=evidence)), end=True)
+    assert get("station", evidence) == content
     honest_client()
 
 
