@@ -110,7 +110,8 @@ pub(super) async fn measure(
         let own = ProcessProbe::own().cpu().ok().map(|cpu| (OWN_ROLE.to_owned(), cpu));
         Reading { at: start.elapsed(), cpu: cpu.chain(own).collect() }
     };
-    let mut readings = vec![read()];
+    // An interval only has its end, so the first one must start at zero.
+    let mut readings = vec![Reading { at: Duration::ZERO, ..read() }];
     let mut driving = std::pin::pin!(drive(workers, bounds));
     let tally = loop {
         tokio::select! {
