@@ -79,6 +79,8 @@ pub(crate) enum Command {
     Ledger(LedgerArgs),
     /// Fill a ledger with millions of records, and measure memory, start, snapshots and new members
     LedgerLarge(LedgerLargeArgs),
+    /// Fill a ledger, and measure inclusion proofs and an audit of its custody log
+    Proofs(ProofsArgs),
     /// Fill a ledger, rebuild its search index, and search while evidence and permissions change
     ///
     /// Fails if a result differs from that of a scan of all generated records.
@@ -198,6 +200,9 @@ pub struct IngestArgs {
     /// Size of each file, such as 64MiB
     #[arg(long, default_value = "64MiB", value_parser = size::<FILE_BYTES_MAX>)]
     pub(crate) size: u64,
+    /// Wait for a signed receipt after each upload
+    #[arg(long)]
+    pub(crate) receipts: bool,
 }
 
 #[derive(Debug, Args)]
@@ -340,6 +345,16 @@ pub struct LedgerLargeArgs {
     /// Duration of each load in seconds
     #[arg(long = "seconds", default_value = "20", value_parser = seconds::<SECONDS_MAX>)]
     pub(crate) each: Duration,
+}
+
+#[derive(Debug, Args)]
+pub struct ProofsArgs {
+    /// Directory on the disk to measure; 5,000,000 records temporarily take about 15 GiB
+    #[arg(long, value_name = "DIR", default_value_os_t = std::env::temp_dir())]
+    pub(crate) dir: PathBuf,
+    /// Number of sealed evidence items; each has two entries
+    #[arg(long, default_value_t = 500_000, value_parser = count(LEDGER_RECORDS_MAX))]
+    pub(crate) records: u64,
 }
 
 #[derive(Debug, Args)]

@@ -54,6 +54,7 @@ pub async fn run(cli: Cli) -> Result<()> {
         Command::DiskWrite(args) => disk::write(args, output).await,
         Command::DiskOpen(args) => disk::open(args, output).await,
         Command::Ledger(args) => ledger::ledger(args, output).await,
+        Command::Proofs(args) => ledger::proofs(args, output).await,
         Command::LedgerLarge(args) => ledger::ledger_large(args, output).await,
         Command::Statistics(args) => statistics::run(args, output).await,
         Command::Search(args) => search::run(args, output).await,

@@ -1,4 +1,4 @@
-use crate::{Cli, DevCluster, Member, NodeCluster, Scratch, text};
+use crate::{Cli, DevCluster, LedgerGroup, Member, NodeCluster, Scratch, text};
 
 /// Clients of people in an agency with one city and one squad, `traffic`.
 #[derive(Debug)]
@@ -45,6 +45,13 @@ impl Agency {
             let config = scratch.path().join(format!("{name}.toml"));
             cluster.client(name, text(&added, "role"), gateway).write(&config);
             Cli::new(config, scratch.path())
+        })
+    }
+
+    /// Registers the agency. The configuration of each person is beside that of the developer.
+    pub fn register_in_group(group: &LedgerGroup) -> Self {
+        Self::register_with(&group.cli, |name, args| {
+            group.cli_of(name, text(&group.cli.run_json(args), "role"))
         })
     }
 

@@ -102,7 +102,8 @@ def sample(message):
 
 def every_ledger_command():
     """A storage node submits commands only about itself, a gateway those of users, everybody else none."""
-    not_of_users = {"init_cluster", "restore_ledger", "admit_ledger_member", "retire_ledger_member",  "register_node", "register_disks"}
+    not_of_users = {"init_cluster", "restore_ledger", "admit_ledger_member", "retire_ledger_member",  "register_node", "register_disks",
+                    "publish_key_set", "publish_checkpoint", "publish_endorsement"}
     own = {"register_node", "register_disks", "report_damage", "report_repair"}
     for field in command.Envelope.DESCRIPTOR.oneofs_by_name["command"].fields:
         envelope = sample(command.Envelope())

@@ -278,7 +278,7 @@ def gateway_reads_and_alters():
         if field.name == "token":
             continue
         value = {"records": dict(retention_status=dict(evidence=str(evidence))), "by": dict(reader=record.actor, query=dict(entries={})),
-                 "changes": dict(feed="evidence"), "search": dict(filter={}),
+                 "proof": dict(list_tile_items=dict(count=256)), "changes": dict(feed="evidence"), "search": dict(filter={}),
                  "statistics": dict(filter=dict(period=period)), "counted": dict(filter=dict(period=period), figure="items", limit=1000)}
         request = {field.name: value.get(field.name, {field.TYPE_BYTES: evidence.bytes, field.TYPE_MESSAGE: {}}.get(field.type, 1))}
         needs_reader = field.name in ("changes", "search", "counted")

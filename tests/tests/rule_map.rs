@@ -6,9 +6,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Rules without a test.
-const NOT_COVERED: [&str; 3] = ["r21", "r22", "i7"];
-
 #[test]
 fn every_rule_has_a_test() {
     let root =
@@ -21,7 +18,7 @@ fn every_rule_has_a_test() {
     let rules = (1..=33).map(|number| format!("r{number}"));
     let invariants = (1..=10).map(|number| format!("i{number}"));
     let missing: Vec<_> = rules.chain(invariants).filter(|rule| !covered.contains(rule)).collect();
-    assert_eq!(missing, NOT_COVERED, "rules without a test");
+    assert!(missing.is_empty(), "rules without a test: {missing:?}");
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod large;
 mod ledger_group;
 mod local_ledger;
 mod placement;
+mod proofs;
 mod put_worker;
 mod report;
 mod seal_worker;
@@ -22,6 +23,7 @@ pub(crate) use command::ledger;
 pub(crate) use large::ledger_large;
 pub(crate) use local_ledger::{FILLERS, LocalLedger};
 pub(crate) use placement::Placement;
+pub(crate) use proofs::proofs;
 pub(crate) use seal_worker::Commands;
 
 /// Messages and clients of etcd.

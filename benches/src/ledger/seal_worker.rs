@@ -115,6 +115,7 @@ impl Commands {
             sha256: Sha256Hash(self.random.array()),
             head_salt: Some(Salt(self.random.array())),
             manifest_root: Blake3Hash(self.random.array()),
+            recovery_bytes: 0,
             media: None,
             missing_shards: 0,
         };

@@ -14,7 +14,7 @@ use crate::{
 
 /// The command `ingest`.
 pub(crate) async fn ingest(args: &IngestArgs, output: Output) -> Result<()> {
-    let IngestArgs { ref load, ref compare, files, size } = *args;
+    let IngestArgs { ref load, ref compare, files, size, receipts } = *args;
     let clients = load.clients.min(files);
     check_temporary_bytes(clients, size)?;
     let objects = Objects::connect(compare, load.ownership(), size).await?;
@@ -28,7 +28,12 @@ pub(crate) async fn ingest(args: &IngestArgs, output: Output) -> Result<()> {
         for seed in 0..clients {
             let file = target.write_file(seed, size).await?;
             paths.push(file.clone());
-            workers.push(PutWorker { client: target.client()?, file, profile: load.profile });
+            workers.push(PutWorker {
+                client: target.client()?,
+                file,
+                profile: load.profile,
+                sign_receipt: receipts,
+            });
         }
         runner.run((System::Custos, &target.servers), Kind::Ingest, files, workers).await?;
         let Some(objects) = &objects else { return Ok(()) };

@@ -40,7 +40,7 @@ pub(crate) async fn mixed(args: &MixedArgs, output: Output) -> Result<()> {
 
 async fn run(args: &MixedArgs, runner: &mut Runner<'_>, target: &Target) -> Result<()> {
     let (file, profile) = (target.write_file(0, args.size).await?, args.load.profile);
-    let uploader = |client| PutWorker { client, file: file.clone(), profile };
+    let uploader = |client| PutWorker { client, file: file.clone(), profile, sign_receipt: false };
     let mut items = Vec::new();
     for _ in 0..args.load.clients {
         let put = uploader(target.client()?).put().await;

@@ -78,7 +78,12 @@ async fn items(
         let profile = args.load.profile;
         for seed in 0..args.files {
             let file = target.write_file(seed, args.size).await?;
-            let worker = PutWorker { client: client.clone(), file: file.clone(), profile };
+            let worker = PutWorker {
+                client: client.clone(),
+                file: file.clone(),
+                profile,
+                sign_receipt: false,
+            };
             let receipt = worker.put().await.context("upload of the evidence to download")?.receipt;
             if let Some(objects) = objects {
                 objects.put(seed, &file).await?;

@@ -3,7 +3,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use custos_client::{Client, PutOptions, PutReport, random_upload_key};
 use custos_core::{Descriptor, ErasureProfile, EvidenceKind, Stage};
 
@@ -20,6 +20,7 @@ pub(super) struct PutWorker {
     pub(super) client: Client,
     pub(super) file: PathBuf,
     pub(super) profile: ErasureProfile,
+    pub(super) sign_receipt: bool,
 }
 
 impl PutWorker {
@@ -28,9 +29,12 @@ impl PutWorker {
             profile: Some(self.profile),
             upload_key: Some(random_upload_key()),
             retry_for: RETRY_FOR,
+            sign_receipt: self.sign_receipt,
             ..PutOptions::new(descriptor())
         };
-        Ok(self.client.put_file(&self.file, options, |_| {}).await?)
+        let report = self.client.put_file(&self.file, options, |_| {}).await?;
+        ensure!(report.signed_receipt.is_some() == self.sign_receipt, "the receipt is not signed");
+        Ok(report)
     }
 }
 

@@ -72,6 +72,7 @@ struct KnownFields {
     consent: Option<String>,
     screenshot: Option<EvidenceId>,
     routine: Option<CaseType>,
+    recorder_signature: Option<String>,
 }
 
 impl DescriptorFields {
@@ -151,6 +152,7 @@ impl DescriptorFields {
             recipient: fields.recipient,
             consent: fields.consent,
             screenshot: fields.screenshot,
+            recorder_signature: fields.recorder_signature,
             routine: fields.routine,
         })
     }
@@ -181,7 +183,7 @@ mod tests {
         "recorder": "BWC-7", "officers": ["110-1", "110-2"], "case": "C-17",
         "stage": "investigation", "location": "Gate 3", "note": "n", "file_name": "a.mp4",
         "media_type": "video/mp4", "captured_until": "2026-03-01T08:35:00.000Z", "recording": "R-1",
-        "sequence": 4, "notice_at_ms": 900, "device_ahead_ms": -20,
+        "recorder_signature": "c2ln", "sequence": 4, "notice_at_ms": 900, "device_ahead_ms": -20,
         "station_at": "2026-03-01T18:00:00.000Z", "classification": "privacy",
         "source": "mail.example", "document": "decision", "signed_by": "Wei", "landmark": "tower",
         "recipient": "wei@mail.example", "consent": "form", "routine": "fee",
@@ -244,8 +246,8 @@ mod tests {
         assert_eq!(corrected.recorder.as_deref(), Some("BWC-1"));
         let cleared = parse(FULL).without(&CLEARABLE.map(str::to_owned));
         let remaining: Vec<_> = cleared.0.keys().map(String::as_str).collect();
-        let fixed = ["case", "classification", "kind", "recording", "routine", "sequence", "stage"];
-        assert_eq!(remaining, fixed);
+        let fixed = "case classification kind recorder_signature recording routine sequence stage";
+        assert_eq!(remaining.join(" "), fixed);
     }
 
     #[test]

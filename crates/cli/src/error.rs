@@ -171,6 +171,12 @@ impl CliError {
     }
 }
 
+impl From<custos_verify::Invalid> for CliError {
+    fn from(error: custos_verify::Invalid) -> Self {
+        Self::Client(error.into())
+    }
+}
+
 impl From<io::Error> for CliError {
     /// Only for standard output; other files have an error that names them.
     fn from(source: io::Error) -> Self {

@@ -15,7 +15,8 @@ fn escaped(text: &str, is_allowed: impl Fn(char) -> bool) -> String {
     for c in text.chars() {
         // Some format characters change the direction of the following text (Unicode UAX #9).
         let changes_direction = matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-        if (c.is_control() || changes_direction) && !is_allowed(c) {
+        let breaks_line = matches!(c, '\u{2028}' | '\u{2029}');
+        if (c.is_control() || changes_direction || breaks_line) && !is_allowed(c) {
             escaped.extend(c.escape_default());
         } else {
             escaped.push(c);

@@ -1,10 +1,69 @@
-use custos_core::{Checkpoint, CustodyEntry, InclusionProof, LogIndex};
-use custos_ledger::merkle;
+use custos_core::{Checkpoint, CustodyEntry, EvidenceId, InclusionProof, LogIndex};
+use custos_verify::{
+    key_set::{self, KeySet, Trust},
+    merkle, receipt,
+    report::Item,
+};
 use custos_wire::{FieldError, ProtoField, v1};
 
 use crate::{Client, ClientError, pages::Pages};
 
+/// A checkpoint that a quorum of the last of its key sets has signed. Only a key file from another
+/// source shows that these are the right keys.
+#[derive(Debug, Clone)]
+pub struct SignedCheckpoint {
+    /// What the note says.
+    pub checkpoint: custos_verify::note::Checkpoint,
+    /// The signed note.
+    pub note: String,
+    /// The list of key sets.
+    pub key_sets: String,
+    /// The last of them.
+    pub keys: KeySet,
+}
+
+fn last_key_set(text: &str) -> Result<KeySet, ClientError> {
+    let (_, list) = key_set::split_at_first(text);
+    Ok(key_set::parse_list(list)?.pop().expect("a list is not empty").0)
+}
+
 impl Client {
+    /// Returns a signed checkpoint with all entries so far.
+    ///
+    /// # Errors
+    /// The signatures do not verify, or the ledger cannot sign.
+    pub async fn signed_checkpoint(&self) -> Result<SignedCheckpoint, ClientError> {
+        let v1::GetCheckpointResponse { signed_note: note, key_sets, .. } =
+            self.call(v1::GetCheckpointRequest {}).await?;
+        let keys = last_key_set(&format!("{note}{key_sets}"))?;
+        let (checkpoint, _) = Trust::new(keys.clone()).accept(&note)?;
+        Ok(SignedCheckpoint { checkpoint, note, key_sets, keys })
+    }
+
+    /// Returns the signed receipt of sealed or destroyed evidence, and what it says. `known` is the
+    /// one from the upload, if there is one. It is verified only against its own keys.
+    ///
+    /// # Errors
+    /// It does not verify, is for other evidence, or the ledger cannot sign.
+    pub async fn receipt(
+        &self,
+        evidence: EvidenceId,
+        known: Option<String>,
+    ) -> Result<(String, Item), ClientError> {
+        let evidence = evidence.to_string();
+        let text = match known {
+            Some(text) => text,
+            None => {
+                self.call(v1::GetReceiptRequest { evidence: evidence.clone() })
+                    .await?
+                    .signed_receipt
+            }
+        };
+        let item = receipt::verify(text.as_bytes(), &last_key_set(&text)?)?.items.pop();
+        let item = item.filter(|it| it.evidence_id == evidence);
+        Ok((text, item.ok_or_else(|| ClientError::protocol("the receipt is for other evidence"))?))
+    }
+
     /// Returns size and root hash of the custody log.
     ///
     /// # Errors

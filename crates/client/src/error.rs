@@ -84,6 +84,9 @@ pub enum ClientError {
         /// What does not verify.
         proof: ProofError,
     },
+    /// A receipt, a package or the custody log does not verify.
+    #[error(transparent)]
+    Invalid(#[from] custos_verify::Invalid),
     /// The evidence has another hash than expected.
     #[error("{evidence_id} has hash {found}; expected {expected}")]
     OtherHash {
@@ -118,6 +121,7 @@ impl ClientError {
             Self::FileChanged { .. }
             | Self::OtherContent { .. }
             | Self::Unproven { .. }
+            | Self::Invalid(_)
             | Self::OtherHash { .. } => ErrorKind::Integrity,
         }
     }

@@ -6,6 +6,7 @@
 //! trusted: [`VerifiedStream`] returns only content that it has verified against the hash of the
 //! evidence. Start at [`Client::connect`].
 
+mod audit;
 mod backup;
 mod config;
 mod connection;
@@ -19,10 +20,13 @@ mod search;
 mod source_file;
 mod statistics;
 mod stream;
+pub mod witness;
 
+pub use audit::Audit;
 pub use backup::{BackupFile, BackupHead, BackupPart, BackupStream};
 pub use config::{CONFIG_ENV, ClientConfig};
 pub use connection::Client;
+pub use custody_log::SignedCheckpoint;
 pub use error::ClientError;
 pub use pages::Pages;
 pub use put::{PutEvent, PutOptions, PutReport, random_upload_key, upload_key_of};
@@ -31,4 +35,5 @@ pub use source_file::blake3_of_file;
 pub use stream::{StreamOptions, VerifiedStream};
 
 pub use custos_core as core;
+pub use custos_verify as verify;
 pub use custos_wire as wire;

@@ -47,13 +47,21 @@ pub struct PutOptions {
     pub upload_key: Option<UploadKey>,
     /// How long to retry without progress.
     pub retry_for: Duration,
+    /// Ask for [`PutReport::signed_receipt`].
+    pub sign_receipt: bool,
 }
 
 impl PutOptions {
     /// Puts with this descriptor. Resumes by file, and retries for five minutes without progress.
     #[must_use]
     pub fn new(descriptor: Descriptor) -> Self {
-        Self { descriptor, profile: None, upload_key: None, retry_for: Duration::from_secs(300) }
+        Self {
+            descriptor,
+            profile: None,
+            upload_key: None,
+            retry_for: Duration::from_secs(300),
+            sign_receipt: false,
+        }
     }
 }
 
@@ -89,6 +97,9 @@ pub struct PutReport {
     pub resumed_from: u64,
     /// Number of retries.
     pub retries: u32,
+    /// If it was requested and the ledger could sign it. It is not verified; see
+    /// [`receipt::verify`](custos_verify::receipt::verify) and [`Client::receipt`].
+    pub signed_receipt: Option<String>,
 }
 
 /// Returns an upload key for evidence that is new although the same file was uploaded before.
@@ -140,6 +151,7 @@ impl Client {
             upload_key: upload_key.0.to_vec(),
             descriptor: Some(options.descriptor.to_proto()),
             erasure_profile: options.profile.map(|it| it.to_string()).unwrap_or_default(),
+            sign_receipt: options.sign_receipt,
         };
         let mut put = Put {
             client: self,
@@ -148,6 +160,7 @@ impl Client {
             evidence_id: None,
             resumed_from: None,
             durable: 0,
+            signed_receipt: None,
             on_event: &mut on_event,
         };
         let mut retries = 0;
@@ -159,7 +172,8 @@ impl Client {
                 Ok(receipt) => {
                     let receipt = put.checked(receipt).await?;
                     let resumed_from = put.resumed_from.unwrap_or(receipt.size);
-                    return Ok(PutReport { receipt, resumed_from, retries });
+                    let signed_receipt = put.signed_receipt;
+                    return Ok(PutReport { receipt, resumed_from, retries, signed_receipt });
                 }
                 Err(error) => error,
             };
@@ -186,6 +200,7 @@ impl Client {
 struct Put<'a> {
     client: &'a Client,
     start: UploadStart,
+    signed_receipt: Option<String>,
     source: Option<SourceFile>,
     evidence_id: Option<EvidenceId>,
     resumed_from: Option<u64>,
@@ -269,7 +284,9 @@ impl Put<'_> {
     ) -> Result<Message, ClientError> {
         match responses.message().await {
             Ok(Some(UploadEvidenceResponse { message: Some(message) })) => {
-                if matches!(message, Message::Receipt(_)) {
+                if let Message::Receipt(receipt) = &message {
+                    self.signed_receipt =
+                        Some(receipt.signed_receipt.clone()).filter(|it| !it.is_empty());
                     wait_for_status(responses.message()).await;
                 }
                 Ok(message)

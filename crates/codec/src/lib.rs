@@ -28,6 +28,7 @@ mod partial_frame;
 mod proof_error;
 mod range_prover;
 mod range_verifier;
+pub mod recovery;
 mod sha256;
 mod shard_header;
 mod subtree;

@@ -69,8 +69,8 @@ pub fn verify_shard(
 
 /// The manifest of sealed evidence, verified against the seal.
 ///
-/// Each slot stores a whole copy under [`ChunkIndex::MANIFEST`]. For evidence of one chunk, the
-/// shard header serves as the manifest, and the seal has its entry.
+/// Each slot stores a whole copy under [`ChunkIndex::MANIFEST`]. For evidence of one chunk
+/// without a recovery record, the shard header serves as the manifest, and the seal has its entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EvidenceManifest {
     root: ManifestRoot,
@@ -79,13 +79,26 @@ pub struct EvidenceManifest {
 }
 
 impl EvidenceManifest {
-    /// Length of a stored manifest.
+    /// Length of a manifest without its recovery record.
     #[must_use]
     pub const fn encoded_len(chunks: u32) -> usize {
         HEADER_BYTES + chunks as usize * (ENTRY_BYTES + CV_BYTES) + FRAME_TAG_BYTES
     }
 
-    /// Encodes the manifest of at least two chunks. `salt` must be unique for the evidence.
+    /// Length of a stored manifest.
+    #[must_use]
+    pub const fn stored_len(root: ManifestRoot) -> usize {
+        Self::encoded_len(root.chunks) + root.recovery_bytes as usize
+    }
+
+    /// Splits a stored manifest, which is not verified, before its recovery record.
+    #[must_use]
+    pub fn split_recovery_record(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+        let count = u32::from_le_bytes(*bytes.first_chunk::<HEADER_BYTES>()?.last_chunk()?);
+        bytes.split_at_checked(Self::encoded_len(count))
+    }
+
+    /// Encodes a manifest, to which a recovery record can be appended. `salt` must be unique for the evidence.
     ///
     /// # Panics
     /// If there are more chunks than evidence can have.
@@ -124,7 +137,7 @@ impl EvidenceManifest {
     /// # Errors
     /// If it is not the manifest that was sealed, or has an invalid format.
     pub fn decode(bytes: &[u8], root: ManifestRoot) -> Result<Self, FormatError> {
-        let expected = Self::encoded_len(root.chunks);
+        let expected = Self::stored_len(root);
         if bytes.len() != expected {
             return Err(FormatError::Length { what: WHAT, expected, found: bytes.len() });
         }
@@ -157,7 +170,8 @@ impl EvidenceManifest {
                 digest: Blake3Hash(reader.array()),
             })
             .collect();
-        let encrypted_cvs = bytes[HEADER_BYTES + entries.len() * ENTRY_BYTES..].to_vec();
+        let encrypted_cvs =
+            bytes[HEADER_BYTES + entries.len() * ENTRY_BYTES..Self::encoded_len(count)].to_vec();
         Ok(Self { root, entries, encrypted_cvs })
     }
 
@@ -169,8 +183,8 @@ impl EvidenceManifest {
     /// Returns the attempt that counts, or `None` if the evidence has no such chunk.
     #[must_use]
     pub fn entry(&self, chunk: ChunkIndex) -> Option<ManifestEntry> {
-        match (chunk, self.root.chunks) {
-            (ChunkIndex(0), 1) | (ChunkIndex::MANIFEST, 2..) => {
+        match (chunk, self.root.is_stored()) {
+            (ChunkIndex(0), false) | (ChunkIndex::MANIFEST, true) => {
                 Some(ManifestEntry { salt: self.root.salt?, digest: self.root.digest })
             }
             (ChunkIndex(index), _) => self.entries.get(index as usize).copied(),
@@ -230,7 +244,7 @@ mod tests {
 
     fn root_of(bytes: &[u8]) -> ManifestRoot {
         let digest = ManifestEntry::of_manifest(SALT, bytes).digest;
-        ManifestRoot { chunks: 2, salt: Some(SALT), digest }
+        ManifestRoot { chunks: 2, salt: Some(SALT), digest, recovery_bytes: 0 }
     }
 
     #[test]

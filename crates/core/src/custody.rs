@@ -161,6 +161,8 @@ named_enum!(
         Since = "since",
         Selector = "selector",
         Missing = "missing",
+        RecorderSignature = "recorder-signature",
+        RecorderKey = "recorder-key",
     }
 );
 
@@ -218,7 +220,7 @@ pub struct CustodyEntry {
     pub actor: Option<String>,
     /// Part of the private part; empty if `actor` is `None`.
     pub parameters: Parameters,
-    /// Kind and ID of the affected record: `case/C-2026-17`.
+    /// Kind and ID of the affected record. A case is named only in the private part.
     pub record: Option<String>,
     /// Canonical bytes of the public part, which the leaf hash covers.
     pub leaf: Vec<u8>,

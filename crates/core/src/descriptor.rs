@@ -93,6 +93,8 @@ pub struct Descriptor {
     pub screenshot: Option<EvidenceId>,
     /// Kind of routine supervision, for evidence without a case (rule R30).
     pub routine: Option<CaseType>,
+    /// Ed25519 signature of [`signed_by_recorder`](Self::signed_by_recorder) in hexadecimal (rule R6).
+    pub recorder_signature: Option<String>,
 }
 
 impl Descriptor {
@@ -125,7 +127,16 @@ impl Descriptor {
             consent: None,
             screenshot: None,
             routine: None,
+            recorder_signature: None,
         }
+    }
+
+    /// Returns the text that a recorder signs for content with this descriptor.
+    #[must_use]
+    pub fn signed_by_recorder(&self, sha256: crate::Sha256Hash) -> String {
+        let recorder = self.recorder.as_deref().unwrap_or_default();
+        let captured_at = self.captured_at.map(|it| it.as_millis().to_string()).unwrap_or_default();
+        format!("custos recorder v1\n{recorder}\n{captured_at}\n{sha256}\n")
     }
 
     /// Checks lengths, counts and contradictions.
@@ -148,6 +159,7 @@ impl Descriptor {
             ("landmark", &self.landmark, name_max),
             ("recipient", &self.recipient, name_max),
             ("consent", &self.consent, name_max),
+            ("recorder_signature", &self.recorder_signature, name_max),
         ] {
             text.as_deref().map_or(Ok(()), |text| check_text(field, text, bytes_max))?;
         }

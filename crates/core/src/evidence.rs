@@ -4,8 +4,22 @@ use crate::{
     Actor, Blake3Hash, ChunkSize, Descriptor, ErasureProfile, EvidenceId, LogIndex,
     PlacementGroupId, Salt, Sha256Hash, Timestamp,
     media::MediaInfo,
+    named::named_enum,
     records::{Record, Revision},
 };
+
+named_enum!(
+    /// What the ledger found when it checked the signature of the recorder at sealing (rule R6).
+    SignatureCheck {
+        Valid = "valid",
+        /// The registered key has not signed this content.
+        Invalid = "invalid",
+        /// The recorder has a registered key, but the upload has no signature.
+        Missing = "missing",
+        /// The upload has a signature, but the recorder has no registered key.
+        NoKey = "no-key",
+    }
+);
 
 /// An open upload. It has neither the data key nor the upload key, for which the ledger releases the
 /// data key.
@@ -38,6 +52,8 @@ pub struct SealedParts {
     pub missing_shards: u32,
     /// `None` if the content has no known media format.
     pub media: Option<Box<MediaInfo>>,
+    /// Length of the recovery record at the end of the manifest; 0 without a recovery key.
+    pub recovery_bytes: u32,
 }
 
 /// The part of a seal with which the manifest is found and verified.
@@ -48,6 +64,16 @@ pub struct ManifestRoot {
     pub salt: Option<Salt>,
     /// See [`SealedParts::manifest_root`].
     pub digest: Blake3Hash,
+    /// See [`SealedParts::recovery_bytes`].
+    pub recovery_bytes: u32,
+}
+
+impl ManifestRoot {
+    /// Whether a manifest is stored. Otherwise the header of the only chunk serves as one.
+    #[must_use]
+    pub fn is_stored(&self) -> bool {
+        self.chunks >= 2 || self.recovery_bytes > 0
+    }
 }
 
 /// Sealed evidence as the ledger stores it, without its data key.
@@ -66,6 +92,8 @@ pub struct EvidenceRecord {
     pub placement_group: PlacementGroupId,
     /// The evidence cannot be destroyed before this time (rule R10).
     pub retain_until: Timestamp,
+    /// `None` if there is neither a signature nor a key.
+    pub recorder_signature: Option<SignatureCheck>,
 }
 
 /// A view, copy or handover that the custody log has recorded, with everything that a gateway needs
@@ -93,6 +121,8 @@ pub struct Receipt {
     pub missing_fields: Vec<String>,
     /// The evidence was sealed by an earlier request.
     pub already_sealed: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recorder_signature: Option<SignatureCheck>,
 }
 
 impl EvidenceRecord {
@@ -106,8 +136,9 @@ impl EvidenceRecord {
 
     #[must_use]
     pub fn manifest_root(&self) -> ManifestRoot {
-        let SealedParts { size, head_salt: salt, manifest_root: digest, .. } = self.parts;
-        ManifestRoot { chunks: self.chunk_size.chunk_count(size), salt, digest }
+        let SealedParts { size, head_salt: salt, manifest_root: digest, recovery_bytes, .. } =
+            self.parts;
+        ManifestRoot { chunks: self.chunk_size.chunk_count(size), salt, digest, recovery_bytes }
     }
 
     #[must_use]
@@ -122,6 +153,7 @@ impl EvidenceRecord {
             log_index: self.seal_index,
             missing_fields: missing_fields.into_iter().map(str::to_owned).collect(),
             already_sealed,
+            recorder_signature: self.recorder_signature,
         }
     }
 }
@@ -149,6 +181,7 @@ pub struct EvidenceSummary {
     pub missing_shards: u32,
     /// `None` if the content has no known media format.
     pub media: Option<Box<MediaInfo>>,
+    pub recorder_signature: Option<SignatureCheck>,
     /// Current revision of the mutable metadata.
     pub metadata: Option<Revision>,
 }
@@ -194,6 +227,7 @@ impl From<EvidenceRecord> for EvidenceSummary {
             missing_fields,
             missing_shards: record.parts.missing_shards,
             media: record.parts.media,
+            recorder_signature: record.recorder_signature,
             metadata: None,
         }
     }

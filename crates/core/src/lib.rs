@@ -47,7 +47,8 @@ pub use custody::{
 pub use descriptor::{Descriptor, EvidenceKind, Stage};
 pub use error::{ErrorKind, Rejection, RejectionCode, Rule, with_causes};
 pub use evidence::{
-    EvidenceRecord, EvidenceSummary, ManifestRoot, Receipt, SealedParts, UploadSession, ViewSession,
+    EvidenceRecord, EvidenceSummary, ManifestRoot, Receipt, SealedParts, SignatureCheck,
+    UploadSession, ViewSession,
 };
 pub use ids::{
     Blake3Hash, ChunkIndex, DiskGeneration, DiskId, Epoch, EvidenceId, LedgerMemberId, LogIndex,

@@ -53,6 +53,8 @@ pub struct GatewayOptions {
     pub idle_max: Duration,
     /// Where browsers reach the console, without a slash at the end. Links need it.
     pub console_url: Option<String>,
+    /// With it, each manifest has what the ledger knows about its evidence (ADR 26).
+    pub recovery_key: Option<custos_codec::recovery::RecoveryPublicKey>,
 }
 
 impl Default for GatewayOptions {
@@ -72,6 +74,7 @@ impl Default for GatewayOptions {
             probe_after_min: Duration::from_secs(1),
             idle_max: Duration::from_secs(120),
             console_url: None,
+            recovery_key: None,
         }
     }
 }

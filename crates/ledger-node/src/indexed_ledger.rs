@@ -1,6 +1,6 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use custos_ledger::{Envelope, Outcome, Query, QueryResponse};
+use custos_ledger::{Envelope, Outcome, Query, QueryResponse, proofs::ProofQuery};
 use custos_ports::{Ledger, LedgerError};
 use custos_raftstore::RaftStoreHandle;
 use custos_search::{Commit, IndexStatus, SearchIndex};
@@ -9,6 +9,8 @@ use tokio::{
     task::{self, JoinSet},
     time::{Instant, sleep, timeout},
 };
+
+use crate::Checkpoints;
 
 /// Pause between two updates of an index that is current. A search adds what is newer.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
@@ -24,20 +26,23 @@ const SEARCHES_MAX: usize = 4;
 /// Longest wait of a search for its turn.
 const SEARCH_WAIT: Duration = Duration::from_secs(3);
 
-/// The ledger of this member with its search index.
+/// The ledger of this member with its search index and its signatures.
 #[derive(Clone)]
 pub struct IndexedLedger {
     store: RaftStoreHandle,
+    checkpoints: Checkpoints,
     index: Arc<SearchIndex<RaftStoreHandle>>,
     searches: Arc<Semaphore>,
 }
 
 impl IndexedLedger {
-    /// Opens the index in `dir`, and keeps it current in one of `tasks`. The state of `store` must
+    /// Opens the index in `dir`, and keeps it current in one of `tasks`. The state of the member must
     /// be current, because an index that is ahead of it is rebuilt.
-    pub async fn start(store: RaftStoreHandle, dir: PathBuf, tasks: &mut JoinSet<()>) -> Self {
+    pub async fn start(checkpoints: Checkpoints, dir: PathBuf, tasks: &mut JoinSet<()>) -> Self {
+        let store = checkpoints.store().clone();
         let index = Arc::new(SearchIndex::new(dir, store.clone()));
-        let ledger = Self { store, index, searches: Arc::new(Semaphore::new(SEARCHES_MAX)) };
+        let ledger =
+            Self { store, checkpoints, index, searches: Arc::new(Semaphore::new(SEARCHES_MAX)) };
         // The task continues after a timeout or an error.
         let _ = timeout(OPEN_WAIT, ledger.run(|index| index.update(Commit::WhenFull))).await;
         tasks.spawn(ledger.clone().follow());
@@ -112,6 +117,9 @@ impl Ledger for IndexedLedger {
     }
 
     async fn query(&self, query: Query) -> Result<QueryResponse, LedgerError> {
+        if let Query::Proof(ProofQuery::GetSignedCheckpoint(it)) = &query {
+            self.checkpoints.publish(it.min_size).await?;
+        }
         let (reader, query) = match query {
             Query::By { reader, query }
                 if matches!(

@@ -2,20 +2,27 @@
 //! placement groups.
 //!
 //! Owns the services `LedgerService` and `RaftService` of `custos.internal.v1`, the removal of
-//! ledger members ([`RaftAdmin`]), [`Bootstrap`] and [`IndexedLedger`]. Must not know openraft, nor
+//! ledger members ([`RaftAdmin`]), [`Bootstrap`], [`IndexedLedger`], and the signing of the custody
+//! log ([`Signer`], [`Checkpoints`], [`Endorser`]). Must not know openraft, nor
 //! what the forwarded commands mean. Start at [`LedgerHandler`].
 
 mod backup;
 mod backup_key;
 mod bootstrap;
+mod checkpoints;
+mod endorser;
 mod indexed_ledger;
 mod raft_admin;
 mod raft_service;
 mod service;
+mod signer;
 
 pub use backup_key::{BackupKey, BackupSignature};
 pub use bootstrap::Bootstrap;
+pub use checkpoints::Checkpoints;
+pub use endorser::{Endorser, Witness};
 pub use indexed_ledger::IndexedLedger;
 pub use raft_admin::RaftAdmin;
 pub use raft_service::{Admission, RaftHandler, RaftPhase};
 pub use service::LedgerHandler;
+pub use signer::{SOLE_MEMBER_NAME, Signer};

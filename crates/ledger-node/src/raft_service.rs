@@ -18,7 +18,7 @@ use custos_wire::{
     WireError,
     internal_v1::{
         CallRequest, CallResponse, ExchangeRequest, ExchangeResponse, JoinRequest, JoinResponse,
-        JoinedMember,
+        JoinedMember, SignRequest, SignResponse,
         raft_service_server::{RaftService, RaftServiceServer},
     },
 };
@@ -27,12 +27,15 @@ use parking_lot::RwLock;
 use tonic::{Extensions, Request, Response, Status, Streaming};
 use tracing::info;
 
-use crate::BackupKey;
+use crate::{BackupKey, Checkpoints};
 
 /// Serves a member of the ledger's Raft group to the other members. Rejects all other callers.
 /// It responds from the start of the process, so that members can start in any order (ADR 20).
 #[derive(Clone, Default)]
-pub struct RaftHandler(Arc<RwLock<RaftPhase>>);
+pub struct RaftHandler {
+    phase: Arc<RwLock<RaftPhase>>,
+    checkpoints: Arc<RwLock<Option<Checkpoints>>>,
+}
 
 /// How far the start of a member has come.
 #[derive(Clone, Default)]
@@ -64,11 +67,16 @@ pub struct Admission {
 impl RaftHandler {
     /// Changes the phase of this handler and its clones.
     pub fn enter(&self, phase: RaftPhase) {
-        *self.0.write() = phase;
+        *self.phase.write() = phase;
+    }
+
+    /// Lets this handler and its clones sign for other members.
+    pub fn sign_with(&self, checkpoints: Checkpoints) {
+        *self.checkpoints.write() = Some(checkpoints);
     }
 
     fn store(&self) -> Result<RaftStoreHandle, Status> {
-        match &*self.0.read() {
+        match &*self.phase.read() {
             RaftPhase::Replicating(store) | RaftPhase::Admitting(Admission { store, .. }) => {
                 Ok(store.clone())
             }
@@ -187,9 +195,18 @@ impl RaftService for RaftHandler {
         Ok(Response::new(responses(self.store()?, sender, request.into_inner()).boxed()))
     }
 
+    async fn sign(&self, request: Request<SignRequest>) -> Result<Response<SignResponse>, Status> {
+        let node = node_of(request.extensions(), &[NodeRole::Ledger])?;
+        let checkpoints = self.checkpoints.read().clone().ok_or_else(starting)?;
+        check_not_revoked(request.extensions(), &checkpoints.store().revocations())?;
+        let signature = checkpoints.respond(&node.name, request.into_inner()).await;
+        let signature = signature.map_err(|error| ledger_error_to_status(&error))?;
+        Ok(Response::new(SignResponse { signature }))
+    }
+
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let node = node_of(request.extensions(), &[NodeRole::Ledger])?;
-        let phase = self.0.read().clone();
+        let phase = self.phase.read().clone();
         let member = match phase {
             RaftPhase::Admitting(member) => member,
             RaftPhase::Empty(configured_members) => {

@@ -8,7 +8,7 @@ use custos_core::{
     repair::WrittenSlots,
 };
 
-use crate::{repair::RepairCommand, tokens::TokenCommand};
+use crate::{proofs::Publication, repair::RepairCommand, tokens::TokenCommand};
 
 /// Longest wrapped data key: 256 bytes.
 pub const WRAPPED_KEY_BYTES_MAX: usize = 256;
@@ -231,6 +231,10 @@ pub enum Command {
     Repair(RepairCommand),
     /// A command on sessions of browsers or links for playback.
     Token(TokenCommand),
+    /// Stores signatures over the custody log. It is not an entry of that log.
+    Publish(Publication),
+    /// Seals evidence again that a restore has lost.
+    RecoverEvidence(Box<RecoverEvidence>),
     /// Only advances cluster time. It is sent regularly, so that the steps are small enough to
     /// count for retention.
     AdvanceClock,
@@ -245,6 +249,21 @@ pub enum Command {
         /// Name of the backup, 1 to [`ABORT_REASON_BYTES_MAX`] bytes.
         source: String,
     },
+}
+
+/// What the ledger needs to know about evidence. Its manifest has this as the recovery record.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RecoverEvidence {
+    /// The client's key of the upload.
+    pub upload_key: UploadKey,
+    /// The upload.
+    pub session: UploadSession,
+    /// Data key, encrypted with the key-encryption key.
+    pub wrapped_key: Vec<u8>,
+    /// Size, hashes and manifest.
+    pub parts: SealedParts,
+    /// Of the recovery key, for the [`digest`](Self::digest). Empty in a recovery record.
+    pub signature: Vec<u8>,
 }
 
 /// A request to view, copy or take out evidence.
@@ -334,6 +353,8 @@ pub enum Outcome {
     ClockAdvanced,
     /// A token is saved, without an entry in the custody log.
     TokenSaved,
+    /// The signatures are stored, or newer ones.
+    Published,
 }
 
 /// An outcome that the command cannot have.

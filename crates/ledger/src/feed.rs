@@ -15,7 +15,7 @@ use data_encoding::BASE64URL_NOPAD;
 use sha2::{Digest, Sha256};
 
 use crate::{
-    CustodyLeaf, KvRead, ListChanges,
+    CustodyLeaf, KvRead, ListChanges, custody,
     handlers::{
         context::{is_within, unassigned},
         reading::{ReadScope, Reader},
@@ -62,12 +62,11 @@ pub fn log_size(kv: &impl KvRead) -> u64 {
 /// If a stored value does not decode.
 pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item = Event> {
     use CustodyAction as A;
-    custody_log::leaves(kv, LogIndex(from), limit).into_iter().map(|bytes| {
+    custody_log::leaves(kv, LogIndex(from), limit).into_iter().map(move |bytes| {
         let leaf = CustodyLeaf::decode(&bytes).expect("a stored entry decodes");
-        let case = leaf.record.as_deref().and_then(|path| path.strip_prefix("case/"));
-        match (leaf.action, leaf.evidence_id, case) {
-            (A::Destroyed, Some(id), _) => Event::Destroyed(id),
-            (A::Reviewed, Some(id), _) => Event::Reviewed(id),
+        match (leaf.action, leaf.evidence_id) {
+            (A::Destroyed, Some(id)) => Event::Destroyed(id),
+            (A::Reviewed, Some(id)) => Event::Reviewed(id),
             (
                 A::Sealed
                 | A::Assigned
@@ -79,7 +78,6 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
                 | A::CopyRegistered
                 | A::DispositionExecuted,
                 Some(id),
-                _,
             ) => Event::Evidence(id),
             (
                 A::CaseOpened
@@ -90,8 +88,11 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
                 | A::LegalReviewRecorded
                 | A::Classified,
                 None,
-                Some(case),
-            ) => Event::Case(case.to_owned()),
+            ) => {
+                let path = custody::entry_at(kv, leaf.index).and_then(|entry| entry.record);
+                let case = path.as_deref().and_then(|path| path.strip_prefix("case/"));
+                case.map_or(Event::Other, |case| Event::Case(case.to_owned()))
+            }
             _ => Event::Other,
         }
     })

@@ -1,7 +1,7 @@
 //! The ledger's state machine: evidence records, the custody log, the cluster map and the records
 //! rules.
 //!
-//! Owns [`apply`], [`query()`], the Merkle tree of the custody log ([`merkle`]) and all stored
+//! Owns [`apply`], [`query()`], the custody log with its [`proofs`], and all stored
 //! bytes (`docs/formats/ledger.md`). Must not use I/O, clocks, randomness or async code: the state
 //! is an ordered [`Kv`], and commands carry their time and their salts. Start at [`apply`].
 
@@ -14,7 +14,7 @@ mod envelope;
 pub mod feed;
 mod handlers;
 mod kv;
-pub mod merkle;
+pub mod proofs;
 mod proto;
 mod queries;
 mod query;
@@ -29,9 +29,11 @@ pub use command::{
     DISKS_PER_NODE_MAX, DiskClaim, Envelope, LEDGER_MEMBERS_EVER_MAX, LEDGER_MEMBERS_MAX,
     NODES_MAX, NewPlacementGroup, ORIGIN_BYTES_MAX, Outcome, PLACEMENT_GROUPS_MAX,
     PLACEMENT_GROUPS_PER_COMMAND_MAX, REQUEST_MEMORY_ITEMS_MAX, REQUEST_MEMORY_MS,
-    RETENTION_DAYS_MIN, REVOKED_NODES_MAX, UnexpectedOutcome, ViewRequest, WRAPPED_KEY_BYTES_MAX,
+    RETENTION_DAYS_MIN, REVOKED_NODES_MAX, RecoverEvidence, UnexpectedOutcome, ViewRequest,
+    WRAPPED_KEY_BYTES_MAX,
 };
-pub use custody::{CustodyLeaf, SamplingUnit, SealedSubject, Subject};
+pub use custody::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject};
+pub use custos_verify::merkle;
 pub use decode_error::DecodeError;
 pub use envelope::CommandBatch;
 pub use handlers::{apply, check_retire_ledger_member};

@@ -17,6 +17,7 @@ use custos_core::{
 
 use crate::{
     feed::Position,
+    proofs::{ProofQuery, ProofResponse},
     tokens::{GetPermissions, GetToken, ListLinks, Permission, Token, TokenAccess},
 };
 
@@ -65,9 +66,8 @@ ledger_queries! {
     ListEvidence => List(EvidencePage) = Query::ListEvidence;
     GetCheckpoint => Checkpoint(Checkpoint) = |GetCheckpoint| Query::Checkpoint;
     ListEntries => Entries(EntryPage) = Query::Entries;
-    ProveInclusion => Inclusion(Option<Box<InclusionProof>>) = |it| Query::ProveInclusion(it.0);
-    ProveConsistency => Consistency(Option<ConsistencyProof>) =
-        |it| Query::ProveConsistency { old: it.old };
+    ProveInclusion => Inclusion(Option<Box<InclusionProof>>) = Query::ProveInclusion;
+    ProveConsistency => Consistency(Option<ConsistencyProof>) = Query::ProveConsistency;
     GetClusterMap => ClusterMap(Option<Box<ClusterMap>>) =
         |it| Query::ClusterMap { newer_than: it.newer_than };
     ListDamage => Damage(DamagePage) = Query::ListDamage;
@@ -226,17 +226,23 @@ pub struct GetRepairCounts {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GetCheckpoint;
 
-/// Requests a proof that the current checkpoint includes an entry, or `None` if there is no such
-/// entry.
+/// Requests a proof that a checkpoint includes an entry, or `None` if it does not.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ProveInclusion(pub LogIndex);
+pub struct ProveInclusion {
+    /// The entry.
+    pub index: LogIndex,
+    /// Size of the checkpoint; the current one if `None`.
+    pub size: Option<u64>,
+}
 
-/// Requests a proof that the log of the first `old` entries is a prefix of the current log (RFC
+/// Requests a proof that the log of the first `old` entries is a prefix of a later log (RFC
 /// 6962 section 2.1.2), or `None` if the log has fewer entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProveConsistency {
     /// Size of the older checkpoint.
     pub old: u64,
+    /// Size of the later checkpoint; the current one if `None`.
+    pub size: Option<u64>,
 }
 
 /// Requests the cluster map, or `None` if it has no newer epoch.
@@ -368,12 +374,11 @@ pub enum Query {
     /// See [`ListEntries`].
     Entries(ListEntries),
     /// See [`ProveInclusion`].
-    ProveInclusion(LogIndex),
+    ProveInclusion(ProveInclusion),
     /// See [`ProveConsistency`].
-    ProveConsistency {
-        /// Size of the older checkpoint.
-        old: u64,
-    },
+    ProveConsistency(ProveConsistency),
+    /// A query for signatures, receipts, histories or tiles.
+    Proof(ProofQuery),
     /// See [`GetClusterMap`].
     ClusterMap {
         /// The epoch that the caller knows.
@@ -436,6 +441,8 @@ pub enum QueryResponse {
     Inclusion(Option<Box<InclusionProof>>),
     /// For [`Query::ProveConsistency`].
     Consistency(Option<ConsistencyProof>),
+    /// For [`Query::Proof`].
+    Proof(ProofResponse),
     /// For [`Query::ClusterMap`].
     ClusterMap(Option<Box<ClusterMap>>),
     /// For [`Query::ListDamage`].
@@ -476,6 +483,6 @@ pub struct ConsistencyProof {
     pub old: u64,
     /// Hashes in the order of RFC 6962.
     pub path: Vec<[u8; 32]>,
-    /// The current checkpoint.
+    /// The later checkpoint.
     pub checkpoint: Checkpoint,
 }

@@ -11,7 +11,9 @@ use prost::Message;
 use crate::{
     ClusterInfo, DamagePage, EntryPage, EvidencePage, GroupItem, GroupPage, KvRead, ListDamage,
     ListEntries, ListEvidence, Query, QueryResponse, ShardPolicy, custody, feed,
-    handlers::{context::metadata_of, moves::known_group, reading::Reader, reject, tokens},
+    handlers::{
+        context::metadata_of, moves::known_group, proving, reading::Reader, reject, tokens,
+    },
     records_query::{self, READ_MAX},
     stored::{
         clock, cluster, cluster_map, custody_log, damage,
@@ -119,19 +121,20 @@ fn respond(
                 let reason = "has a control character";
                 return reject(RejectionCode::InvalidValue, Rule::R26, "record", reason);
             }
-            // Leaves do not name persons, so this list reveals which entries are about a person.
-            if let (Some(reader), Some(path)) = (reader, &page.record)
-                && let Some(person) = path.strip_prefix("person/")
-            {
-                reader.check_person(kv, person)?;
+            // Leaves name neither persons nor cases, but this list reveals their entries.
+            match reader.zip(page.record.as_deref().and_then(|path| path.split_once('/'))) {
+                Some((reader, ("person", person))) => reader.check_person(kv, person)?,
+                Some((reader, ("case", case))) => reader.check_case(kv, case)?,
+                _ => {}
             }
             QueryResponse::Entries(list_entries(kv, page, reader))
         }
-        Query::ProveInclusion(index) => {
-            QueryResponse::Inclusion(custody::inclusion(kv, *index).map(Box::new))
+        Query::Proof(query) => QueryResponse::Proof(proving::respond(kv, query, reader)?),
+        Query::ProveInclusion(it) => {
+            QueryResponse::Inclusion(custody::inclusion(kv, it.index, it.size).map(Box::new))
         }
-        Query::ProveConsistency { old } => {
-            QueryResponse::Consistency(custody::consistency(kv, *old))
+        Query::ProveConsistency(it) => {
+            QueryResponse::Consistency(custody::consistency(kv, it.old, it.size))
         }
         Query::ClusterMap { newer_than } => {
             let is_newer = cluster_map::epoch(kv) > *newer_than;
@@ -284,6 +287,7 @@ fn text_bytes(descriptor: &Descriptor) -> usize {
         &descriptor.landmark,
         &descriptor.recipient,
         &descriptor.consent,
+        &descriptor.recorder_signature,
     ];
     let texts: usize = texts.into_iter().flatten().map(String::len).sum();
     let officers: usize = descriptor.officers.iter().map(|officer| officer.len() + 4).sum();

@@ -14,7 +14,7 @@ pub use crate::authorized::{Authorized, RejectionLog, record_rejection};
 use crate::{identity::rejected, node_of};
 
 /// The internal calls, and the roles that may make them.
-pub const CALLS: [(&str, &[NodeRole]); 21] = [
+pub const CALLS: [(&str, &[NodeRole]); 22] = [
     ("/custos.internal.v1.LedgerService/Submit", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/Query", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/ListMembers", &[Gateway]),
@@ -24,6 +24,7 @@ pub const CALLS: [(&str, &[NodeRole]); 21] = [
     ("/custos.internal.v1.RaftService/Call", &[Ledger]),
     ("/custos.internal.v1.RaftService/Exchange", &[Ledger]),
     ("/custos.internal.v1.RaftService/Join", &[Ledger]),
+    ("/custos.internal.v1.RaftService/Sign", &[Ledger]),
     ("/custos.internal.v1.ShardService/Write", &[Gateway]),
     // `check_shard_reader` limits storage nodes to their placement groups.
     ("/custos.internal.v1.ShardService/Read", &[Gateway, Storage]),
@@ -55,6 +56,8 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         Command::InitCluster { .. } | Command::RestoreLedger { .. } => &[],
         // Only `RemoveMember` submits it, after the member has left the Raft group.
         Command::RetireLedgerMember { .. } => &[],
+        // The member that has collected the signatures submits it.
+        Command::Publish(_) => &[],
         Command::AdmitLedgerMember { .. } => &[Ledger],
         Command::RegisterNode { .. } | Command::RegisterDisks { .. } => &[Storage],
         Command::ReportDamage { .. }
@@ -75,6 +78,7 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         | Command::AdoptKey { .. }
         | Command::Records { .. }
         | Command::AdvanceClock
+        | Command::RecoverEvidence(_)
         | Command::RecordBackup => &[Gateway],
     }
 }
@@ -118,7 +122,8 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Upload(_)
         | Query::ListEvidence(_)
         | Query::ProveInclusion(_)
-        | Query::ProveConsistency { .. }
+        | Query::ProveConsistency(_)
+        | Query::Proof(_)
         | Query::LedgerMembers
         | Query::Records(_)
         | Query::Changes(_)

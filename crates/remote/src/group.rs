@@ -7,7 +7,7 @@ use custos_ports::{PeerFault, PeerLane, PeerTransport, RaftPeer};
 use custos_wire::{
     WireError,
     internal_v1::{
-        CallRequest, JoinRequest, JoinResponse, JoinedMember,
+        CallRequest, JoinRequest, JoinResponse, JoinedMember, SignRequest,
         raft_service_client::RaftServiceClient,
     },
 };
@@ -103,6 +103,21 @@ impl RaftTransport {
         });
         let members = members.collect();
         Ok(JoinReply::Joined(Joined { origin, id: LedgerMemberId(id), members, backup_key }))
+    }
+
+    /// Asks the member at the endpoint `member` for a signature line.
+    ///
+    /// # Errors
+    /// If the member does not respond, or does not sign.
+    pub async fn sign(&self, member: &str, request: SignRequest) -> Result<String, PeerError> {
+        let peer = self.channels.peer(member)?;
+        let mut request = Request::new(request);
+        request.set_timeout(STATUS_DEADLINE);
+        let call = Call::Control(Instant::now() + STATUS_DEADLINE);
+        let response = peer.call(call, |channel| async move {
+            Ok(client(channel).sign(request).await?.into_inner().signature)
+        });
+        response.await.map_err(|error| peer.error(error))
     }
 }
 

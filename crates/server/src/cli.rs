@@ -144,6 +144,9 @@ pub(crate) struct DevArgs {
     /// Serve Prometheus metrics on http://ADDR/metrics
     #[arg(long, value_name = "ADDR")]
     pub(crate) metrics: Option<SocketAddr>,
+    /// Serve the public part of the custody log on http://ADDR, for `custos log audit`
+    #[arg(long, value_name = "ADDR")]
+    pub(crate) log_listen: Option<SocketAddr>,
     /// Run the clock of the cluster this many days ahead, to test retention. The time of a cluster
     /// never moves back
     #[arg(long, value_name = "DAYS", default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=36_600))]
@@ -181,6 +184,9 @@ pub(crate) struct RestoreArgs {
     /// Configuration file of the process that will run the ledger
     #[arg(long, value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
+    /// A share of the recovery key; give two, so that earlier key files stay valid
+    #[arg(long = "recovery-share", value_name = "FILE")]
+    pub(crate) recovery_shares: Vec<PathBuf>,
     /// Reject backups of other clusters [default: cluster_name of the configuration]
     #[arg(long, value_name = "NAME")]
     pub(crate) cluster: Option<String>,

@@ -126,13 +126,16 @@ async fn serve_connection(stream: TcpStream, acceptor: Option<TlsAcceptor>, rout
     }
 }
 
-async fn respond(stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static, router: Router) {
+pub(crate) async fn respond(
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    router: Router,
+) {
     let mut http = http1::Builder::new();
     // With a timer, a connection closes after 30 seconds without the headers of a request.
     http.timer(TokioTimer::new()).max_buf_size(BUFFER_BYTES_MAX);
     let served =
         http.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router)).await;
     if let Err(error) = served {
-        tracing::debug!(%error, "a connection of the console has failed");
+        tracing::debug!(%error, "an HTTP connection has failed");
     }
 }

@@ -45,6 +45,7 @@ mod sockets;
 mod storage_start;
 mod strangers;
 mod telemetry;
+mod tiles;
 mod tls;
 mod waiting;
 mod wiring;
@@ -210,10 +211,7 @@ async fn start(
     }
     let clock: Arc<dyn Clock> = Arc::new(SystemClock { days_ahead: days_ahead.unwrap_or(0) });
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
-    let raft = config.ledger.as_ref().and_then(|ledger| ledger.raft.as_ref());
-    let raft = raft.map(|raft| raft.listen);
-    let console = config.console().map(|it| it.listen);
-    let mut sockets = Sockets::bind(config.listen, config.metrics_listen, raft, console).await?;
+    let mut sockets = Sockets::bind(&config).await?;
     if let Some(listener) = sockets.metrics.take() {
         tokio::spawn(metrics::serve(listener, page.clone()));
     }

@@ -124,6 +124,11 @@ impl Member {
         RaftOptions { introduced, ..RaftOptions::new(origin, name, endpoint, transport, beginning) }
     }
 
+    /// Returns the name of this member and its connections to the others.
+    pub(crate) fn group(&self) -> (String, RaftTransport) {
+        (self.config.name.clone(), self.transport.clone())
+    }
+
     /// Records this process in the ledger as member `own`.
     pub(crate) async fn record(
         &self,

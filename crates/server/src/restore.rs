@@ -9,11 +9,17 @@ use std::{
 };
 
 use custos_backup::{BackupManifest, BackupName, ManifestFile, Repository};
+use custos_codec::recovery::{KEY_NAME, RecoveryKey};
 use custos_core::{ErrorKind, LedgerMemberId, LogIndex};
-use custos_ledger::{Command, ListEntries, ListLedgerMembers, Outcome, merkle};
-use custos_ledger_node::{BackupKey, BackupSignature};
-use custos_ports::{Entropy, Ledger};
-use custos_raftstore::{LogPosition, Options, RaftStore, RestoreDraft, RestoredState};
+use custos_ledger::{
+    Command, ListEntries, ListLedgerMembers, Outcome, merkle,
+    proofs::{LogState, Publication},
+};
+use custos_ledger_node::{BackupKey, BackupSignature, SOLE_MEMBER_NAME, Signer};
+use custos_ports::{Entropy, Ledger, LedgerState};
+use custos_raftstore::{
+    LogPosition, Options, RaftStore, RaftStoreHandle, RestoreDraft, RestoredState,
+};
 use tokio::task::spawn_blocking;
 
 use crate::{
@@ -24,7 +30,7 @@ use crate::{
     data_dir::{DataDir, ForeignFiles, LEDGER_DIR, Manifest},
     durable_file,
     entropy::{SystemEntropy, system_envelope},
-    keys::{KekId, backup_key},
+    keys::{KekId, backup_key, recovery_key},
     raft_start,
 };
 
@@ -45,6 +51,7 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     let cluster_name = args.cluster.or_else(|| ledger.map(|ledger| ledger.cluster_name.clone()));
     let key_file = args.key.or_else(|| ledger?.backup_key_file.clone());
     let key = load_key(key_file.as_deref())?;
+    let recovery = recovery_key::private(&args.recovery_shares)?;
 
     let repository = Repository::open(args.from.parse()?).await?;
     let name = repository.find(args.backup.as_deref()).await?;
@@ -60,7 +67,7 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     check_empty(dir)?;
     let draft = dir.join(DRAFT_DIR);
     durable_file::remove_dir(&draft)?;
-    let restored = restore_to(&draft, &repository, &name, &backup, &key).await;
+    let restored = restore_to(&draft, &repository, &name, &backup, &key, recovery.as_ref()).await;
     let restored = restored.and_then(|restored| {
         backup_key::install(&backup_key::path(dir, ledger), &key)?;
         Ok(restored)
@@ -76,11 +83,18 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     Manifest { profile, backup_key_id, ..Manifest::of_cluster(origin.clone()) }.save(dir)?;
     durable_file::rename(&draft.join(LEDGER_DIR), &dir.join(LEDGER_DIR))?;
     durable_file::remove_dir(&draft)?;
+    let keys = match recovery {
+        Some(_) => "The recovery key has signed its keys, so earlier key files stay valid",
+        None => "Earlier key files do not lead to its keys: distribute `custos log keys` again",
+    };
     Ok(format!(
         "restored backup {name} of {origin} to {}: ledger node {member}, custody log of {} \
          entries\n\
          Views, grants and dispositions are suspended. Repeat what was done since the backup, then \
-         two people with different roles run `custos cluster clock confirm`.\n",
+         two people with different roles run `custos cluster clock confirm`.\n\
+         The custody log has a new origin. {keys}.\n\
+         With a recovery key, `custos recovery run` takes evidence that the backup lacks from the \
+         storage nodes.\n",
         dir.display(),
         backup.custody.size
     ))
@@ -93,6 +107,7 @@ async fn restore_to(
     name: &BackupName,
     backup: &BackupManifest,
     key: &BackupKey,
+    recovery: Option<&RecoveryKey>,
 ) -> Result<(LedgerMemberId, [u8; 16]), ServerError> {
     durable_file::create_dir(draft)?;
     let signed = signed_files(draft, repository, name, backup, key).await?;
@@ -143,11 +158,40 @@ async fn restore_to(
     let store = RaftStore::open(Options { node_id: member, ..options }).await?;
     let command = Command::RestoreLedger { token, source };
     let outcome = store.submit(system_envelope(command, &entropy)).await;
+    let vouched = match recovery.filter(|_| outcome.is_ok()) {
+        Some(recovery) => vouch_for_new_key(&store, &ledger, recovery, &entropy).await,
+        None => Ok(()),
+    };
     store.shutdown().await;
+    vouched?;
     match outcome? {
         Outcome::LedgerMemberAdmitted(admitted) if admitted.id == member => Ok((member, token)),
         other => Err(ServerError::internal(format!("unexpected response to a restore: {other:?}"))),
     }
+}
+
+/// Creates the signing key of the restored member, and signs its key set with the recovery key.
+async fn vouch_for_new_key(
+    store: &RaftStoreHandle,
+    dir: &Path,
+    recovery: &RecoveryKey,
+    entropy: &Arc<dyn Entropy>,
+) -> Result<(), ServerError> {
+    let public = recovery.public().signing;
+    let state = store.with_snapshot(|kv| LogState::read(&kv))?;
+    if state.keys.as_ref().and_then(|it| it.recovery.as_ref()).is_some_and(|it| *it != public) {
+        let message = "--recovery-share: the ledger has another recovery key";
+        return Err(ServerError::new(ErrorKind::Invalid, message));
+    }
+    let signer = Signer::open(dir, SOLE_MEMBER_NAME, Some(public), entropy.array());
+    let mut signer = signer.map_err(ServerError::file("create the signing key in", dir))?;
+    let voters = [SOLE_MEMBER_NAME.to_owned()];
+    let text = signer.next_key_set(&state, &voters).expect("the origin is new").to_string();
+    let own = store.with_snapshot(|kv| signer.sign(&kv, &voters, &text))?;
+    let own = own.map_err(ServerError::internal)?;
+    let note = format!("{text}\n{own}{}", recovery.signing_key().sign(KEY_NAME, &text));
+    store.submit(system_envelope(Command::Publish(Publication::KeySet(note)), entropy)).await?;
+    Ok(())
 }
 
 fn load_key(path: Option<&Path>) -> Result<BackupKey, ServerError> {

@@ -4,7 +4,7 @@ use custos_core::ErrorKind;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpSocket};
 
-use crate::ServerError;
+use crate::{ServerError, config::ServerConfig};
 
 /// The ports of a process accept 3,328 connections. The rest is for its files and its own calls.
 const OPEN_FILES_MIN: u64 = 8192;
@@ -32,25 +32,28 @@ pub(crate) struct Sockets {
     pub(crate) metrics: Option<TcpListener>,
     pub(crate) raft: Option<TcpListener>,
     pub(crate) console: Option<TcpListener>,
+    pub(crate) log: Option<TcpListener>,
 }
 
 impl Sockets {
     /// Binds the addresses. Port 0 takes a free port.
-    pub(crate) async fn bind(
-        api: SocketAddr,
-        metrics: Option<SocketAddr>,
-        raft: Option<SocketAddr>,
-        console: Option<SocketAddr>,
-    ) -> Result<Self, ServerError> {
-        let requested = api;
+    pub(crate) async fn bind(config: &ServerConfig) -> Result<Self, ServerError> {
+        let requested = config.listen;
         let api = reserve(requested).map_err(|error| cannot_listen(requested, &error))?;
         let address = api.local_addr().map_err(ServerError::internal)?;
         let optional = async |address: Option<SocketAddr>| match address {
             Some(address) => bind(address).await.map(Some),
             None => Ok(None),
         };
-        let (metrics, raft) = (optional(metrics).await?, optional(raft).await?);
-        Ok(Self { api, address, metrics, raft, console: optional(console).await? })
+        Ok(Self {
+            api,
+            address,
+            metrics: optional(config.metrics_listen).await?,
+            raft: optional(config.ledger.as_ref().and_then(|it| Some(it.raft.as_ref()?.listen)))
+                .await?,
+            console: optional(config.console().map(|it| it.listen)).await?,
+            log: optional(config.gateway.as_ref().and_then(|it| it.log_listen)).await?,
+        })
     }
 }
 

@@ -2,11 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
+use custos_codec::recovery::RecoveryPublicKey;
 use custos_gateway::{
     CertificateAuthority, Gateway, GatewayDeps, GatewayMetrics, GatewayOptions, LedgerAdmin,
 };
 use custos_ledger_node::{
-    Admission, Bootstrap, IndexedLedger, LedgerHandler, RaftAdmin, RaftHandler, RaftPhase,
+    Admission, Bootstrap, Checkpoints, IndexedLedger, LedgerHandler, RaftAdmin, RaftHandler,
+    RaftPhase, SOLE_MEMBER_NAME, Signer,
 };
 use custos_ports::{Clock, Cluster, Entropy, Ledger};
 use custos_raftstore::{Beginning, Options, RaftStore};
@@ -22,7 +24,7 @@ use crate::{
     first_placement_group, gateway_key,
     grpc::Services,
     joining,
-    keys::{Kek, KekId, LocalKeyRing, backup_key},
+    keys::{Kek, KekId, LocalKeyRing, backup_key, recovery_key},
     ledger_start,
     local_disks::LocalDisks,
     local_raft_admin::LocalRaftAdmin,
@@ -33,7 +35,7 @@ use crate::{
     roles::Roles,
     server::{Server, StartCondition},
     sockets::Sockets,
-    storage_start,
+    storage_start, tiles,
     tls::Certificates,
     waiting::wait_for,
 };
@@ -62,6 +64,8 @@ pub(crate) async fn build(
     let console = config.console().zip(deps.sockets.console.take());
     let console = console.map(|(it, listener)| ConsoleServer::new(it, &config.tls, listener));
     let console = console.transpose()?;
+    let recovery_key = recovery_key::public(config.recovery_key_file.as_deref())?;
+    let log_listener = deps.sockets.log.take();
     let mut roles = Roles::default();
     roles.tasks.spawn(tls.clone().follow_renewals());
     let console_url = console.as_ref().map(|it| it.url().to_owned());
@@ -71,11 +75,15 @@ pub(crate) async fn build(
         channels: tls.channels(),
         tls: tls.clone(),
         console_url,
+        recovery_key,
     };
     match wiring.open(identity, raft_listener, services, &mut roles).await {
         Ok((Services { router, health }, started)) => {
             if let Some((console, gateway)) = console.zip(roles.gateway.clone()) {
                 roles.tasks.spawn(console.serve(gateway));
+            }
+            if let Some((listener, gateway)) = log_listener.zip(roles.gateway.clone()) {
+                roles.tasks.spawn(tiles::serve(listener, gateway));
             }
             let ServerDeps { sockets, data_dir, page, .. } = deps;
             let shutdown_delay = Duration::from_secs(config.shutdown_delay_seconds.into());
@@ -104,6 +112,7 @@ struct Wiring<'a> {
     channels: Channels,
     tls: Arc<Certificates>,
     console_url: Option<String>,
+    recovery_key: Option<RecoveryPublicKey>,
 }
 
 /// The ledger and the administration of its Raft group, in this process or in others.
@@ -257,8 +266,19 @@ impl Wiring<'_> {
         }));
         let local = RaftAdmin::new(ledger.clone(), key);
         let admin = Arc::new(LocalRaftAdmin(local.clone()));
+        let group = member.as_ref().map(raft_start::Member::group);
+        let name = group.as_ref().map_or(SOLE_MEMBER_NAME, |(name, _)| name);
+        let recovery = self.recovery_key.as_ref().map(|it| it.signing.clone());
+        let signer = Signer::open(&dir, name, recovery, entropy.array());
+        let signer = signer.map_err(ServerError::file("open the signing key in", &dir))?;
+        let checkpoints = Checkpoints::new(ledger, signer, group, entropy.clone());
+        service.sign_with(checkpoints.clone());
+        roles.tasks.spawn(checkpoints.clone().maintain_keys());
+        if let Some(outsiders) = &config.checkpoints {
+            roles.tasks.spawn(outsiders.endorser().run(checkpoints.clone()));
+        }
         let ledger =
-            IndexedLedger::start(ledger, data_dir.join(SEARCH_DIR), &mut roles.tasks).await;
+            IndexedLedger::start(checkpoints, data_dir.join(SEARCH_DIR), &mut roles.tasks).await;
         roles.search = Some(ledger.clone());
         Ok((LedgerAccess { ledger: Arc::new(ledger), admin, local: Some(local) }, manifest))
     }
@@ -354,9 +374,9 @@ impl Wiring<'_> {
             metrics: metrics.clone(),
         };
         let (profile, chunk_size) = (config.profile, config.chunk_size);
-        let console_url = self.console_url.clone();
+        let (console_url, recovery_key) = (self.console_url.clone(), self.recovery_key.clone());
         Gateway::new(
-            GatewayOptions { profile, chunk_size, console_url, ..Default::default() },
+            GatewayOptions { profile, chunk_size, console_url, recovery_key, ..Default::default() },
             deps,
         )
     }

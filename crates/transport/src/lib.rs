@@ -4,7 +4,7 @@
 //! are plain gRPC. Must not know what a message means, or who may send it.
 //!
 //! Start with [`Direct`], which gives a handler or caller the HTTP body of a call, then
-//! [`MessageReader`] and [`Encoded`].
+//! [`MessageReader`] and [`Encoded`]. [`WebClient`] makes the few calls that are plain HTTP.
 
 #![allow(missing_docs, reason = "fields and variants whose names are sufficient have no comment")]
 
@@ -17,6 +17,7 @@ mod reader;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod web;
 mod writer;
 
 pub use config::{Connector, Credentials, TlsError};
@@ -26,6 +27,7 @@ pub use payload::WithPayload;
 pub use pieces::{Pieces, PiecesBuilder};
 pub use reader::MessageReader;
 pub use tls::TlsStream;
+pub use web::{WebClient, WebError, WebResponse};
 pub use writer::Encoded;
 
 /// A gRPC message starts with one byte of flags and four bytes of length.

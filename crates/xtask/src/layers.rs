@@ -9,7 +9,7 @@ use toml::{Table, Value};
 
 /// Packages of each layer, lowest first, as in `ARCHITECTURE.md`.
 const LAYERS: &[&[&str]] = &[
-    &["custos-core", "custos-fsutil", "custos-rocksdb"],
+    &["custos-core", "custos-fsutil", "custos-rocksdb", "custos-verify"],
     &["custos-codec", "custos-media", "custos-wire"],
     &["custos-ledger"],
     &["custos-ports", "custos-transport"],

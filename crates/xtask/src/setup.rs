@@ -56,6 +56,9 @@ const NEEDS: [Need; 5] = [
 const DEPLOYMENT_PACKAGES: &str = "busybox-static containerd containernetworking-plugins curl dbus \
     e2fsprogs jq nftables podman procps prometheus runc systemd";
 
+/// Implementations of other makes that check time-stamps, notes and Merkle proofs.
+const PROOF_PACKAGES: &str = "golang-go golang-golang-x-mod-dev openssl";
+
 const BROWSER_PACKAGES: &str = "chromium curl ffmpeg fonts-noto-cjk";
 /// For the long form of the test of formats.
 const PLAYER_PACKAGES: &str = "firefox-esr vlc-bin vlc-plugin-base";
@@ -163,12 +166,24 @@ pub(crate) fn for_deployment_tests() -> Result<bool> {
 /// The installation fails.
 pub(crate) fn for_browser_tests(is_long: bool) -> Result<bool> {
     let packages = format!("{BROWSER_PACKAGES} {}", if is_long { PLAYER_PACKAGES } else { "" });
-    if are_installed(&packages) {
+    for_tests_of("the console", &packages)
+}
+
+/// Installs the packages of the tests of proofs. Returns whether all are installed.
+///
+/// # Errors
+/// The installation fails.
+pub(crate) fn for_proof_tests() -> Result<bool> {
+    for_tests_of("proofs", PROOF_PACKAGES)
+}
+
+fn for_tests_of(subject: &str, packages: &str) -> Result<bool> {
+    if are_installed(packages) {
         return Ok(true);
     }
     let installer = Installer::detect();
     if installer.apt_get().is_none() {
-        console::say(&format!("the tests of the console need these packages: {packages}"));
+        console::say(&format!("the tests of {subject} need these packages: {packages}"));
         return Ok(false);
     }
     install_packages(installer, packages.split_whitespace())?;

@@ -12,7 +12,8 @@ use crate::{console, process, setup};
 const BUF: &str = "@bufbuild/buf@1.76.0";
 const BROWSER_DRIVERS: [&str; 3] =
     ["playwright-core@1.66.1", "puppeteer-core@24.43.1", "axe-core@4.14.1"];
-const PYTHON_PACKAGES: [&str; 8] = [
+const PYTHON_PACKAGES: [&str; 9] = [
+    "bagit",
     "grpcio",
     "grpcio-tools",
     "grpcio-status",

@@ -105,6 +105,8 @@ pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Res
         "media",
         "--test",
         "console",
+        "--test",
+        "proofs",
     ]);
     tools::browser(workspace, true)?;
     with_environment(&mut tests, workspace, &footage::ready(workspace)?)?;
@@ -148,6 +150,9 @@ fn with_environment<'a>(
     // The test of `docs/api.md` is skipped without these tools.
     if let (Some(python), Some(buf)) = (tools::python(workspace)?, tools::buf(workspace)?) {
         command.env("CUSTOS_PYTHON_DIR", python).env("CUSTOS_BUF_DIR", buf);
+    }
+    if crate::setup::for_proof_tests()? {
+        command.env("CUSTOS_GO_DIR", "/usr/share/gocode");
     }
     if let Some(browser) = tools::browser(workspace, false)? {
         command.env("CUSTOS_BROWSER_DIR", browser);

@@ -1,15 +1,28 @@
 use clap::{Args, Subcommand};
 use custos_core::{EvidenceId, records::RecordKind};
 
+use super::AuditArgs;
+
 const CHECKPOINT_HELP: &str = "\
 Examples:
   custos log checkpoint
   custos log checkpoint --json
 
-Prints a C2SP checkpoint: origin, size and base64 root hash of the log. Keep one outside
-the store to detect any later change of earlier entries.
+Prints a C2SP checkpoint: origin, size and base64 root hash of the log, and the signatures
+of a quorum of the ledger's members. Keep one outside the store to detect any later change
+of earlier entries.
 
-JSON: origin, size, root (hexadecimal), root_base64.";
+JSON: origin, size, root (hexadecimal), root_base64, signed_note.";
+
+const KEYS_HELP: &str = "\
+Examples:
+  custos log keys > custos.keys
+
+Give this key file to everybody who verifies receipts or packages, by another way than the
+packages, and publish its SHA-256. It stays valid when members change. Keep earlier key
+files: packages from before a change of several members need them (--number).
+
+JSON: origin, number, keys, quorum, sha256, text.";
 
 const SHOW_HELP: &str = "\
 Examples:
@@ -35,9 +48,18 @@ checkpoint (origin, size, root, root_base64).";
 /// The commands of `custos log`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum LogCommand {
-    /// Show size and root hash of the log
+    /// Show the signed size and root hash of the log
     #[command(after_help = CHECKPOINT_HELP)]
     Checkpoint,
+    /// Print the key file with which others verify receipts and packages
+    #[command(after_help = KEYS_HELP)]
+    Keys {
+        /// Number of an earlier key set [default: the current one]
+        #[arg(long, value_name = "N")]
+        number: Option<u64>,
+    },
+    /// Verify the whole log from its public address, and count the evidence that must exist
+    Audit(AuditArgs),
     /// List entries
     Show(LogShowArgs),
     /// Prove that an entry is in the log

@@ -15,6 +15,7 @@ mod link;
 mod log;
 mod ls;
 mod node;
+mod proof;
 mod put;
 mod records;
 mod repair;
@@ -42,6 +43,10 @@ pub(crate) use link::{LOGIN_HELP, LinkCommand, LinkCreateArgs};
 pub(crate) use log::{LogCommand, LogProveArgs, LogShowArgs};
 pub(crate) use ls::LsArgs;
 pub(crate) use node::NodeCommand;
+pub(crate) use proof::{
+    AuditArgs, ExportArgs, KeysArgs, ReceiptCommand, RecoveryCommand, VerifyArgs, WitnessArgs,
+    WitnessCommand,
+};
 pub(crate) use put::PutArgs;
 #[cfg(test)]
 pub(crate) use put::{CorrectionArgs, DescriptorArgs};
@@ -129,6 +134,13 @@ pub(crate) enum Command {
     Put(Box<PutArgs>),
     /// Download and verify evidence, or a range of it
     Get(GetArgs),
+    /// Write a package that proves evidence and its history without a server
+    Export(ExportArgs),
+    /// Verify a package, without a server
+    Verify(VerifyArgs),
+    /// Fetch and verify signed receipts
+    #[command(subcommand)]
+    Receipt(ReceiptCommand),
     /// List evidence in order of upload
     Ls(LsArgs),
     /// Search evidence by words, time, officer, place and more
@@ -154,6 +166,9 @@ pub(crate) enum Command {
     /// Read and prove the custody log
     #[command(subcommand)]
     Log(LogCommand),
+    /// Cosign the custody log as an outsider
+    #[command(subcommand)]
+    Witness(WitnessCommand),
     #[command(flatten)]
     Records(RecordsCommands),
     /// Show figures by unit, officer, recorder and period; list and export what they count
@@ -165,6 +180,9 @@ pub(crate) enum Command {
     /// Show the cluster, create placement groups, back up the ledger
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Create the offline recovery key, and recover evidence after a restore
+    #[command(subcommand)]
+    Recovery(RecoveryCommand),
     /// Show and manage the ledger nodes
     #[command(subcommand)]
     Ledger(LedgerCommand),

@@ -31,7 +31,8 @@ others electronic.
 --descriptor takes a JSON object with any of: kind, captured_at, captured_until,
 recorder, officers (a list), case, stage, location, note, file_name, media_type,
 recording, sequence, notice_at_ms, device_ahead_ms, station_at, classification,
-source, document, signed_by, landmark, recipient, consent, screenshot, routine.
+source, document, signed_by, landmark, recipient, consent, screenshot, routine,
+recorder_signature.
 Options on the command line take precedence.
 
 Evidence without required descriptor fields is accepted; the result lists them. Evidence
@@ -39,7 +40,8 @@ that belongs to no case is marked `unassigned`. If several files fail, the exit 
 that of the most severe error: 5, 1, 6, 3, 4, 2 in this order.
 
 JSON, one line per file: file, evidence_id, blake3, sha256, size, sealed_at,
-log_index, missing_fields, unassigned, empty, already_sealed, resumed_from, retries.";
+log_index, missing_fields, unassigned, empty, already_sealed, resumed_from, retries,
+and recorder_signature if the file has a signature or its recorder a key.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
@@ -57,6 +59,10 @@ pub(crate) struct PutArgs {
     /// the upload
     #[arg(long)]
     pub(crate) again: bool,
+    /// Write the signed receipt to FILE, or to ID.receipt if FILE is a directory. Wipe a recorder
+    /// only after `custos receipt verify`
+    #[arg(long, value_name = "FILE")]
+    pub(crate) receipt: Option<PathBuf>,
     /// Retry for this long without progress
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = amounts::time_span)]
     pub(crate) retry_for: Duration,
@@ -92,6 +98,9 @@ pub(crate) struct DescriptorArgs {
     /// Kind of routine supervision, for evidence without a case; it goes into a volume (rule R30)
     #[arg(long, value_name = "KIND", conflicts_with = "case", value_parser = named(CaseType::ALL, CaseType::name))]
     pub(crate) routine: Option<CaseType>,
+    /// The recorder's signature over this file, in hexadecimal (rule R6)
+    #[arg(long, value_name = "HEX")]
+    pub(crate) recorder_signature: Option<String>,
     #[command(flatten)]
     #[serde(flatten)]
     pub(crate) correctable: CorrectionArgs,

@@ -79,7 +79,7 @@ async fn make(
     keep: Option<NonZeroUsize>,
 ) -> Result<()> {
     // Each location has the backups of one cluster.
-    let origin = session.client.checkpoint().await?.origin;
+    let origin = session.client.cluster_status().await?.origin;
     session.console.set_consequence("the backup is incomplete; the same command resumes it");
     let mut intake = repository.begin(&origin).await?;
     let mut sent = Sent::default();

@@ -1,16 +1,20 @@
 use std::cell::Cell;
 
-use custos_core::{CustodyAction, CustodyEntry, LogIndex};
+use custos_client::SignedCheckpoint;
+use custos_core::{Checkpoint, CustodyAction, CustodyEntry, EvidenceSummary, LogIndex};
+use custos_verify::key_set;
 use custos_wire::v1::ListEntriesRequest;
 use data_encoding::HEXLOWER;
 use futures::TryStreamExt;
 use serde::Serialize;
+use serde_json::json;
 
 use super::{Session, proof, session::page_size};
 use crate::{
     args::{LogCommand, LogProveArgs, LogShowArgs},
     error::{CliError, Result},
     json::{CheckpointObject, ProofObject},
+    printable,
     table::{OrDash, Row, joined, left, right},
 };
 
@@ -30,13 +34,43 @@ struct EntryObject {
 pub(super) async fn run(session: &Session<'_>, command: LogCommand) -> Result<()> {
     match command {
         LogCommand::Checkpoint => {
-            let checkpoint = session.client.checkpoint().await?;
-            let object = CheckpointObject::from(&checkpoint);
-            session.console.print(&object, proof::checkpoint_body(&checkpoint))
+            let SignedCheckpoint { checkpoint: it, note, .. } =
+                session.client.signed_checkpoint().await?;
+            let checkpoint = Checkpoint { origin: it.origin, size: it.size, root: it.root };
+            let mut object = json!(CheckpointObject::from(&checkpoint));
+            object["signed_note"] = note.as_str().into();
+            session.console.print(&object, note.lines().map(printable::line))
         }
+        LogCommand::Keys { number } => keys(session, number).await,
+        LogCommand::Audit(_) => unreachable!("it needs no session"),
         LogCommand::Show(args) => show(session, args).await,
         LogCommand::Prove(args) => prove(session, &args).await,
     }
+}
+
+/// Prints a key file.
+async fn keys(session: &Session<'_>, number: Option<u64>) -> Result<()> {
+    let SignedCheckpoint { key_sets, keys: current, .. } =
+        session.client.signed_checkpoint().await?;
+    let number = number.unwrap_or(current.number);
+    let found = key_set::parse_list(&key_sets)?.into_iter().find(|(it, _)| it.number == number);
+    let Some((keys, note)) = found else {
+        let reason = format!("is {number}; must be 1 to {}", current.number);
+        return Err(CliError::Argument { argument: "--number", reason });
+    };
+    let (count, quorum, sha256) = (keys.keys.len(), keys.quorum(), HEXLOWER.encode(&keys.hash()));
+    let object = json!({
+        "origin": keys.origin, "number": number, "keys": count, "quorum": quorum,
+        "sha256": sha256, "text": note.text,
+    });
+    session.console.print(&object, note.text.lines().map(printable::line))?;
+    session.note(&format!("{quorum} of {count} keys must sign; SHA-256 of this file: {sha256}"));
+    if count == 1 {
+        session.note(
+            "one machine can forge proofs for this key file; three ledger members prevent that",
+        );
+    }
+    Ok(())
 }
 
 /// Lists entries.
@@ -105,10 +139,10 @@ async fn prove(session: &Session<'_>, args: &LogProveArgs) -> Result<()> {
     let proof = session.client.inclusion_proof(index).await?;
     let mut fields = vec![("entry", proof.index.to_string())];
     if let Some(evidence) = &evidence {
+        let EvidenceSummary { evidence_id, size, blake3, sha256, .. } = *evidence;
         let expected = [
-            ("size", evidence.size.to_string()),
-            ("blake3", evidence.blake3.to_string()),
-            ("sha256", evidence.sha256.to_string()),
+            ("size", size.to_string()),
+            ("content", proof::content_commitment(session, evidence_id, blake3, sha256).await?),
         ];
         proof::check_entry(&proof, evidence.evidence_id, CustodyAction::Sealed, &expected)?;
         fields.push(("seals", evidence.evidence_id.to_string()));

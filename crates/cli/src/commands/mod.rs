@@ -1,5 +1,6 @@
 //! One function for each command.
 
+mod audit;
 mod backup;
 mod cluster;
 mod disk;
@@ -12,21 +13,28 @@ mod link;
 mod log;
 mod ls;
 mod node;
+mod package;
 mod proof;
 mod put;
 mod records;
+mod recovery;
 mod repair;
 mod scrub;
 mod session;
 mod show;
 mod stats;
+mod verify;
 mod watch;
+mod witness;
 
 use clap::CommandFactory;
 
 use self::session::Session;
 use crate::{
-    args::{Cli, ClusterCommand, Command, DamageCommand, PolicyCommand, RecordsCommands},
+    args::{
+        Cli, ClusterCommand, Command, DamageCommand, LogCommand, PolicyCommand, RecordsCommands,
+        WitnessCommand,
+    },
     error::Result,
     output::{Console, OutputFormat},
     table::{left, right},
@@ -45,6 +53,14 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Records(RecordsCommands::Policy(PolicyCommand::Check { file })) => {
             records::check_policy(file, console)
         }
+        // These commands need no server, or not always.
+        Command::Verify(args) => verify::package(args, console).await,
+        Command::Receipt(command) => verify::receipt(command, console, connect).await,
+        Command::Log(LogCommand::Audit(args)) => audit::run(&args, console, connect).await,
+        Command::Witness(WitnessCommand::Run(args)) => witness::run(&args, console).await,
+        Command::Recovery(command) => recovery::run(command, console, connect).await,
+
+        Command::Export(args) => package::export(&connect()?, &args).await,
         Command::Get(args) => get::run(&connect()?, &args).await,
         Command::Ls(args) => ls::run(&connect()?, args).await,
         Command::Find(args) => find::run(&connect()?, *args).await,

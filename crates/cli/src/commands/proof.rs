@@ -1,9 +1,11 @@
 //! Checks and shows inclusion proofs of the custody log.
 
-use custos_core::{Checkpoint, CustodyAction, EvidenceId, InclusionProof};
+use custos_core::{Blake3Hash, Checkpoint, CustodyAction, EvidenceId, InclusionProof, Sha256Hash};
 use custos_ledger::{CustodyLeaf, Subject, merkle};
+use custos_verify::entry::Content;
 use data_encoding::{BASE64, HEXLOWER};
 
+use super::Session;
 use crate::{
     error::{CliError, Result},
     printable,
@@ -32,6 +34,17 @@ pub(super) fn check_entry(
     Ok(())
 }
 
+/// Returns what the seal of evidence must have if its content has these hashes.
+pub(super) async fn content_commitment(
+    session: &Session<'_>,
+    evidence_id: EvidenceId,
+    blake3: Blake3Hash,
+    sha256: Sha256Hash,
+) -> Result<String> {
+    let salt = session.client.receipt(evidence_id, None).await?.1.content.salt;
+    Ok(HEXLOWER.encode(&Content { salt, blake3: blake3.0, sha256: sha256.0 }.commitment()))
+}
+
 fn value(leaf: &CustodyLeaf, field: &str) -> Option<String> {
     let sealed = match &leaf.subject {
         Subject::Sealed(sealed) => Some(sealed),
@@ -44,14 +57,13 @@ fn value(leaf: &CustodyLeaf, field: &str) -> Option<String> {
         "time" => Some(leaf.time.to_string()),
         "record" => leaf.record.clone(),
         "size" => sealed.map(|it| it.size.to_string()),
-        "blake3" => sealed.map(|it| it.blake3.to_string()),
-        "sha256" => sealed.map(|it| it.sha256.to_string()),
+        "content" => sealed.map(|it| HEXLOWER.encode(&it.content_commitment)),
         _ => None,
     }
 }
 
 /// Returns the body of a C2SP checkpoint (c2sp.org/tlog-checkpoint).
-pub(super) fn checkpoint_body(checkpoint: &Checkpoint) -> [String; 3] {
+fn checkpoint_body(checkpoint: &Checkpoint) -> [String; 3] {
     let origin = printable::line(&checkpoint.origin);
     [origin, checkpoint.size.to_string(), BASE64.encode(&checkpoint.root)]
 }
@@ -71,7 +83,7 @@ pub(super) fn lines(mut fields: Fields, proof: &InclusionProof) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use custos_core::{Blake3Hash, ErrorKind, LogIndex, Sha256Hash, Timestamp};
+    use custos_core::{ErrorKind, LogIndex, Timestamp};
     use custos_ledger::SealedSubject;
 
     use super::*;
@@ -81,9 +93,7 @@ mod tests {
         let evidence = EvidenceId::from_bytes([7; 16]);
         let mut sealed = SealedSubject {
             size: 5,
-            blake3: Blake3Hash([1; 32]),
-            sha256: Sha256Hash([2; 32]),
-            descriptor_digest: [3; 32],
+            content_commitment: [3; 32],
             retain_until: Timestamp::from_millis(1_000),
             sampling: None,
         };
@@ -96,7 +106,7 @@ mod tests {
             subject: Subject::Sealed(sealed.clone()),
             private_commitment: [4; 32],
         };
-        let expected = ["time", "record", "size", "blake3", "sha256"]
+        let expected = ["time", "record", "size", "content"]
             .map(|field| (field, value(&leaf, field).expect("has a value")));
         let check = |leaf: Vec<u8>| {
             let checkpoint = Checkpoint { origin: "log".to_owned(), size: 3, root: [0; 32] };
@@ -104,7 +114,7 @@ mod tests {
             check_entry(&proof, evidence, CustodyAction::Sealed, &expected)
         };
         check(leaf.encode()).expect("the expected entry");
-        sealed.sha256 = Sha256Hash([9; 32]);
+        sealed.content_commitment = [9; 32];
         for other in [
             CustodyLeaf { index: LogIndex(1), ..leaf.clone() },
             CustodyLeaf { evidence_id: Some(EvidenceId::from_bytes([8; 16])), ..leaf.clone() },

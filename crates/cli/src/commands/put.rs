@@ -1,11 +1,13 @@
 use std::{
     collections::HashMap,
+    io::Write,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use custos_client::{ClientError, PutEvent, PutOptions, PutReport, random_upload_key};
 use custos_core::{ErrorKind, Receipt, text};
+use custos_verify::Invalid;
 use futures::{StreamExt, stream};
 use serde::Serialize;
 use tokio::time::timeout;
@@ -16,6 +18,7 @@ use crate::{
     descriptor::DescriptorFields,
     error::{CliError, Result, severity},
     output::Console,
+    output_file::{Existing, OutputFile},
     printable,
     progress::Transfer,
     table,
@@ -29,6 +32,8 @@ const METADATA_MAX: Duration = Duration::from_secs(5);
 struct Job {
     path: PathBuf,
     options: PutOptions,
+    /// File or directory for the signed receipt.
+    receipt: Option<PathBuf>,
 }
 
 /// A sealed file. If an interrupt drops it while its metadata is read, it still prints its receipt.
@@ -102,6 +107,14 @@ fn prepare(args: &PutArgs, console: &Console) -> Result<Vec<Job>> {
         let reason = "file_name applies to one file only; put the files one by one".to_owned();
         return Err(CliError::Argument { argument: "--descriptor", reason });
     }
+    if let Some(file) = args.receipt.as_deref().filter(|it| !it.is_dir()) {
+        if args.files.len() > 1 {
+            let reason = "must be an existing directory for several files".to_owned();
+            return Err(CliError::Argument { argument: "--receipt", reason });
+        }
+        // The file can be the receipt of other evidence, or the evidence itself.
+        OutputFile::begin(file, Existing::Keep)?;
+    }
     let job = |path: &PathBuf| -> Result<Job> {
         let (descriptor, warning) = fields.clone().for_file(path)?;
         descriptor.check()?;
@@ -112,7 +125,8 @@ fn prepare(args: &PutArgs, console: &Console) -> Result<Vec<Job>> {
         options.profile = args.profile;
         options.retry_for = args.retry_for;
         options.upload_key = args.again.then(random_upload_key);
-        Ok(Job { path: path.clone(), options })
+        options.sign_receipt = args.receipt.is_some();
+        Ok(Job { path: path.clone(), options, receipt: args.receipt.clone() })
     };
     args.files.iter().map(job).collect()
 }
@@ -146,7 +160,30 @@ async fn put<'a>(session: &Session<'a>, job: &Job) -> Result<SealedFile<'a>> {
     // The evidence is sealed, so a failure to read it is not a failure of the upload.
     let evidence = timeout(METADATA_MAX, session.client.evidence(evidence_id)).await;
     sealed.unassigned = evidence.ok().and_then(Result::ok).and_then(|it| it.unassigned());
+    if let Some(target) = &job.receipt {
+        write_receipt(session, target, &sealed.report).await?;
+    }
     Ok(sealed)
+}
+
+/// Writes the signed receipt durably, after checking that it is for the uploaded bytes.
+async fn write_receipt(session: &Session<'_>, target: &Path, report: &PutReport) -> Result<()> {
+    let Receipt { evidence_id, size, blake3, .. } = report.receipt;
+    let (text, item) = session.client.receipt(evidence_id, report.signed_receipt.clone()).await?;
+    if (item.size, item.content.blake3) != (size, blake3.0) {
+        return Err(Invalid("the signed receipt is for other content".to_owned()).into());
+    }
+    let output = match target.is_dir() {
+        true => {
+            OutputFile::begin(&target.join(format!("{evidence_id}.receipt")), Existing::Replace)?
+        }
+        false => OutputFile::begin(target, Existing::Keep)?,
+    };
+    let mut file = output.writer()?;
+    file.write_all(text.as_bytes())
+        .and_then(|()| file.sync_all())
+        .map_err(|it| output.error(it))?;
+    Ok(output.publish()?)
 }
 
 impl SealedFile<'_> {
@@ -196,7 +233,7 @@ fn show(transfer: &Transfer, event: PutEvent) {
 }
 
 fn object<'a>(file: &'a str, report: &'a PutReport, unassigned: Option<bool>) -> PutObject<'a> {
-    let PutReport { receipt, resumed_from, retries } = report;
+    let PutReport { receipt, resumed_from, retries, .. } = report;
     PutObject {
         file,
         receipt,
@@ -219,6 +256,9 @@ fn lines(file: &str, report: &PutReport, unassigned: Option<bool>) -> Vec<String
     if !receipt.missing_fields.is_empty() {
         fields.push(("  missing", receipt.missing_fields.join(", ")));
     }
+    fields.extend(
+        receipt.recorder_signature.map(|it| ("  signature", super::show::signature_text(it))),
+    );
     if unassigned == Some(true) {
         let note = "belongs to no case; use `custos evidence assign`";
         fields.push(("  unassigned", note.to_owned()));
@@ -269,8 +309,9 @@ mod tests {
             log_index: LogIndex(7),
             missing_fields: vec!["case".to_owned()],
             already_sealed: false,
+            recorder_signature: None,
         };
-        let report = PutReport { receipt, resumed_from: 0, retries: 2 };
+        let report = PutReport { receipt, resumed_from: 0, retries: 2, signed_receipt: None };
         let object = serde_json::to_value(object("clip.mp4", &report, Some(true))).expect("JSON");
         let expected = json!({
             "file": "clip.mp4",

@@ -1,5 +1,5 @@
 use custos_core::{
-    Descriptor, EvidenceId, EvidenceSummary,
+    Descriptor, EvidenceId, EvidenceSummary, SignatureCheck,
     continuity::{Finding, Length},
     media::MediaInfo,
     records::Classification,
@@ -40,6 +40,17 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
     ));
     let object = ShownObject { evidence: evidence.into(), findings: findings.ok() };
     session.console.print(&object, table::fields(&fields))
+}
+
+/// Describes what the ledger found about the signature of the recorder.
+pub(super) fn signature_text(check: SignatureCheck) -> String {
+    let text = match check {
+        SignatureCheck::Valid => "valid",
+        SignatureCheck::Invalid => "INVALID: the registered key has not signed this content",
+        SignatureCheck::Missing => "MISSING, although the recorder has a registered key",
+        SignatureCheck::NoKey => "not checked: the recorder has no registered key",
+    };
+    text.to_owned()
 }
 
 fn finding(Finding { kind, text, previous, .. }: &Finding) -> String {
@@ -118,6 +129,7 @@ fn fields(evidence: &EvidenceSummary) -> Fields {
         ("recipient", descriptor.recipient.clone()),
         ("consent", descriptor.consent.clone()),
         ("screenshot", descriptor.screenshot.map(|it| it.to_string())),
+        ("recorder signature", evidence.recorder_signature.map(signature_text)),
         ("routine", descriptor.routine.map(|it| it.to_string())),
     ];
     fields.extend(rare.into_iter().filter_map(|(name, value)| Some((name, value?))));

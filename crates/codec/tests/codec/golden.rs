@@ -101,6 +101,7 @@ fn manifests_match_the_golden_file() {
 
     let golden = &read("manifest.hex")[0];
     let root = ManifestRoot {
+        recovery_bytes: 0,
         chunks: 3,
         salt: Some(salt),
         digest: Blake3Hash(blake3::hash(golden).into()),

@@ -1,10 +1,12 @@
-//! Cluster administration: status, placement groups, disks, repair, scrub, ledger members and backups.
+//! Cluster administration: status, placement groups, disks, repair, scrub, ledger members, backups
+//! and recovery.
 
 mod backup;
 mod disks;
 mod members;
 mod placement_groups;
 mod plannable;
+mod recovery;
 mod repair;
 mod scrub;
 mod status;
@@ -18,6 +20,7 @@ use custos_wire::WireError;
 use tokio::time::timeout;
 
 pub use self::placement_groups::CreatedPlacementGroups;
+pub(crate) use self::recovery::Location;
 use crate::GatewayError;
 
 /// Deadline of a change on a node. To open a disk, a node may have to scan it.

@@ -49,7 +49,7 @@ impl ChunkSource {
             chunk,
             entry,
             plain_len: match chunk {
-                ChunkIndex::MANIFEST => EvidenceManifest::encoded_len(chunk_size.chunk_count(size)),
+                ChunkIndex::MANIFEST => EvidenceManifest::stored_len(record.manifest_root()),
                 ChunkIndex(index) => chunk_size.chunk_len(index, size),
             },
         }

@@ -17,20 +17,22 @@ use custos_wire::{
         DrainNodeRequest, DrainNodeResponse, GetClockRequest, GetClockResponse,
         GetClusterStatusRequest, GetClusterStatusResponse, GetRepairStatusRequest,
         GetRepairStatusResponse, ListDamagedShardsRequest, ListDamagedShardsResponse,
-        ListLedgerMembersRequest, ListLedgerMembersResponse, ListQuarantinedItemsRequest,
-        ListQuarantinedItemsResponse, ReleaseDiskRequest, ReleaseDiskResponse,
-        RemoveLedgerMemberRequest, RemoveLedgerMemberResponse, RemoveNodeRequest,
-        RemoveNodeResponse, RevokeNodeRequest, RevokeNodeResponse, SetNodeMaintenanceRequest,
-        SetNodeMaintenanceResponse, TransferLeadershipRequest, TransferLeadershipResponse,
-        UpdateRepairSettingsRequest, UpdateRepairSettingsResponse, UpdateScrubSettingsRequest,
-        UpdateScrubSettingsResponse, cluster_service_server::ClusterService,
+        ListLedgerMembersRequest, ListLedgerMembersResponse, ListLostEvidenceRequest,
+        ListLostEvidenceResponse, ListQuarantinedItemsRequest, ListQuarantinedItemsResponse,
+        LostEvidence, RecoverEvidenceRequest, RecoverEvidenceResponse, ReleaseDiskRequest,
+        ReleaseDiskResponse, RemoveLedgerMemberRequest, RemoveLedgerMemberResponse,
+        RemoveNodeRequest, RemoveNodeResponse, RevokeNodeRequest, RevokeNodeResponse,
+        SetNodeMaintenanceRequest, SetNodeMaintenanceResponse, TransferLeadershipRequest,
+        TransferLeadershipResponse, UpdateRepairSettingsRequest, UpdateRepairSettingsResponse,
+        UpdateScrubSettingsRequest, UpdateScrubSettingsResponse,
+        cluster_service_server::ClusterService,
     },
 };
 use futures::{StreamExt, TryStreamExt, stream::BoxStream};
 use tonic::{Request, Response, Status};
 
 use super::{Api, Reply, page_items, page_position, page_token, parse};
-use crate::GatewayError;
+use crate::{GatewayError, operation::Location};
 
 /// Returns the actor if it may change the cluster (rule R23).
 fn operator_of<T>(request: &Request<T>) -> Result<Actor, WireError> {
@@ -255,6 +257,43 @@ impl ClusterService for Api {
         let parts = self.gateway.begin_backup(&actor, request.into_inner().known_files).await?;
         let parts = parts.map_err(|error| GatewayError::from(error).into());
         Ok(Response::new(parts.boxed()))
+    }
+
+    async fn list_lost_evidence(
+        &self,
+        request: Request<ListLostEvidenceRequest>,
+    ) -> Reply<ListLostEvidenceResponse> {
+        operator_of(&request)?;
+        let after = page_position(&"lost", &request.get_ref().page_token)?;
+        let page = self.gateway.lost_evidence(after).await?;
+        let items = page.items.into_iter().map(|(id, location, public_key)| LostEvidence {
+            evidence: id.to_string(),
+            location: location.to_string(),
+            public_key: public_key.to_vec(),
+        });
+        Ok(Response::new(ListLostEvidenceResponse {
+            items: items.collect(),
+            failures: page.failures,
+            next_page_token: page_token(&"lost", page.next),
+        }))
+    }
+
+    async fn recover_evidence(
+        &self,
+        request: Request<RecoverEvidenceRequest>,
+    ) -> Reply<RecoverEvidenceResponse> {
+        let actor = operator_of(&request)?;
+        let RecoverEvidenceRequest { location, shared_secret, signature } = request.into_inner();
+        let invalid = |()| WireError::invalid("location", "is not one of ListLostEvidence");
+        let location: Location = location.parse().map_err(invalid)?;
+        let secret: [u8; 32] = parse("shared_secret", shared_secret)?;
+        let mut item = self.gateway.open_recovery_record(location, &secret).await?;
+        let mut response = RecoverEvidenceResponse { log_index: 0, digest: item.digest().into() };
+        if !signature.is_empty() {
+            item.signature = signature;
+            response.log_index = self.gateway.recover_evidence(&actor, item).await?.0;
+        }
+        Ok(Response::new(response))
     }
 
     async fn get_clock(&self, request: Request<GetClockRequest>) -> Reply<GetClockResponse> {

@@ -2,20 +2,25 @@ use custos_core::{
     ErrorKind, LogIndex,
     records::{HistoryPage, RecordKind},
 };
-use custos_ledger::{GetCheckpoint, ListEntries, ProveConsistency, ProveInclusion};
+use custos_ledger::{
+    ListEntries, ProveConsistency, ProveInclusion,
+    proofs::{GetEndorsements, GetHistory},
+};
 use custos_remote::actor_of;
 use custos_wire::{
     ProtoField, WireError,
     v1::{
         GetCheckpointRequest, GetCheckpointResponse, GetConsistencyProofRequest,
-        GetConsistencyProofResponse, GetInclusionProofRequest, GetInclusionProofResponse,
-        ListEntriesRequest, ListEntriesResponse, ListRevisionsRequest, ListRevisionsResponse,
-        custody_log_service_server::CustodyLogService,
+        GetConsistencyProofResponse, GetEndorsementsRequest, GetEndorsementsResponse,
+        GetHistoryRequest, GetHistoryResponse, GetInclusionProofRequest, GetInclusionProofResponse,
+        GetReceiptRequest, GetReceiptResponse, ListEntriesRequest, ListEntriesResponse,
+        ListRevisionsRequest, ListRevisionsResponse, custody_log_service_server::CustodyLogService,
     },
 };
 use tonic::{Request, Response};
 
 use super::{Api, Reply, exclusive, page_items, page_position, page_token, parse};
+use crate::Signed;
 
 #[tonic::async_trait]
 impl CustodyLogService for Api {
@@ -24,8 +29,37 @@ impl CustodyLogService for Api {
         request: Request<GetCheckpointRequest>,
     ) -> Reply<GetCheckpointResponse> {
         actor_of(&request)?;
-        let checkpoint = self.gateway.read(GetCheckpoint).await?;
-        Ok(Response::new(GetCheckpointResponse { checkpoint: Some(checkpoint.to_proto()) }))
+        let Signed { checkpoint, note, key_sets } =
+            self.gateway.signed_checkpoint(u64::MAX).await?;
+        let checkpoint = Some(checkpoint.to_proto());
+        Ok(Response::new(GetCheckpointResponse { checkpoint, signed_note: note, key_sets }))
+    }
+
+    async fn get_receipt(&self, request: Request<GetReceiptRequest>) -> Reply<GetReceiptResponse> {
+        let reader = actor_of(&request)?;
+        let evidence_id = parse("evidence", request.into_inner().evidence)?;
+        let signed_receipt = self.gateway.signed_receipt(&reader, evidence_id).await?;
+        Ok(Response::new(GetReceiptResponse { signed_receipt }))
+    }
+
+    async fn get_history(&self, request: Request<GetHistoryRequest>) -> Reply<GetHistoryResponse> {
+        let reader = actor_of(&request)?;
+        let GetHistoryRequest { log_index, log_size, page_token: token } = request.into_inner();
+        let query = GetHistory { copy: LogIndex(log_index), size: log_size, from: LogIndex(0) };
+        let from = LogIndex(page_position(&query, &token)?.unwrap_or_default());
+        let lines = self.gateway.read_as(&reader, GetHistory { from, ..query }).await?;
+        let next_page_token = page_token(&query, lines.next);
+        Ok(Response::new(GetHistoryResponse { text: lines.text, next_page_token }))
+    }
+
+    async fn get_endorsements(
+        &self,
+        request: Request<GetEndorsementsRequest>,
+    ) -> Reply<GetEndorsementsResponse> {
+        actor_of(&request)?;
+        let GetEndorsementsRequest { log_index, log_size } = request.into_inner();
+        let query = GetEndorsements { entry: LogIndex(log_index), size: log_size };
+        Ok(Response::new(self.gateway.read(query).await?.to_proto()))
     }
 
     async fn list_entries(
@@ -78,7 +112,8 @@ impl CustodyLogService for Api {
     ) -> Reply<GetInclusionProofResponse> {
         actor_of(&request)?;
         let index = request.into_inner().index;
-        let query = ProveInclusion(LogIndex(index));
+        let Signed { checkpoint, note, .. } = self.gateway.signed_checkpoint(u64::MAX).await?;
+        let query = ProveInclusion { index: LogIndex(index), size: Some(checkpoint.size) };
         let proof = self.gateway.read(query).await?;
         let proof = proof.ok_or_else(|| {
             let message = format!("the custody log has no entry {index}");
@@ -88,7 +123,8 @@ impl CustodyLogService for Api {
             index,
             leaf: proof.leaf,
             path: proof.path.to_proto(),
-            checkpoint: Some(proof.checkpoint.to_proto()),
+            checkpoint: Some(checkpoint.to_proto()),
+            signed_note: note,
         }))
     }
 
@@ -98,7 +134,8 @@ impl CustodyLogService for Api {
     ) -> Reply<GetConsistencyProofResponse> {
         actor_of(&request)?;
         let earlier_size = request.into_inner().earlier_size;
-        let query = ProveConsistency { old: earlier_size };
+        let Signed { checkpoint, note, .. } = self.gateway.signed_checkpoint(u64::MAX).await?;
+        let query = ProveConsistency { old: earlier_size, size: Some(checkpoint.size) };
         let proof = self.gateway.read(query).await?;
         let proof = proof.ok_or_else(|| {
             let message = format!("the custody log has fewer than {earlier_size} entries");
@@ -107,7 +144,8 @@ impl CustodyLogService for Api {
         Ok(Response::new(GetConsistencyProofResponse {
             earlier_size,
             path: proof.path.to_proto(),
-            checkpoint: Some(proof.checkpoint.to_proto()),
+            checkpoint: Some(checkpoint.to_proto()),
+            signed_note: note,
         }))
     }
 }

@@ -1,4 +1,4 @@
-use custos_core::{Actor, Blake3Hash, ErasureProfile, ErrorKind, UploadKey};
+use custos_core::{Actor, Blake3Hash, ErasureProfile, ErrorKind, Receipt, UploadKey};
 use custos_remote::actor_of;
 use custos_transport::{MessageReader, Pieces};
 use custos_wire::{
@@ -85,11 +85,10 @@ impl RunningUpload {
         let Some((RequestMessage::Start(start), _)) = self.next_message().await? else {
             return Err(WireError::invalid("start", "must be the first message").into());
         };
+        let signed_for = start.sign_receipt.then_some(actor);
         let upload = match self.gateway.open_upload(actor, parse_start(start)?).await? {
             Opened::Upload(upload) => upload,
-            Opened::Sealed(receipt) => {
-                return self.respond(ResponseMessage::Receipt(receipt.to_proto())).await;
-            }
+            Opened::Sealed(receipt) => return self.send_receipt(&receipt, signed_for).await,
         };
         let started = v1::UploadStarted {
             evidence: upload.evidence_id().to_string(),
@@ -97,10 +96,27 @@ impl RunningUpload {
             chunk_size: upload.chunk_size().to_proto(),
         };
         self.respond(ResponseMessage::Started(started)).await?;
-        self.receive(upload).await
+        let receipt = self.receive(upload).await?;
+        self.send_receipt(&receipt, signed_for).await
     }
 
-    async fn receive(&mut self, mut upload: Box<Upload>) -> Result<(), GatewayError> {
+    async fn send_receipt(
+        &self,
+        receipt: &Receipt,
+        signed_for: Option<&Actor>,
+    ) -> Result<(), GatewayError> {
+        let mut message: v1::UploadReceipt = receipt.to_proto();
+        if let Some(actor) = signed_for {
+            // The client must learn that the evidence is sealed, also without the signatures.
+            match self.gateway.signed_receipt(actor, receipt.evidence_id).await {
+                Ok(signed) => message.signed_receipt = signed,
+                Err(error) => warn!(%error, "the receipt is not signed"),
+            }
+        }
+        self.respond(ResponseMessage::Receipt(message)).await
+    }
+
+    async fn receive(&mut self, mut upload: Box<Upload>) -> Result<Receipt, GatewayError> {
         loop {
             match self.next_event(&mut upload).await? {
                 Event::Message(Some((RequestMessage::Chunk(chunk), data))) => {
@@ -111,8 +127,7 @@ impl RunningUpload {
                         let len = finish.blake3.len();
                         WireError::invalid("blake3", format!("is {len} bytes; must be 32"))
                     })?;
-                    let receipt = upload.finish(finish.size, blake3).await?;
-                    return self.respond(ResponseMessage::Receipt(receipt.to_proto())).await;
+                    return upload.finish(finish.size, blake3).await;
                 }
                 Event::Message(Some((RequestMessage::Start(_), _))) => {
                     return Err(WireError::invalid("start", "must be sent only once").into());
@@ -184,7 +199,7 @@ impl RunningUpload {
 }
 
 fn parse_start(start: v1::UploadStart) -> Result<OpenUpload, WireError> {
-    let v1::UploadStart { upload_key, descriptor, erasure_profile } = start;
+    let v1::UploadStart { upload_key, descriptor, erasure_profile, sign_receipt: _ } = start;
     let upload_key = UploadKey::from_slice(&upload_key).ok_or_else(|| {
         let len = upload_key.len();
         WireError::invalid("upload_key", format!("is {len} bytes; must be 32"))

@@ -160,6 +160,14 @@ impl StoreAccess {
         self.call_read("list", self.store.list(placement_group, evidence_id, after, limit)).await
     }
 
+    pub(crate) async fn list_all(
+        &self,
+        after: Option<ShardKey>,
+        limit: usize,
+    ) -> Result<ShardPage, ShardError> {
+        self.call_read("list", self.store.list_all(None, after, limit)).await
+    }
+
     pub(crate) async fn list_chunk(
         &self,
         placement_group: PlacementGroupId,

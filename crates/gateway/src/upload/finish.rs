@@ -4,7 +4,7 @@ use custos_core::{
     Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, Receipt, Salt, SealedParts, ShardSlot,
     UploadSession,
 };
-use custos_ledger::{Command, GetEvidence};
+use custos_ledger::{Command, GetEvidence, RecoverEvidence};
 use custos_wire::WireError;
 use tracing::{info, warn};
 
@@ -34,20 +34,25 @@ impl Upload {
         if blake3 != received {
             return self.reject_content("blake3", blake3.to_string(), received.to_string()).await;
         }
-        let head = match self.manifest.as_slice() {
-            [] => None,
-            [(only, _)] => Some(*only),
-            _ => Some(self.write_manifest().await?),
-        };
-        let parts = SealedParts {
+        let mut parts = SealedParts {
             size,
             blake3,
             sha256: std::mem::take(&mut self.sha256).finalize(),
-            head_salt: head.map(|head| head.salt),
-            manifest_root: head.map_or(Blake3Hash([0; 32]), |head| head.digest),
+            head_salt: None,
+            manifest_root: Blake3Hash([0; 32]),
             missing_shards: self.missing_shards,
             media: self.read_media().await?.map(Box::new),
+            recovery_bytes: 0,
         };
+        let head = match self.manifest.as_slice() {
+            [] => None,
+            [(only, _)] if self.gateway.inner.options.recovery_key.is_none() => Some(*only),
+            _ => Some(self.write_manifest(&mut parts).await?),
+        };
+        if let Some(ManifestEntry { salt, digest }) = head {
+            (parts.head_salt, parts.manifest_root) = (Some(salt), digest);
+        }
+        parts.missing_shards = self.missing_shards;
         self.seal(parts).await
     }
 
@@ -64,11 +69,27 @@ impl Upload {
         }
     }
 
-    /// Writes a copy of the manifest to each slot.
-    async fn write_manifest(&mut self) -> Result<ManifestEntry, GatewayError> {
+    /// Writes a copy of the manifest to each slot, and notes the length of its recovery record.
+    async fn write_manifest(
+        &mut self,
+        parts: &mut SealedParts,
+    ) -> Result<ManifestEntry, GatewayError> {
         let UploadSession { evidence_id, profile, .. } = self.session;
         let salt = Salt(self.gateway.inner.deps.entropy.array());
-        let bytes = EvidenceManifest::encode(&self.key, evidence_id, salt, &self.manifest);
+        let mut bytes = EvidenceManifest::encode(&self.key, evidence_id, salt, &self.manifest);
+        if let Some(recovery_key) = &self.gateway.inner.options.recovery_key {
+            let item = RecoverEvidence {
+                upload_key: self.upload_key,
+                session: self.session.clone(),
+                wrapped_key: self.wrapped_key.clone(),
+                parts: SealedParts { head_salt: Some(salt), ..parts.clone() },
+                signature: Vec::new(),
+            };
+            let random = self.gateway.inner.deps.entropy.array();
+            let record = recovery_key.encrypt(&bytes, item.encode(), random);
+            parts.recovery_bytes = u32::try_from(record.len()).expect("a descriptor is limited");
+            bytes.extend(record);
+        }
         let entry = ManifestEntry::of_manifest(salt, &bytes);
         let reservation = self.gateway.ingest_buffers.reserve(bytes.len()).await?;
         let payload = with_guard(bytes, reservation);

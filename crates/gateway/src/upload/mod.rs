@@ -54,6 +54,8 @@ pub enum Opened {
 pub struct Upload {
     gateway: Gateway,
     session: UploadSession,
+    upload_key: UploadKey,
+    wrapped_key: Vec<u8>,
     key: DataKey,
     /// All complete chunks in order, including those that are being written.
     manifest: Vec<(ManifestEntry, ChainingValue)>,
@@ -119,6 +121,8 @@ impl Gateway {
         let mut upload = Upload {
             gateway: self.clone(),
             session,
+            upload_key: open.upload_key,
+            wrapped_key,
             key,
             manifest: Vec::new(),
             sha256: EvidenceSha256::new(),

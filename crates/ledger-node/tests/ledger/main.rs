@@ -4,5 +4,6 @@ mod bootstrap;
 mod group;
 mod members;
 mod remote_ledger;
+mod signer;
 mod world;
 mod wrong_callers;

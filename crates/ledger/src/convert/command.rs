@@ -6,6 +6,7 @@ use custos_wire::{FieldError, ProtoField, proto_message};
 use super::{evidence::Layout, field, required, version};
 use crate::{
     Command, DecodeError, Envelope, ViewRequest,
+    proofs::Publication,
     proto::{self, envelope::Command as Stored},
 };
 
@@ -149,6 +150,16 @@ impl ProtoField<Stored> for Command {
                 feed: feed.to_proto(),
                 from: from.to_proto(),
             }),
+            Self::Publish(Publication::KeySet(note)) => {
+                Stored::PublishKeySet(proto::PublishKeySet { note: note.clone() })
+            }
+            Self::Publish(Publication::Checkpoint(note)) => {
+                Stored::PublishCheckpoint(proto::PublishCheckpoint { note: note.clone() })
+            }
+            Self::Publish(Publication::Endorsement(it)) => {
+                Stored::PublishEndorsement(it.to_proto())
+            }
+            Self::RecoverEvidence(it) => Stored::RecoverEvidence(it.to_proto()),
             Self::AdvanceClock => Stored::AdvanceClock(proto::AdvanceClock {}),
             Self::RecordBackup => Stored::RecordBackup(proto::RecordBackup {}),
             Self::RestoreLedger { token, source } => Stored::RestoreLedger(proto::RestoreLedger {
@@ -254,6 +265,12 @@ impl ProtoField<Stored> for Command {
             }
             Stored::Repair(it) => Self::Repair(required("command", it.command)?),
             Stored::Token(it) => Self::Token(required("command", it.command)?),
+            Stored::PublishKeySet(it) => Self::Publish(Publication::KeySet(it.note)),
+            Stored::PublishCheckpoint(it) => Self::Publish(Publication::Checkpoint(it.note)),
+            Stored::PublishEndorsement(it) => {
+                Self::Publish(Publication::Endorsement(field("publish_endorsement", it)?))
+            }
+            Stored::RecoverEvidence(it) => Self::RecoverEvidence(field("recover_evidence", it)?),
             Stored::AdvanceClock(proto::AdvanceClock {}) => Self::AdvanceClock,
             Stored::RecordBackup(proto::RecordBackup {}) => Self::RecordBackup,
             Stored::RestoreLedger(it) => {

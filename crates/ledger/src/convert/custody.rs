@@ -25,7 +25,7 @@ stored_enum!(ParameterKey => {
     MissingShards, Range, Disk, Name, Weight, Node, PreviousNode, Endpoint, Zone, Rack, Host,
     FailureDomain, KeyId, Member, RemovedMember, Source, Chunk, Slot, Time, PreviousTime,
     ComplianceTime, Approvals, Caller, PreviousDisk, BytesPerSecond, DelaySeconds, Link, Recipient,
-    Volume, Major, Opinion, Tag, Since, Selector, Missing,
+    Volume, Major, Opinion, Tag, Since, Selector, Missing, RecorderSignature, RecorderKey,
 });
 
 impl ProtoField<proto::Parameter> for (ParameterKey, String) {

@@ -4,17 +4,44 @@ use custos_core::{
     Actor, ChunkSize, ErasureProfile, EvidenceRecord, PlacementGroupId, SealedParts, UploadSession,
 };
 use custos_wire::{FieldError, ProtoField, proto_message};
+use prost::Message;
+use sha2::{Digest, Sha256};
 
 use super::{
     cluster::{profile_of, shard_counts},
-    field, required,
+    decode, field, required,
 };
-use crate::proto;
+use crate::{DecodeError, RecoverEvidence, proto};
 
 proto_message!(Actor => proto::Actor { name, role, fingerprint });
 proto_message!(SealedParts => proto::SealedParts {
-    size, blake3, sha256, head_salt, manifest_root, missing_shards, media,
+    size, blake3, sha256, head_salt, manifest_root, missing_shards, media, recovery_bytes,
 });
+proto_message!(RecoverEvidence => proto::RecoverEvidence {
+    upload_key, wrapped_key, signature,
+} required { session, parts });
+
+impl RecoverEvidence {
+    /// Encodes the plaintext of a recovery record.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        self.to_proto().encode_to_vec()
+    }
+
+    /// Returns the SHA-256 of everything but the signature.
+    #[must_use]
+    pub fn digest(&self) -> [u8; 32] {
+        Sha256::digest(Self { signature: Vec::new(), ..self.clone() }.encode()).into()
+    }
+
+    /// Decodes the result of [`encode`](Self::encode).
+    ///
+    /// # Errors
+    /// The bytes are something else.
+    pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+        decode::<proto::RecoverEvidence, _>("RecoverEvidence", bytes)
+    }
+}
 
 /// How the bytes of an evidence item are split, encoded and placed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,6 +112,7 @@ impl ProtoField<proto::EvidenceRecord> for EvidenceRecord {
             opened_at_ms: self.opened_at.to_proto(),
             sealed_at_ms: self.sealed_at.to_proto(),
             seal_index: self.seal_index.0,
+            recorder_signature: self.recorder_signature.to_proto(),
             parts: Some(self.parts.to_proto()),
             layout: Some(Layout { profile, chunk_size, placement_group }.to_proto()),
             retain_until_ms: self.retain_until.to_proto(),
@@ -101,6 +129,7 @@ impl ProtoField<proto::EvidenceRecord> for EvidenceRecord {
             sealed_at: field("sealed_at_ms", stored.sealed_at_ms)?,
             seal_index: field("seal_index", stored.seal_index)?,
             parts: required("parts", stored.parts)?,
+            recorder_signature: field("recorder_signature", stored.recorder_signature)?,
             profile,
             chunk_size,
             placement_group,

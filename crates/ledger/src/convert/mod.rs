@@ -28,6 +28,7 @@ mod command;
 mod custody;
 mod evidence;
 mod outcome;
+mod proofs;
 mod query;
 mod records;
 mod repair;

@@ -53,6 +53,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
                 record: record.to_proto(),
             }),
             Self::ClockAdvanced => Sent::ClockAdvanced(Nothing {}),
+            Self::Published => Sent::Published(Nothing {}),
             Self::TokenSaved => Sent::TokenSaved(Nothing {}),
         };
         LedgerOutcome { outcome: Some(outcome) }
@@ -85,6 +86,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
                 record: field("record", it.record)?,
             },
             Sent::ClockAdvanced(Nothing {}) => Self::ClockAdvanced,
+            Sent::Published(Nothing {}) => Self::Published,
             Sent::TokenSaved(Nothing {}) => Self::TokenSaved,
         })
     }

@@ -20,7 +20,7 @@ proto_message!(ClusterInfo => internal::ClusterInfo { origin } required { clock 
 proto_message!(ShardPolicy => internal::ShardPolicy {
     placement_group, manifest, deletion, is_restore_unconfirmed, chunk_bytes, incomplete,
 } renamed { retain_until as retain_until_ms });
-proto_message!(ManifestRoot => internal::ManifestRoot { chunks, salt, digest });
+proto_message!(ManifestRoot => internal::ManifestRoot { chunks, salt, digest, recovery_bytes });
 proto_message!(DeletionAuthorization => internal::DeletionAuthorization { reason, ledger_index });
 proto_message!(EvidencePage => internal::EvidencePage { items, resume_after });
 proto_message!(EntryPage => internal::EntryPage { items, next });
@@ -82,6 +82,9 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::LedgerMembers(it) => {
                 Sent::LedgerMembers(internal::LedgerMembersResponse { members: it.to_proto() })
             }
+            Self::Proof(it) => {
+                Sent::Proof(internal::ProofResponse { response: Some(it.to_proto()) })
+            }
             Self::Token(it) => Sent::Token(it.to_proto()),
             Self::Links(it) => Sent::Links(internal::LinksResponse { links: it.to_proto() }),
             Self::Permissions(it) => Sent::Permissions(internal::PermissionsResponse {
@@ -119,6 +122,7 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             }
             Sent::Damage(it) => Self::Damage(field("damage", it)?),
             Sent::LedgerMembers(it) => Self::LedgerMembers(field("members", it.members)?),
+            Sent::Proof(it) => Self::Proof(required("response", it.response)?),
             Sent::Token(it) => Self::Token(field("token", it)?),
             Sent::Links(it) => Self::Links(field("links", it.links)?),
             Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),

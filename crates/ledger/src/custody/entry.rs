@@ -1,10 +1,13 @@
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceId, Parameters, Timestamp, records::RecordName,
+    Actor, Blake3Hash, CustodyAction, Descriptor, EvidenceId, Parameters, Sha256Hash, Timestamp,
+    records::{RecordKind, RecordName},
 };
+use custos_verify::entry::{Content, private_commitment};
 use custos_wire::{FieldError, ProtoField};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
+use super::record_path;
 use crate::{
     ACTOR_NAME_BYTES_MAX, DecodeError, Envelope,
     convert::{field, parse, required},
@@ -16,7 +19,7 @@ const VALUE_BYTES_MAX: usize = 1024;
 
 /// An entry to append.
 pub(crate) struct NewEntry<'a> {
-    /// The command. Its actor, salt and request ID go into the private part.
+    /// The command. Its actor and salt go into the private part.
     pub(crate) envelope: &'a Envelope,
     /// Cluster time.
     pub(crate) time: Timestamp,
@@ -28,6 +31,8 @@ pub(crate) struct NewEntry<'a> {
     pub(crate) parameters: Parameters,
     /// The descriptor that the entry commits to.
     pub(crate) descriptor: Option<&'a Descriptor>,
+    /// The text of the note that the entry commits to.
+    pub(crate) note: Option<&'a str>,
 }
 
 impl<'a> NewEntry<'a> {
@@ -38,65 +43,69 @@ impl<'a> NewEntry<'a> {
         action: CustodyAction,
         parameters: Parameters,
     ) -> Self {
-        let (evidence_id, record, descriptor) = (None, None, None);
-        Self { envelope, time, action, evidence_id, record, parameters, descriptor }
+        let (evidence_id, record, descriptor, note) = (None, None, None, None);
+        Self { envelope, time, action, evidence_id, record, parameters, descriptor, note }
     }
 }
 
 /// Private part of an entry, as it is stored and committed to.
-pub(super) struct PrivatePart {
-    salt: [u8; 16],
-    body: Vec<u8>,
-    descriptor: Option<Vec<u8>>,
-}
+pub(crate) struct PrivatePart(proto::CustodyPrivate);
 
 impl PrivatePart {
     pub(super) fn of(entry: &NewEntry<'_>) -> Self {
-        let descriptor = entry.descriptor.map(|it| it.to_proto().encode_to_vec());
         let mut actor: proto::Actor = entry.envelope.actor.to_proto();
         actor.name = one_line(&actor.name, ACTOR_NAME_BYTES_MAX);
         let mut parameters: Vec<proto::Parameter> = entry.parameters.0.to_proto();
         for parameter in &mut parameters {
             parameter.value = one_line(&parameter.value, VALUE_BYTES_MAX);
         }
+        // Packages disclose this part, so it must not have the request ID, which can resume a view.
         let body = proto::CustodyPrivateBody {
             actor: Some(actor),
-            request_id: entry.envelope.request_id.to_vec(),
+            record: entry.record.as_ref().filter(|it| it.kind == RecordKind::Case).map(record_path),
             parameters,
-            descriptor: descriptor.clone(),
+            descriptor: entry.descriptor.map(|it| it.to_proto().encode_to_vec()),
+            note_sha256: entry.note.map(|text| Sha256::digest(text).to_vec()),
         };
-        Self { salt: entry.envelope.entry_salt, body: body.encode_to_vec(), descriptor }
+        // Nor the salt of the envelope, from which those of its other entries follow.
+        let salt = Sha256::new().chain_update([9]).chain_update(entry.envelope.entry_salt);
+        let salt = salt.finalize()[..16].to_vec();
+        Self(proto::CustodyPrivate { salt, body: body.encode_to_vec() })
     }
 
-    /// SHA-256(0x02 ‖ salt ‖ body).
-    pub(super) fn commitment(&self) -> [u8; 32] {
-        let hash = Sha256::new().chain_update([2]).chain_update(self.salt);
-        hash.chain_update(&self.body).finalize().into()
-    }
-
-    /// SHA-256(0x03 ‖ SHA-256(0x04 ‖ salt) ‖ descriptor).
-    pub(super) fn descriptor_digest(&self) -> [u8; 32] {
-        let salt = Sha256::new().chain_update([4]).chain_update(self.salt).finalize();
-        let hash = Sha256::new().chain_update([3]).chain_update(salt);
-        hash.chain_update(self.descriptor.as_deref().unwrap_or_default()).finalize().into()
+    pub(super) fn decode(stored: &[u8]) -> Result<Self, DecodeError> {
+        parse("CustodyPrivate", stored).map(Self)
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
-        let stored = proto::CustodyPrivate { salt: self.salt.to_vec(), body: self.body.clone() };
-        stored.encode_to_vec()
+        self.0.encode_to_vec()
     }
-}
 
-/// Returns the name of the actor and the parameters in a stored private part.
-pub(super) fn open_private(stored: &[u8]) -> Result<(String, Parameters), DecodeError> {
-    const M: &str = "CustodyPrivateBody";
-    let private: proto::CustodyPrivate = parse("CustodyPrivate", stored)?;
-    let body: proto::CustodyPrivateBody = parse(M, &private.body)?;
-    let open = || -> Result<_, FieldError> {
-        let actor: Actor = required("actor", body.actor)?;
-        Ok((actor_name(&actor), Parameters(field("parameters", body.parameters)?)))
-    };
-    open().map_err(|error| DecodeError::Field { message: M, error })
+    /// Returns the salt followed by the body.
+    pub(crate) fn disclosed(&self) -> Vec<u8> {
+        [&self.0.salt[..], &self.0.body].concat()
+    }
+
+    pub(super) fn commitment(&self) -> [u8; 32] {
+        private_commitment(&self.disclosed())
+    }
+
+    /// Returns the hashes of the content that this entry seals. Their salt reveals nothing else.
+    pub(crate) fn content(&self, blake3: Blake3Hash, sha256: Sha256Hash) -> Content {
+        let salt = Sha256::new().chain_update([4]).chain_update(&self.0.salt).finalize().into();
+        Content { salt, blake3: blake3.0, sha256: sha256.0 }
+    }
+
+    /// Returns the name of the actor, the parameters, and the path of the case.
+    pub(super) fn open(&self) -> Result<(String, Parameters, Option<String>), DecodeError> {
+        const M: &str = "CustodyPrivateBody";
+        let body: proto::CustodyPrivateBody = parse(M, &self.0.body)?;
+        let open = || -> Result<_, FieldError> {
+            let actor: Actor = required("actor", body.actor)?;
+            Ok((actor_name(&actor), Parameters(field("parameters", body.parameters)?), body.record))
+        };
+        open().map_err(|error| DecodeError::Field { message: M, error })
+    }
 }
 
 /// How entries and error messages name an actor.

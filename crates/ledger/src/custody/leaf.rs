@@ -1,5 +1,5 @@
 use custos_core::{
-    Blake3Hash, CustodyAction, EvidenceId, LogIndex, Sha256Hash, Timestamp,
+    CustodyAction, EvidenceId, LogIndex, Timestamp,
     records::{RecordsPolicy, SampleDesign},
 };
 use custos_wire::{FieldError, ProtoField, proto_message};
@@ -26,7 +26,7 @@ pub struct CustodyLeaf {
     pub action: CustodyAction,
     /// The evidence item that the entry is about.
     pub evidence_id: Option<EvidenceId>,
-    /// The record that the entry is about, as kind and ID: `case/C-2026-17`. Absent for persons.
+    /// The record that the entry is about, as kind and ID: `hold/H1`. Absent for cases and persons.
     pub record: Option<String>,
     /// Further public content.
     pub subject: Subject,
@@ -52,6 +52,17 @@ pub enum Subject {
     SampleOrdered(SampleDesign),
     /// For [`CustodyAction::SampleDrawn`]: at least one item.
     SampleDrawn(Vec<EvidenceId>),
+    /// For [`CustodyAction::Copied`] and [`CustodyAction::TakenOut`], unless the history is too long.
+    History(HistorySubject),
+}
+
+/// Commits to all earlier entries about evidence (ADR 25).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct HistorySubject {
+    /// Number of entries.
+    pub count: u64,
+    /// Hash of their indexes.
+    pub digest: [u8; 32],
 }
 
 /// Public content of the entry that seals evidence.
@@ -59,14 +70,8 @@ pub enum Subject {
 pub struct SealedSubject {
     /// Plaintext bytes.
     pub size: u64,
-    /// BLAKE3 of the plaintext.
-    pub blake3: Blake3Hash,
-    /// SHA-256 of the plaintext.
-    pub sha256: Sha256Hash,
-    /// SHA-256(0x03 ‖ SHA-256(0x04 ‖ salt) ‖ encoded descriptor). The salt prevents guessing the
-    /// descriptor. It differs from the salt of the private part, so that the descriptor can be
-    /// disclosed alone.
-    pub descriptor_digest: [u8; 32],
+    /// Salted hash of the BLAKE3 and the SHA-256 of the plaintext.
+    pub content_commitment: [u8; 32],
     /// The evidence must not be destroyed before this time.
     pub retain_until: Timestamp,
     /// For video and audio that has a unit.
@@ -94,8 +99,9 @@ impl SamplingUnit {
 }
 
 proto_message!(SamplingUnit => proto::SamplingUnit { org_units, officer, weight });
+proto_message!(HistorySubject => proto::HistorySubject { count, digest });
 proto_message!(SealedSubject => proto::SealedSubject {
-    size, blake3, sha256, descriptor_digest, sampling,
+    size, content_commitment, sampling,
 } renamed { retain_until as retain_until_ms });
 
 impl CustodyLeaf {
@@ -121,6 +127,7 @@ impl CustodyLeaf {
             Subject::Sealed(subject) => stored.sealed = Some(subject.to_proto()),
             Subject::SampleOrdered(design) => stored.sample_design = Some(design.to_proto()),
             Subject::SampleDrawn(ids) => stored.drawn = ids.to_proto(),
+            Subject::History(history) => stored.history = Some(history.to_proto()),
         }
         stored.encode_to_vec()
     }
@@ -160,7 +167,9 @@ fn leaf_of(stored: proto::CustodyLeaf) -> Result<CustodyLeaf, FieldError> {
         (action, None, None, None, None)
             if !matches!(action, A::Genesis | A::Sealed | A::SampleOrdered | A::SampleDrawn) =>
         {
-            Subject::None
+            // The comparison with the canonical encoding rejects a history of another action.
+            let history = stored.history.filter(|_| matches!(action, A::Copied | A::TakenOut));
+            field::<_, Option<_>>("history", history)?.map_or(Subject::None, Subject::History)
         }
         _ => return Err(FieldError::new("does not match the action").in_field("subject")),
     };

@@ -3,15 +3,13 @@ use custos_core::{
     records::{RecordKind, RecordName},
 };
 
-use super::{
-    CustodyLeaf, NewEntry, Subject,
-    entry::{PrivatePart, open_private},
-};
+use super::{CustodyLeaf, NewEntry, Subject, entry::PrivatePart};
 use crate::{
     ConsistencyProof, Kv, KvRead, merkle,
     stored::{
         cluster,
         custody_log::{self, Tree},
+        reach::{self, Scope},
     },
 };
 
@@ -20,27 +18,30 @@ pub(crate) fn enter(kv: &mut impl Kv, entry: &NewEntry<'_>) -> LogIndex {
     append(kv, entry, |_| Subject::None)
 }
 
-/// Appends an entry and returns its position. `subject` is called with the salted digest of the
-/// entry's descriptor.
+/// Appends an entry and returns its position. `subject` is called with its private part.
 pub(crate) fn append(
     kv: &mut impl Kv,
     entry: &NewEntry<'_>,
-    subject: impl FnOnce([u8; 32]) -> Subject,
+    subject: impl FnOnce(&PrivatePart) -> Subject,
 ) -> LogIndex {
     let index = LogIndex(custody_log::size(kv));
     let private = PrivatePart::of(entry);
+    let is_public = |it: &&RecordName| !matches!(it.kind, RecordKind::Person | RecordKind::Case);
     let leaf = CustodyLeaf {
         index,
         time: entry.time,
         action: entry.action,
         evidence_id: entry.evidence_id,
-        record: entry.record.as_ref().filter(|it| it.kind != RecordKind::Person).map(record_path),
-        subject: subject(private.descriptor_digest()),
+        record: entry.record.as_ref().filter(is_public).map(record_path),
+        subject: subject(&private),
         private_commitment: private.commitment(),
     };
     custody_log::push(kv, index, entry.evidence_id, leaf.encode(), private.encode());
     if let Some(record) = &entry.record {
         custody_log::enter_record(kv, &record_path(record), index);
+        if let Subject::SampleDrawn(drawn) = &leaf.subject {
+            drawn.iter().for_each(|id| reach::add(kv, Scope::Evidence(*id), index, record));
+        }
     }
     index
 }
@@ -52,12 +53,24 @@ pub(crate) fn record_path(name: &RecordName) -> String {
 
 /// Returns size and root of the log. The origin is empty before the cluster is initialized.
 pub(crate) fn checkpoint(kv: &impl KvRead) -> Checkpoint {
-    let size = custody_log::size(kv);
-    Checkpoint {
+    checkpoint_at(kv, None).expect("the current size")
+}
+
+/// Returns an earlier checkpoint, or the current one. `None` if the log is shorter.
+fn checkpoint_at(kv: &impl KvRead, size: Option<u64>) -> Option<Checkpoint> {
+    let current = custody_log::size(kv);
+    let size = size.unwrap_or(current);
+    (size <= current).then(|| Checkpoint {
         origin: cluster::origin(kv).unwrap_or_default(),
         size,
         root: merkle::root(&Tree(kv), size),
-    }
+    })
+}
+
+/// Returns the private part of an entry, unless it was deleted.
+pub(crate) fn private_at(kv: &impl KvRead, index: LogIndex) -> Option<PrivatePart> {
+    let stored = custody_log::private(kv, index)?;
+    Some(PrivatePart::decode(&stored).expect("a stored private part decodes"))
 }
 
 /// Returns the public part of an existing entry.
@@ -71,37 +84,46 @@ pub(crate) fn entry_at(kv: &impl KvRead, index: LogIndex) -> Option<CustodyEntry
     let bytes = custody_log::leaf(kv, index)?;
     let leaf = CustodyLeaf::decode(&bytes)
         .unwrap_or_else(|error| panic!("entry {index} of the custody log: {error}"));
-    let private = custody_log::private(kv, index).map(|stored| {
-        open_private(&stored)
+    let private = private_at(kv, index).map(|private| {
+        private
+            .open()
             .unwrap_or_else(|error| panic!("private part {index} of the custody log: {error}"))
     });
-    let (actor, parameters) = private.unzip();
+    let (actor, parameters, case) = match private {
+        Some((actor, parameters, case)) => (Some(actor), parameters, case),
+        None => Default::default(),
+    };
     Some(CustodyEntry {
         index,
         time: leaf.time,
         action: leaf.action,
         evidence_id: leaf.evidence_id,
-        record: leaf.record,
+        record: leaf.record.or(case),
         actor,
-        parameters: parameters.unwrap_or_default(),
+        parameters,
         leaf: bytes,
     })
 }
 
-/// Proves that the current checkpoint includes an entry.
-pub(crate) fn inclusion(kv: &impl KvRead, index: LogIndex) -> Option<InclusionProof> {
+/// Proves that a checkpoint includes an entry.
+pub(crate) fn inclusion(
+    kv: &impl KvRead,
+    index: LogIndex,
+    size: Option<u64>,
+) -> Option<InclusionProof> {
     let leaf = custody_log::leaf(kv, index)?;
-    let checkpoint = checkpoint(kv);
+    let checkpoint = checkpoint_at(kv, size).filter(|it| index.0 < it.size)?;
     let path = merkle::prove_inclusion(&Tree(kv), index.0, checkpoint.size);
     Some(InclusionProof { index, leaf, path, checkpoint })
 }
 
-/// Proves that the log of the first `old` entries is a prefix of the current log.
-pub(crate) fn consistency(kv: &impl KvRead, old: u64) -> Option<ConsistencyProof> {
-    let checkpoint = checkpoint(kv);
-    if old > checkpoint.size {
-        return None;
-    }
+/// Proves that the log of the first `old` entries is a prefix of a later log.
+pub(crate) fn consistency(
+    kv: &impl KvRead,
+    old: u64,
+    size: Option<u64>,
+) -> Option<ConsistencyProof> {
+    let checkpoint = checkpoint_at(kv, size).filter(|it| old <= it.size)?;
     let path = merkle::prove_consistency(&Tree(kv), old, checkpoint.size);
     Some(ConsistencyProof { old, path, checkpoint })
 }

@@ -6,5 +6,7 @@ mod leaf;
 mod log;
 
 pub(crate) use entry::{NewEntry, actor_name};
-pub use leaf::{CustodyLeaf, SamplingUnit, SealedSubject, Subject};
-pub(crate) use log::{append, checkpoint, consistency, enter, entry_at, inclusion, leaf_at};
+pub use leaf::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject};
+pub(crate) use log::{
+    append, checkpoint, consistency, enter, entry_at, inclusion, leaf_at, private_at, record_path,
+};

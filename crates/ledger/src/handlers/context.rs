@@ -117,8 +117,18 @@ impl<'a> CommandContext<'a> {
         record: Record,
         part: u32,
     ) -> Outcome {
-        let (evidence, name) = (evidence_of(&record), name_of(&record));
-        let log_index = self.enter(kv, action, evidence, Some(name), parameters, part);
+        let (evidence_id, name) = (evidence_of(&record), name_of(&record));
+        let (descriptor, note) = match (&record, action) {
+            (Record::Evidence(it), CustodyAction::EvidenceUpdated) => {
+                (it.descriptor.as_ref(), None)
+            }
+            (Record::Note(it), _) => (None, Some(it.text.as_str())),
+            _ => (None, None),
+        };
+        let envelope = self.envelope_of(part);
+        let entry = NewEntry::new(&envelope, self.now, action, parameters);
+        let entry = NewEntry { evidence_id, record: Some(name), descriptor, note, ..entry };
+        let log_index = custody::enter(kv, &entry);
         self.save_entered(kv, record, log_index)
     }
 
@@ -339,8 +349,18 @@ pub(crate) fn metadata_history_of(
     kv: &impl KvRead,
     record: &EvidenceRecord,
 ) -> Vec<EvidenceMetadata> {
+    metadata_history_before(kv, record, LogIndex(u64::MAX))
+}
+
+/// Returns the revisions of the metadata of evidence that were saved before an entry.
+pub(super) fn metadata_history_before(
+    kv: &impl KvRead,
+    record: &EvidenceRecord,
+    end: LogIndex,
+) -> Vec<EvidenceMetadata> {
     let id = record.evidence_id.to_string();
-    let found = revisions::history(kv, RecordKind::Evidence, &id, 0, usize::MAX);
+    let mut found = revisions::history(kv, RecordKind::Evidence, &id, 0, usize::MAX);
+    found.retain(|it| it.log_index < end);
     // Evidence that had neither a unit nor a case when it was sealed has no revision of that time.
     let is_complete = found.first().is_some_and(|first| first.log_index == record.seal_index);
     let initial = (!is_complete).then(|| unassigned(record));

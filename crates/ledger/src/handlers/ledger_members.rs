@@ -10,6 +10,7 @@ use super::{
     context::CommandContext,
     dispositions,
     operation::{check_endpoint, check_name, check_operator, check_reason, enter_change},
+    publish,
     revoke_node::revoke,
 };
 use crate::{
@@ -196,8 +197,10 @@ pub(super) fn restore(
         removed.push(member.id);
         ledger_member::save(kv, &LedgerMember { state: LedgerMemberState::Retired, ..member });
     }
+    let origin = publish::start_new_log(kv, clock.time, token);
     let parameters = Parameters::default()
         .with(ParameterKey::Source, source)
+        .with(ParameterKey::Origin, origin)
         .with(ParameterKey::Member, id)
         .with_all(ParameterKey::RemovedMember, removed);
     enter_change(kv, envelope, clock.time, "restore_ledger", parameters);

@@ -245,6 +245,7 @@ fn check_immutable(sealed: &Descriptor, given: &Descriptor) -> Result<(), Reject
         ("sequence", sealed.sequence == given.sequence),
         ("classification", sealed.classification == given.classification),
         ("routine", sealed.routine == given.routine),
+        ("recorder_signature", sealed.recorder_signature == given.recorder_signature),
     ];
     match fields.into_iter().find(|(_, is_same)| !is_same) {
         None => Ok(()),

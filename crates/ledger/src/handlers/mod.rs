@@ -19,6 +19,7 @@ mod dispatch;
 mod dispositions;
 mod findings;
 mod grants;
+mod history;
 mod holds;
 mod ledger_members;
 mod metadata;
@@ -28,7 +29,10 @@ mod permissions;
 mod placement_groups;
 pub(crate) mod policy;
 mod principal;
+pub(crate) mod proving;
+mod publish;
 pub(crate) mod reading;
+mod recover;
 mod register_node;
 pub(crate) mod registers;
 mod repair;
@@ -230,6 +234,8 @@ fn execute<K: Kv>(
         Command::RetireLedgerMember { id, reason } => {
             ledger_members::retire(kv, envelope, clock, *id, reason)
         }
+        Command::Publish(publication) => publish::publish(kv, envelope, publication),
+        Command::RecoverEvidence(item) => recover::recover(kv, envelope, clock, item),
         Command::RecordBackup => cluster::record_backup(kv, envelope, now),
         Command::RestoreLedger { token, source } => {
             ledger_members::restore(kv, envelope, clock, *token, source)
@@ -283,10 +289,14 @@ fn attempted(command: &Command) -> Option<Attempt> {
         | Command::Repair(_)
         | Command::RecordBackup
         | Command::AdvanceClock
+        | Command::Publish(_)
         | Command::RestoreLedger { .. } => None,
         Command::Seal { evidence_id, .. } => Some(("seal", Some(*evidence_id), None)),
         Command::AbortUpload { evidence_id, .. } => {
             Some(("abort_upload", Some(*evidence_id), None))
+        }
+        Command::RecoverEvidence(it) => {
+            Some(("recover_evidence", Some(it.session.evidence_id), None))
         }
         Command::RecordView(view) => Some(("record_view", Some(view.evidence_id), None)),
         Command::RecordWatch { .. } => Some(("record_watch", None, None)),

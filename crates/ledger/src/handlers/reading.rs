@@ -255,13 +255,14 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Removes actor and parameters from an entry of the custody log, unless the reader is the
+    /// Removes actor, parameters and case from an entry of the custody log, unless the reader is the
     /// actor or may read the subject of the entry. The public part remains, so that the entry can
     /// be verified.
     pub(crate) fn redact(&self, kv: &impl KvRead, entry: &mut CustodyEntry) {
         let is_own = entry.actor.as_ref() == Some(&self.name);
         if !is_own && self.check_subject(kv, entry).is_err() {
             (entry.actor, entry.parameters) = (None, Parameters::default());
+            entry.record.take_if(|path| path.starts_with("case/"));
         }
     }
 

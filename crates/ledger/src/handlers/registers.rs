@@ -138,6 +138,7 @@ pub(super) fn update_recorder(
     let parameters = Parameters::default()
         .with(ParameterKey::OrgUnit, &recorder.org_unit)
         .with_all(ParameterKey::Holder, recorder.issued_to.as_ref())
+        .with_all(ParameterKey::RecorderKey, recorder.signing_key.as_ref())
         .with(ParameterKey::Active, recorder.active);
     let record = Record::Recorder(recorder.clone());
     context.save(kv, CustodyAction::DirectoryChanged, parameters, record)

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use custos_core::{
     Descriptor, EvidenceRecord, Timestamp,
     records::{
-        CaseType, Classification, EvidenceFilter, EvidenceMetadata, Record, RecordKind,
+        CaseType, Classification, EvidenceFilter, EvidenceMetadata, Hold, Record, RecordKind,
         RecordsPolicy, RetentionStatus, Revision,
     },
 };
@@ -106,15 +106,22 @@ pub(crate) fn holds(kv: &impl KvRead, record: &EvidenceRecord) -> Vec<Revision> 
     }
     ids.extend(record_index::all(kv, &SecondaryIndex::HoldsByFilter));
     let applies = |revision: &Revision| match &revision.record {
-        Record::Hold(hold) => {
-            hold.released.is_none()
-                && is_of_agency(kv, hold.org_unit.as_deref(), &history)
-                && matches(kv, &hold.target, record, &history)
-        }
+        Record::Hold(hold) => hold.released.is_none() && covers(kv, hold, record, &history),
         _ => false,
     };
     let found = ids.iter().filter_map(|id| revisions::load(kv, RecordKind::Hold, id));
     found.filter(applies).collect()
+}
+
+/// Returns whether a hold covers evidence, or would if it were not released.
+pub(super) fn covers(
+    kv: &impl KvRead,
+    hold: &Hold,
+    record: &EvidenceRecord,
+    history: &[EvidenceMetadata],
+) -> bool {
+    is_of_agency(kv, hold.org_unit.as_deref(), history)
+        && matches(kv, &hold.target, record, history)
 }
 
 /// Returns whether the evidence belongs to the agency of a hold, or to no unit yet.

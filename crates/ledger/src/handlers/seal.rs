@@ -1,10 +1,13 @@
 use custos_core::{
-    Blake3Hash, CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters,
-    Rejection, RejectionCode, Rule, SealedParts, Sha256Hash, Stage, Timestamp,
+    Blake3Hash, CustodyAction, Descriptor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey,
+    Parameters, Rejection, RejectionCode, Rule, SealedParts, Sha256Hash, SignatureCheck, Stage,
+    Timestamp,
     limits::EVIDENCE_BYTES_MAX,
     records::{Case, CaseState, Record, RecordsPolicy},
     repair::WrittenSlots,
 };
+use custos_verify::note::is_signature;
+use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 
 use super::{
     check_opener,
@@ -16,7 +19,7 @@ use super::{
     retention_status, samples,
 };
 use crate::{
-    Envelope, Kv, Outcome,
+    Envelope, Kv, KvRead, Outcome,
     custody::{self, NewEntry, SamplingUnit, SealedSubject, Subject},
     stored::{
         clock::Clock,
@@ -74,7 +77,9 @@ pub(super) fn seal(
     // Retention starts at this time, so it must not be too early when the clock is confirmed.
     let sealed_at = clock.latest_time();
     let retain_until = retention_status::initial(&policy, &session.descriptor, sealed_at);
+    let (recorder_signature, recorder_key) = check_signature(kv, &session.descriptor, parts);
     let record = EvidenceRecord {
+        recorder_signature,
         evidence_id,
         actor: session.actor,
         descriptor: session.descriptor,
@@ -89,7 +94,7 @@ pub(super) fn seal(
         retain_until: retain_until.max(session.retain_until),
     };
     let sampling = assign(kv, &policy, &record);
-    enter(kv, envelope, clock.time, &record, sampling);
+    enter(kv, envelope, clock.time, &record, sampling, recorder_key);
     listing::add(kv, Listing::All, evidence_id);
     if let Some(case) = &record.descriptor.case {
         listing::add(kv, Listing::Case(case), evidence_id);
@@ -104,7 +109,31 @@ pub(super) fn seal(
     Ok(Outcome::Sealed(record))
 }
 
-fn check_parts(parts: &SealedParts) -> Result<(), Rejection> {
+/// Checks the signature of the recorder, and returns its registered key. A wrong signature does not
+/// prevent the seal: the footage would be lost.
+fn check_signature(
+    kv: &impl KvRead,
+    descriptor: &Descriptor,
+    parts: &SealedParts,
+) -> (Option<SignatureCheck>, Option<String>) {
+    let key = descriptor.recorder.as_deref().and_then(|it| find_recorder(kv, it)?.signing_key);
+    let is_valid = |key: &str, signature: &str| {
+        let [key, signature] =
+            [key, signature].map(|it| HEX.decode(it.as_bytes()).unwrap_or_default());
+        let text = descriptor.signed_by_recorder(parts.sha256);
+        key.try_into().is_ok_and(|key| is_signature(&key, text.as_bytes(), &signature))
+    };
+    let check = match (&key, &descriptor.recorder_signature) {
+        (None, None) => None,
+        (None, Some(_)) => Some(SignatureCheck::NoKey),
+        (Some(_), None) => Some(SignatureCheck::Missing),
+        (Some(key), Some(signature)) if is_valid(key, signature) => Some(SignatureCheck::Valid),
+        (Some(_), Some(_)) => Some(SignatureCheck::Invalid),
+    };
+    (check, key)
+}
+
+pub(super) fn check_parts(parts: &SealedParts) -> Result<(), Rejection> {
     if parts.size > EVIDENCE_BYTES_MAX {
         let reason = format!("is {} bytes; must be at most {EVIDENCE_BYTES_MAX}", parts.size);
         return reject(RejectionCode::OutOfRange, Rule::I10, "size", reason);
@@ -182,24 +211,25 @@ fn enter(
     now: Timestamp,
     record: &EvidenceRecord,
     sampling: Option<SamplingUnit>,
+    recorder_key: Option<String>,
 ) {
     let parts = &record.parts;
     let missing = Some(parts.missing_shards).filter(|count| *count > 0);
     let parameters = Parameters::default()
         .with(ParameterKey::Bytes, parts.size)
         .with(ParameterKey::Until, record.retain_until)
-        .with_all(ParameterKey::MissingShards, missing);
+        .with_all(ParameterKey::MissingShards, missing)
+        .with_all(ParameterKey::RecorderSignature, record.recorder_signature)
+        .with_all(ParameterKey::RecorderKey, recorder_key);
     let entry = NewEntry {
         evidence_id: Some(record.evidence_id),
         descriptor: Some(&record.descriptor),
         ..NewEntry::new(envelope, now, CustodyAction::Sealed, parameters)
     };
-    let index = custody::append(kv, &entry, |descriptor_digest| {
+    let index = custody::append(kv, &entry, |private| {
         Subject::Sealed(SealedSubject {
             size: parts.size,
-            blake3: parts.blake3,
-            sha256: parts.sha256,
-            descriptor_digest,
+            content_commitment: private.content(parts.blake3, parts.sha256).commitment(),
             retain_until: record.retain_until,
             sampling,
         })

@@ -129,7 +129,7 @@ pub(super) fn open(
     Ok(Outcome::UploadOpen { session, wrapped_key })
 }
 
-fn check_wrapped_key(wrapped_key: &[u8]) -> Result<(), Rejection> {
+pub(super) fn check_wrapped_key(wrapped_key: &[u8]) -> Result<(), Rejection> {
     let len = wrapped_key.len();
     if len == 0 {
         let reason = "is empty; evidence is always encrypted";
@@ -172,7 +172,10 @@ fn check_complete(policy: &RecordsPolicy, descriptor: &Descriptor) -> Result<(),
 }
 
 /// Before the first node registers, there is no cluster map to check the placement group against.
-fn check_placement_group(kv: &impl KvRead, requested: &UploadSession) -> Result<(), Rejection> {
+pub(super) fn check_placement_group(
+    kv: &impl KvRead,
+    requested: &UploadSession,
+) -> Result<(), Rejection> {
     if cluster_map::epoch(kv) == Epoch(0) {
         return Ok(());
     }

@@ -15,6 +15,7 @@ use super::{
     checks::{check_line, reject},
     context::{CommandContext, effective_classification, find_grant, find_person, metadata_of},
     grants::is_holder,
+    history,
     metadata::check_not_being_destroyed,
     no_such_evidence,
     permissions::Permission,
@@ -22,9 +23,10 @@ use super::{
     reading::is_own,
 };
 use crate::{
-    Kv, KvRead, Outcome, ViewRequest,
+    Kv, KvRead, Outcome, Subject, ViewRequest,
+    custody::{self, NewEntry},
     stored::{
-        data_key,
+        custody_log, data_key,
         evidence::{self, EvidenceLifecycle},
         record_index::{self, SecondaryIndex},
         revisions,
@@ -80,7 +82,13 @@ impl Access {
             GrantScope::Original => CustodyAction::TakenOut,
         };
         let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
-        Ok(context.enter(kv, action, Some(request.evidence_id), grant, parameters, 0))
+        let entry = NewEntry::new(context.envelope, context.now, action, parameters);
+        let entry = NewEntry { evidence_id: Some(request.evidence_id), record: grant, ..entry };
+        let end = LogIndex(custody_log::size(kv));
+        let history =
+            (request.scope != GrantScope::View).then(|| history::of(kv, &self.record, end));
+        let subject = history.flatten().map(|it| Subject::History(history::commit_to(&it)));
+        Ok(custody::append(kv, &entry, |_| subject.unwrap_or(Subject::None)))
     }
 }
 

@@ -13,8 +13,8 @@ use custos_core::{
 use custos_wire::v1;
 
 use super::{
-    decode_stored, load_message, load_number, prefix, record_index, save_message, save_number,
-    scan_after, scan_from,
+    decode_stored, load_message, load_number, prefix, reach, record_index, save_message,
+    save_number, scan_after, scan_from,
 };
 use crate::{Kv, KvRead};
 
@@ -98,6 +98,9 @@ pub(crate) fn save(
         save_message::<v1::Revision>(kv, &earlier_key(kind, id, before.version), before);
     }
     record_index::replace(kv, before.as_ref().map(|it| &it.record), Some(&record));
+    if before.is_none() {
+        reach::add_record(kv, &record, log_index);
+    }
     if before.is_none() && letter(kind).is_some() {
         save_number(kv, &number_key(kind), load_number(kv, &number_key(kind)) + 1);
     }

@@ -88,6 +88,8 @@ impl<K: KvRead> States<'_, K> {
                 clock::load(later).map(|it| it.time) >= clock::load(own).map(|it| it.time)
             }
             prefix::LOG_SIZE
+            | prefix::LAST_KEY_SET
+            | prefix::LAST_TIME_STAMP
             | prefix::MAP_EPOCH
             | prefix::LEDGER_MEMBER_LAST_ID
             | prefix::RECORD_NUMBER => load_number(later, key) >= load_number(own, key),
@@ -122,13 +124,17 @@ impl<K: KvRead> States<'_, K> {
                         disk.node_id.as_bytes()[..] != key[1..] || disk.state == DiskState::Removed
                     })
             }
-            prefix::REPAIR_STATE | prefix::DISK | prefix::RECORDER_SEEN => other.is_some(),
+            prefix::REPAIR_STATE | prefix::RESTORED_LOG | prefix::DISK | prefix::RECORDER_SEEN => {
+                other.is_some()
+            }
             // Data keys and index entries are checked with their evidence or record. Commands
             // delete the other keys.
             prefix::DATA_KEY
             | prefix::RECORD_INDEX
             | prefix::OPEN_UPLOADS
             | prefix::LIST_BY_CASE
+            | prefix::SIGNED_CHECKPOINT
+            | prefix::COSIGNED_CHECKPOINT
             | prefix::REQUEST
             | prefix::REQUEST_ORDER
             | prefix::INCOMPLETE_ITEM

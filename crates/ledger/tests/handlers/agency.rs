@@ -24,7 +24,7 @@ use crate::world::{
 };
 
 /// First bytes of the keys of the custody log.
-const LOG: [u8; 6] = [0x03, 0x30, 0x31, 0x32, 0x33, 0x34];
+const LOG: [u8; 7] = [0x03, 0x30, 0x31, 0x32, 0x33, 0x34, 0x35];
 pub(crate) const HOUR_MS: i64 = 3_600_000;
 pub(crate) const DAY_MS: i64 = 24 * HOUR_MS;
 

@@ -42,7 +42,7 @@ fn busy_world() -> World {
 }
 
 fn inclusion(world: &World, index: u64) -> Option<Box<InclusionProof>> {
-    ask(&world.kv, ProveInclusion(LogIndex(index)))
+    ask(&world.kv, ProveInclusion { index: LogIndex(index), size: None })
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn i4_the_checkpoint_proves_every_entry_and_every_older_checkpoint() {
         let verified = merkle::verify_inclusion(&proof.leaf, index, size, &proof.path, &now.root);
         assert_eq!(verified, Ok(()));
     }
-    let consistency = |old| ask(&world.kv, ProveConsistency { old });
+    let consistency = |old| ask(&world.kv, ProveConsistency { old, size: None });
     for old in &checkpoints {
         let proof = consistency(old.size).expect("an older checkpoint");
         assert_eq!(proof.checkpoint, now);
@@ -179,7 +179,8 @@ fn i4_an_entry_says_what_a_command_did_to_records() {
         (
             custodian(),
             records(UpdateRecorder { recorder }),
-            "org unit market, holder liu.yang, active true",
+            "org unit market, holder liu.yang, recorder key \
+             0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f, active true",
         ),
         (
             administrator(),
@@ -279,7 +280,7 @@ fn i4_an_entry_says_what_a_command_did_to_the_cluster() {
         (release_disk(7), "name disk 7, node node-7: moves"),
         (remove_disk(7), "name disk 7: broken"),
         (Command::AdoptKey { key_id: [1; 8] }, "key id 0101010101010101"),
-        (restore(9), "source backup 2026-03-01, member 3, "),
+        (restore(9), "source backup 2026-03-01, origin custos.test/0123abcd/"),
     ];
     for (command, part) in partly {
         world.execute(&dev(), command).expect(part);

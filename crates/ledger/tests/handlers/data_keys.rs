@@ -33,7 +33,7 @@ fn queries(evidence: EvidenceId, log_size: u64) -> Vec<Query> {
         Query::Checkpoint,
         entries(None),
         entries(Some(evidence)),
-        Query::ProveConsistency { old: 1 },
+        Query::ProveConsistency(custos_ledger::ProveConsistency { old: 1, size: None }),
         Query::ClusterMap { newer_than: Epoch(0) },
         Query::ListDamage(ListDamage { after: None, limit: 0 }),
         Query::LedgerMembers,
@@ -45,7 +45,9 @@ fn queries(evidence: EvidenceId, log_size: u64) -> Vec<Query> {
         Query::Records(RecordsQuery::Case(CaseName { case: "C-1".to_owned() })),
         Query::Records(RecordsQuery::Clock(ClockQuery { limit: 0 })),
     ];
-    all.extend((0..log_size).map(|index| Query::ProveInclusion(LogIndex(index))));
+    all.extend((0..log_size).map(|index| {
+        Query::ProveInclusion(custos_ledger::ProveInclusion { index: LogIndex(index), size: None })
+    }));
     all.extend(
         RecordKind::ALL.iter().map(|kind| Query::Records(RecordsQuery::List(all_of(*kind)))),
     );

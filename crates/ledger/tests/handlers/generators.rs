@@ -6,7 +6,8 @@ use custos_core::{
     EvidenceSummary, FailureDomain, InclusionProof, Labels, LedgerMember, LedgerMemberId,
     LedgerMemberState, LogIndex, NodeId, NodeIdentity, NodeRecord, NodeRole, ParameterKey,
     Parameters, PlacementGroupId, PlacementGroupRecord, RevokedNode, RunId, Salt, SealedParts,
-    ShardDamage, ShardKey, ShardSlot, Timestamp, TokenId, UploadKey, UploadSession, ViewSession,
+    ShardDamage, ShardKey, ShardSlot, SignatureCheck, Timestamp, TokenId, UploadKey, UploadSession,
+    ViewSession,
     feed::Feed,
     media::{Area, Container, MediaInfo},
     records::{
@@ -30,7 +31,7 @@ use custos_ledger::{
     CommandBatch, ConsistencyProof, DamagePage, DamageRecord, DiskClaim, EntryPage, Envelope,
     EvidencePage, ListDamage, ListEntries, ListEvidence, ListGroupItems, NewPlacementGroup,
     Outcome::{self, RecordsChanged, UploadOpen},
-    Query, QueryResponse, ViewRequest,
+    ProveConsistency, ProveInclusion, Query, QueryResponse, ViewRequest,
     repair::{
         BeginMoves, CancelMoves, DrainDisks, FinishMoves, RemoveNode, RepairCommand, ReportAbsence,
         ReportSlot, SetMaintenance, SlotCondition, UpdateSettings,
@@ -79,6 +80,7 @@ generate_values!(
     DiskState => one_of(&[DiskState::InService, DiskState::Released, DiskState::Removed]),
     LedgerMemberState => one_of(&[LedgerMemberState::Admitted, LedgerMemberState::Retired]),
     Feed => one_of(Feed::ALL),
+    SignatureCheck => one_of(SignatureCheck::ALL),
     Container => one_of(Container::ALL),
     Box<MediaInfo> => MediaInfo::generate(source).prop_map(Box::new),
     MoveReason => one_of(MoveReason::ALL),
@@ -98,7 +100,7 @@ generate_values!(
 generate_structs! {
     Actor { name, role, fingerprint }
     Labels { zone, rack, host }
-    SealedParts { size, blake3, sha256, head_salt, manifest_root, missing_shards, media }
+    SealedParts { size, blake3, sha256, head_salt, manifest_root, missing_shards, media, recovery_bytes }
     Area { south_e7, west_e7, north_e7, east_e7 }
     MediaInfo {
         container, duration_ms, captured_at, video_codec, width, height, audio_codec, area,
@@ -117,8 +119,10 @@ generate_structs! {
     }
     EvidenceRecord {
         evidence_id, actor, descriptor, opened_at, sealed_at, seal_index, parts, profile,
-        chunk_size, placement_group, retain_until,
+        chunk_size, placement_group, retain_until, recorder_signature,
     }
+    ProveInclusion { index, size }
+    ProveConsistency { old, size }
     ViewRequest { evidence_id, start, end, purpose, scope, grant }
     Token { id, owner, expires_at, kind }
     Session { key, active_at }
@@ -371,7 +375,7 @@ impl Generate for Query {
             Self::ListEvidence,
             Self::Entries,
             Self::ProveInclusion,
-            |old| Self::ProveConsistency { old },
+            Self::ProveConsistency,
             |newer_than| Self::ClusterMap { newer_than },
             Self::ListDamage,
             Self::Token,

@@ -10,10 +10,12 @@ mod dispositions;
 mod encoding;
 mod generators;
 mod golden;
+mod history;
 mod holds;
 mod listing;
 mod lists;
 mod merkle_proofs;
+mod publish;
 mod reading;
 mod records_golden;
 #[path = "../../../wire/tests/generators/mod.rs"]

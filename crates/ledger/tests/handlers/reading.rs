@@ -311,12 +311,14 @@ fn r19_r23_everybody_reads_the_public_part_of_the_log() {
         let name = format!("{} ({})", reader.name, reader.role);
         let reads_cases = [officer(), custodian(), traffic_officer()].contains(&reader);
         for (shown, whole) in shown.iter().zip(&whole) {
-            let public = |it: &CustodyEntry| {
-                (it.index, it.leaf.clone(), it.action, it.evidence_id, it.record.clone())
-            };
+            let public = |it: &CustodyEntry| (it.index, it.leaf.clone(), it.action, it.evidence_id);
             assert_eq!(public(shown), public(whole));
             let is_of_case = whole.evidence_id.is_none()
                 && whole.record.as_deref().is_some_and(|it| it.starts_with("case/"));
+            // The number of a case is private.
+            let is_case = whole.record.as_deref().is_some_and(|it| it.starts_with("case/"));
+            let is_hidden = is_case && shown.actor.is_none();
+            assert_eq!(shown.record, whole.record.clone().filter(|_| !is_hidden));
             if whole.actor.as_ref() == Some(&name) || (reads_cases && is_of_case) {
                 assert_eq!((&shown.actor, &shown.parameters), (&whole.actor, &whole.parameters));
             } else if whole.evidence_id == Some(evidence) || is_of_case {

@@ -251,7 +251,8 @@ fn check_step(
     assert_eq!(custos_ledger::check_successor(before, after), Ok(()));
     let (old, new) = (ask(before, GetCheckpoint), ask(after, GetCheckpoint));
     assert!(new.size >= old.size && new.size <= old.size + 1, "at most one entry per command");
-    let proof = ask(after, ProveConsistency { old: old.size }).expect("the log only grows");
+    let proof =
+        ask(after, ProveConsistency { old: old.size, size: None }).expect("the log only grows");
     let verified =
         merkle::verify_consistency(old.size, &old.root, new.size, &new.root, &proof.path);
     assert_eq!(verified, Ok(()));

@@ -59,6 +59,7 @@ fn i3_an_upload_is_stored_as_requested_and_found_by_its_key() {
         opened_at: session.opened_at,
         sealed_at: world.now,
         seal_index: LogIndex(2),
+        recorder_signature: None,
         parts: parts.clone(),
         profile: session.profile,
         chunk_size: session.chunk_size,
@@ -72,7 +73,8 @@ fn i3_an_upload_is_stored_as_requested_and_found_by_its_key() {
     let leaf = CustodyLeaf::decode(&entry.leaf).expect("canonical");
     let Subject::Sealed(subject) = leaf.subject else { panic!("{leaf:?}") };
     assert_eq!((subject.size, subject.retain_until), (123_456, expected.retain_until));
-    assert_eq!((subject.blake3, subject.sha256), (parts.blake3, parts.sha256));
+    let has = |hash: &[u8]| entry.leaf.windows(32).any(|it| it == hash);
+    assert!(!has(&parts.blake3.0) && !has(&parts.sha256.0), "the leaf has only a commitment");
 
     let log = world.log();
     assert_eq!(world.execute(&station(), seal(1, parts)), sealed);

@@ -268,6 +268,7 @@ pub(crate) fn parts(size: u64) -> SealedParts {
         sha256: Sha256Hash([0x2a; 32]),
         head_salt: Some(Salt([0x11; 16])),
         manifest_root: Blake3Hash([0x12; 32]),
+        recovery_bytes: 0,
         media: None,
         missing_shards: 0,
     }
@@ -279,6 +280,7 @@ pub(crate) fn empty_parts() -> SealedParts {
         sha256: Sha256Hash(Sha256::digest(b"").into()),
         head_salt: None,
         manifest_root: Blake3Hash([0; 32]),
+        recovery_bytes: 0,
         media: None,
         ..parts(0)
     }

@@ -398,6 +398,7 @@ pub(crate) fn parts(id: EvidenceId) -> SealedParts {
         sha256: Sha256Hash([0x2a; 32]),
         head_salt: Some(Salt([0x11; 16])),
         manifest_root: custos_core::Blake3Hash([0x12; 32]),
+        recovery_bytes: 0,
         media: None,
         missing_shards: 0,
     }

@@ -1,5 +1,5 @@
 use custos_core::{Checkpoint, LedgerMemberId, Timestamp};
-use custos_ledger::{GetCheckpoint, LedgerQuery};
+use custos_ledger::{GetCheckpoint, GetCluster, LedgerQuery};
 use custos_rocksdb::DB;
 
 use super::{
@@ -49,16 +49,19 @@ fn export(
     Ok(LedgerExport { by, taken, position, checkpoint, files, _dir: dir })
 }
 
-/// Reads the last applied entry and the custody log's checkpoint of a state.
+/// Reads the last applied entry and the custody log's checkpoint of a state. The checkpoint has the
+/// origin of the cluster, which a restore does not change, unlike that of the log.
 pub(crate) fn describe(db: &DB) -> Result<(LogId, Checkpoint), StoreError> {
     let last_applied = read_mark(db)?
         .last_applied
         .ok_or_else(|| StoreError::damaged("state", "it has no applied entry"))?;
     let view = StateView::new(db);
     let response = custos_ledger::query(&view, &GetCheckpoint.into_query());
+    let cluster = custos_ledger::query(&view, &GetCluster.into_query());
     view.finish()?;
-    match response.ok().and_then(GetCheckpoint::from_response) {
-        Some(checkpoint) => Ok((last_applied, checkpoint)),
+    let origin = cluster.ok().and_then(GetCluster::from_response).flatten().map(|it| it.origin);
+    match response.ok().and_then(GetCheckpoint::from_response).zip(origin) {
+        Some((checkpoint, origin)) => Ok((last_applied, Checkpoint { origin, ..checkpoint })),
         None => Err(StoreError::damaged("state", "it has no custody log")),
     }
 }

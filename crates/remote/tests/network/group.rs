@@ -17,6 +17,7 @@ use custos_remote::{
 };
 use custos_wire::internal_v1::{
     CallRequest, CallResponse, ExchangeRequest, ExchangeResponse, JoinRequest, JoinResponse,
+    SignRequest, SignResponse,
     raft_service_server::{RaftService, RaftServiceServer},
 };
 use tokio::sync::mpsc;
@@ -67,6 +68,10 @@ impl RaftService for Member {
             }
         });
         Ok(Response::new(ReceiverStream::new(stream)))
+    }
+
+    async fn sign(&self, _request: Request<SignRequest>) -> Result<Response<SignResponse>, Status> {
+        Err(Status::unimplemented("not tested"))
     }
 
     async fn join(&self, _request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {

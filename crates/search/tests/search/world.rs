@@ -211,6 +211,7 @@ impl World {
             sha256: Sha256Hash([0; 32]),
             head_salt: Some(Salt([0; 16])),
             manifest_root: Blake3Hash([0; 32]),
+            recovery_bytes: 0,
             missing_shards: 0,
             media: None,
         };

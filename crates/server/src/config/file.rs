@@ -12,7 +12,8 @@ use custos_ledger::RETENTION_DAYS_MIN;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
 
 use super::{
-    BucketConfig, ConsoleConfig, LogOptions, RaftConfig, ScrubConfig, TelemetryOptions, TlsFiles,
+    BucketConfig, CheckpointsConfig, ConsoleConfig, LogOptions, RaftConfig, ScrubConfig,
+    TelemetryOptions, TlsFiles,
 };
 
 /// The whole file. TOML requires the tables after the plain values.
@@ -33,6 +34,8 @@ pub(super) struct ConfigFile {
     pub(super) chunk_size_mib: Option<u32>,
     pub(super) key_file: Option<PathBuf>,
     pub(super) backup_key_file: Option<PathBuf>,
+    pub(super) recovery_key_file: Option<PathBuf>,
+    pub(super) log_listen: Option<SocketAddr>,
     pub(super) disks: Option<Vec<DiskEntry>>,
     pub(super) node: Option<NodeTable>,
     pub(super) scrub: Option<ScrubConfig>,
@@ -41,6 +44,7 @@ pub(super) struct ConfigFile {
     pub(super) console: Option<ConsoleConfig>,
     pub(super) policy: Option<PolicyTable>,
     pub(super) raft: Option<RaftConfig>,
+    pub(super) checkpoints: Option<CheckpointsConfig>,
     #[serde(default)]
     pub(super) log: LogOptions,
     #[serde(default)]

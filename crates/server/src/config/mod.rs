@@ -18,9 +18,9 @@ use toml::de::{DeTable, Deserializer};
 pub(crate) use effective::effective;
 pub(crate) use resolve::check_endpoint;
 pub(crate) use resolved::{
-    BucketConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, LogFormat,
-    LogOptions, Process, RaftConfig, ScrubConfig, ServerConfig, StorageConfig, TelemetryOptions,
-    TlsFiles,
+    BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig,
+    LedgerConfig, LogFormat, LogOptions, Process, RaftConfig, ScrubConfig, ServerConfig,
+    StorageConfig, TelemetryOptions, TlsFiles,
 };
 
 use crate::{ServerError, durable_file};

@@ -9,11 +9,12 @@ use std::{
 use custos_core::records::RecordsPolicy;
 use custos_core::{ChunkSize, ErasureProfile, Labels, is_node_name};
 use custos_ledger::RETENTION_DAYS_MIN;
+use custos_verify::note::{KeyType, VerifierKey};
 use tracing_subscriber::EnvFilter;
 
 use super::{
-    BucketConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, Process,
-    RaftConfig, ServerConfig, StorageConfig, TlsFiles,
+    BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig,
+    LedgerConfig, Process, RaftConfig, ServerConfig, StorageConfig, TlsFiles,
     file::{ConfigFile, DiskEntry, NodeTable, Role},
 };
 
@@ -23,6 +24,7 @@ const LABEL_BYTES_MAX: usize = 64;
 const NODE_NAME_DEFAULT: &str = "local";
 const CLUSTER_NAME_DEFAULT: &str = "custos.local";
 const SHUTDOWN_DELAY_SECONDS_MAX: u32 = 300;
+const WITNESSES_MAX: usize = 16;
 const COLD_DAYS_DEFAULT: u32 = 90;
 
 const LABEL: &str = "a name of 1 to 64 bytes on one line";
@@ -57,7 +59,9 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
     }
     let delay = file.shutdown_delay_seconds;
     ensure(delay <= SHUTDOWN_DELAY_SECONDS_MAX, "shutdown_delay_seconds", &delay, "at most 300")?;
+    let recovery = file.recovery_key_file.as_ref().map(|it| path(dir, "recovery_key_file", it));
     let server = ServerConfig {
+        recovery_key_file: recovery.transpose()?,
         shutdown_delay_seconds: delay,
         data_dir: path(dir, "data_dir", &file.data_dir)?,
         listen: file.listen,
@@ -78,13 +82,16 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
 /// Rejects keys of roles that the process does not have.
 fn check_roles(file: &ConfigFile) -> Result<(), String> {
     use Role::{Gateway, Ledger, Storage};
-    let keys: [(&str, bool, &[Role]); 14] = [
+    let keys: [(&str, bool, &[Role]); 17] = [
         ("ledger", file.ledger.is_some() && file.roles.contains(&Ledger), &[]),
         ("profile", file.profile.is_some(), &[Ledger, Gateway]),
         ("cluster_name", file.cluster_name.is_some(), &[Ledger]),
         ("expect_nodes", file.expect_nodes.is_some(), &[Ledger]),
         ("policy", file.policy.is_some(), &[Ledger]),
         ("backup_key_file", file.backup_key_file.is_some(), &[Ledger]),
+        ("recovery_key_file", file.recovery_key_file.is_some(), &[Ledger, Gateway]),
+        ("checkpoints", file.checkpoints.is_some(), &[Ledger]),
+        ("log_listen", file.log_listen.is_some(), &[Gateway]),
         ("raft", file.raft.is_some(), &[Ledger]),
         ("disks", file.disks.is_some(), &[Storage]),
         ("node", file.node.is_some(), &[Storage]),
@@ -132,7 +139,27 @@ fn ledger(file: &ConfigFile, dir: &Path) -> Result<LedgerConfig, String> {
         expect_nodes,
         backup_key_file: backup_key_file.transpose()?,
         raft: file.raft.as_ref().map(raft).transpose()?,
+        checkpoints: file.checkpoints.as_ref().map(checkpoints).transpose()?,
     })
+}
+
+fn checkpoints(table: &CheckpointsConfig) -> Result<CheckpointsConfig, String> {
+    const URL: &str = "an address that starts with http:// or https://";
+    let CheckpointsConfig { interval_seconds, time_stamp_url, witnesses } = table;
+    ensure(*interval_seconds > 0, "checkpoints.interval_seconds", interval_seconds, COUNT)?;
+    if let Some(url) = time_stamp_url {
+        ensure(origin_of(url).is_some(), "checkpoints.time_stamp_url", url, URL)?;
+    }
+    let count = witnesses.len();
+    ensure(count <= WITNESSES_MAX, "checkpoints.witnesses", &count, "at most 16 witnesses")?;
+    for witness in witnesses {
+        ensure(origin_of(&witness.url).is_some(), "checkpoints.witnesses.url", &witness.url, URL)?;
+        let is_key =
+            witness.key.parse().is_ok_and(|it: VerifierKey| it.key_type == KeyType::Witness);
+        let expected = "the verifier key that the witness prints at its start";
+        ensure(is_key, "checkpoints.witnesses.key", &witness.key, expected)?;
+    }
+    Ok(table.clone())
 }
 
 fn raft(table: &RaftConfig) -> Result<RaftConfig, String> {
@@ -160,6 +187,7 @@ fn gateway(file: &ConfigFile, dir: &Path) -> Result<GatewayConfig, String> {
         chunk_size,
         key_file: path(dir, "key_file", key_file)?,
         console: file.console.as_ref().map(|it| console(it, dir)).transpose()?,
+        log_listen: file.log_listen,
     })
 }
 

@@ -1,6 +1,7 @@
-use std::{net::SocketAddr, path::PathBuf};
+use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use custos_core::{ChunkSize, ErasureProfile, Labels, NodeRole, records::RecordsPolicy};
+use custos_ledger_node::{Endorser, Witness};
 use serde::{Deserialize, Serialize};
 
 /// The configuration of one `custosd` process.
@@ -22,6 +23,8 @@ pub(crate) struct ServerConfig {
     /// Time for which a stopping process still accepts connections, although it is not ready.
     pub(crate) shutdown_delay_seconds: u32,
     pub(crate) tls: TlsFiles,
+    /// The public recovery key, for the roles `ledger` and `gateway`.
+    pub(crate) recovery_key_file: Option<PathBuf>,
     /// Endpoints of the ledger; empty if it runs in this process.
     pub(crate) ledger_endpoints: Vec<String>,
     pub(crate) ledger: Option<LedgerConfig>,
@@ -69,6 +72,46 @@ pub(crate) struct LedgerConfig {
     pub(crate) backup_key_file: Option<PathBuf>,
     /// `None` if one process runs the ledger alone.
     pub(crate) raft: Option<RaftConfig>,
+    pub(crate) checkpoints: Option<CheckpointsConfig>,
+}
+
+/// The outsiders that confirm checkpoints of the custody log.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct CheckpointsConfig {
+    pub(crate) interval_seconds: u32,
+    /// An authority of RFC 3161.
+    pub(crate) time_stamp_url: Option<String>,
+    pub(crate) witnesses: Vec<WitnessConfig>,
+}
+
+impl Default for CheckpointsConfig {
+    fn default() -> Self {
+        Self { interval_seconds: 300, time_stamp_url: None, witnesses: Vec::new() }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WitnessConfig {
+    pub(crate) url: String,
+    /// Its verifier key.
+    pub(crate) key: String,
+}
+
+impl CheckpointsConfig {
+    /// The configuration must have been checked.
+    pub(crate) fn endorser(&self) -> Endorser {
+        let witness = |it: &WitnessConfig| Witness {
+            url: it.url.trim_end_matches('/').to_owned(),
+            key: it.key.parse().expect("the key was checked"),
+        };
+        Endorser {
+            witnesses: self.witnesses.iter().map(witness).collect(),
+            time_stamp_url: self.time_stamp_url.clone(),
+            interval: Duration::from_secs(self.interval_seconds.into()),
+        }
+    }
 }
 
 /// Membership in the Raft group of the ledger.
@@ -172,6 +215,8 @@ pub(crate) struct GatewayConfig {
     /// File of the key-encryption key, which all gateways share.
     pub(crate) key_file: PathBuf,
     pub(crate) console: Option<ConsoleConfig>,
+    /// Address that serves the public part of the custody log to anybody.
+    pub(crate) log_listen: Option<SocketAddr>,
 }
 
 /// The console and playback over HTTP.

@@ -58,6 +58,7 @@ pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
             certificate: dir.join("tls/server.pem"),
             key: dir.join("tls/server.key.pem"),
         },
+        recovery_key_file: None,
         ledger_endpoints: Vec::new(),
         ledger: Some(LedgerConfig {
             cluster_name: CLUSTER_NAME.to_owned(),
@@ -69,6 +70,7 @@ pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
             expect_nodes: 1,
             backup_key_file: None,
             raft: None,
+            checkpoints: None,
         }),
         storage: Some(StorageConfig {
             name: NODE_NAME.to_owned(),
@@ -82,6 +84,7 @@ pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
             chunk_size: ChunkSize::DEFAULT,
             key_file: dir.join("keys/kek"),
             console: Some(console),
+            log_listen: args.log_listen,
         }),
     }
 }

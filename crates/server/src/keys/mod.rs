@@ -3,6 +3,7 @@
 pub(crate) mod backup_key;
 mod kek;
 mod local_key_ring;
+pub(crate) mod recovery_key;
 
 pub(crate) use kek::{Kek, KekId};
 pub(crate) use local_key_ring::LocalKeyRing;

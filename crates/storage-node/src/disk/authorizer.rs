@@ -203,7 +203,7 @@ impl Authorizer {
         shard: &ShardKey,
         root: ManifestRoot,
     ) -> Result<Arc<EvidenceManifest>, Failure> {
-        let (Some(salt), 2..) = (root.salt, root.chunks) else {
+        let (Some(salt), true) = (root.salt, root.is_stored()) else {
             return Ok(Arc::new(EvidenceManifest::of_root(root)));
         };
         if let Some(last) = self.last_manifest.lock().clone().filter(|it| it.root() == root) {
@@ -262,6 +262,6 @@ async fn read_manifest(
     key: ShardKey,
     root: ManifestRoot,
 ) -> Option<EvidenceManifest> {
-    let len = EvidenceManifest::encoded_len(root.chunks) as u64;
+    let len = EvidenceManifest::stored_len(root) as u64;
     EvidenceManifest::decode(&store.read(&key, Some(0..len)).await.ok()?.payload, root).ok()
 }

@@ -86,6 +86,7 @@ async fn seal_with(
         sha256: Sha256Hash([2; 32]),
         head_salt: Some(head.salt),
         manifest_root: head.digest,
+        recovery_bytes: 0,
         media: None,
         missing_shards: 0,
     };

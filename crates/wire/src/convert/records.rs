@@ -37,6 +37,7 @@ proto_message!(Descriptor => v1::Descriptor {
     kind, captured_at, recorder, officers, case, stage, location, note, file_name, media_type,
     captured_until, recording, sequence, notice_at_ms, device_ahead_ms, station_at, classification,
     source, document, signed_by, landmark, recipient, consent, screenshot, routine,
+    recorder_signature,
 });
 proto_message!(OrgUnit => v1::OrgUnit { id, title, parent, active } header { revision });
 proto_message!(Person => v1::Person {

@@ -75,5 +75,6 @@ partial_updates! {
         captured_at, captured_until, recorder, officers, location, note, file_name, media_type,
         notice_at_ms, device_ahead_ms, station_at, source, document, signed_by, landmark, recipient,
         consent, screenshot,
-    } except { kind, case, stage, recording, sequence, classification, routine } id |it| Some(&it.evidence);
+    } except { kind, case, stage, recording, sequence, classification, routine, recorder_signature }
+        id |it| Some(&it.evidence);
 }

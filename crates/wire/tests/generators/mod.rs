@@ -146,6 +146,7 @@ generate_structs! {
         kind, captured_at, recorder, officers, case, stage, location, note, file_name, media_type,
         captured_until, recording, sequence, notice_at_ms, device_ahead_ms, station_at,
         classification, source, document, signed_by, landmark, recipient, consent, screenshot, routine,
+        recorder_signature,
     }
     OrgUnit { id, title, parent, active }
     Person { id, title, role, org_unit, certificate_no, clearance, active }

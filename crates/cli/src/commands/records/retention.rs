@@ -133,8 +133,7 @@ async fn show_certificate(session: &Session<'_>, evidence: EvidenceId) -> Result
     let seal = session.client.inclusion_proof(record.seal_index).await?;
     let content = [
         ("size", size.to_string()),
-        ("blake3", blake3.to_string()),
-        ("sha256", sha256.to_string()),
+        ("content", proof::content_commitment(session, evidence, *blake3, *sha256).await?),
         ("time", sealed_at.to_string()),
     ];
     proof::check_entry(&seal, evidence, CustodyAction::Sealed, &content)?;

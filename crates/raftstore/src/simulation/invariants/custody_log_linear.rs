@@ -17,7 +17,8 @@ pub(super) fn check(history: &History) -> Result<(), String> {
     });
     let Some(state) = ending.states.values().next() else { return Ok(()) };
     for old in shown {
-        let query = Query::ProveConsistency { old: old.size };
+        let query =
+            Query::ProveConsistency(custos_ledger::ProveConsistency { old: old.size, size: None });
         let Ok(QueryResponse::Consistency(proof)) = custos_ledger::query(&*state.kv, &query) else {
             return Err("unexpected response to a consistency query".to_owned());
         };

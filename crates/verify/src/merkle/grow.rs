@@ -9,6 +9,18 @@ pub struct GrowingTree {
 }
 
 impl GrowingTree {
+    /// Continues a tree from its [`size`](Self::size) and [`peaks`](Self::peaks), if they match.
+    #[must_use]
+    pub fn resume(size: u64, peaks: Vec<Hash>) -> Option<Self> {
+        (peaks.len() == size.count_ones() as usize).then_some(Self { size, peaks })
+    }
+
+    /// Returns the hashes of the complete subtrees, the largest first.
+    #[must_use]
+    pub fn peaks(&self) -> &[Hash] {
+        &self.peaks
+    }
+
     /// Adds the hash of the next leaf.
     pub fn push(&mut self, leaf_hash: Hash) {
         let mut hash = leaf_hash;

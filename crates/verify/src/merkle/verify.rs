@@ -1,5 +1,3 @@
-use custos_core::ErrorKind;
-
 use super::{Hash, empty_root, leaf_hash, node_hash};
 
 /// Why a proof is not valid.
@@ -33,14 +31,6 @@ pub enum MerkleError {
         /// `old` or `new` for consistency, `tree` for inclusion.
         which: &'static str,
     },
-}
-
-impl MerkleError {
-    /// Returns the error class: always [`ErrorKind::Integrity`].
-    #[must_use]
-    pub fn kind(&self) -> ErrorKind {
-        ErrorKind::Integrity
-    }
 }
 
 /// Verifies that `leaf`, the canonical bytes of an entry, is entry `index` of the log with `size`

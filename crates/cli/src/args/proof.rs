@@ -1,0 +1,218 @@
+use std::{net::SocketAddr, path::PathBuf};
+
+use clap::{Args, Subcommand};
+use custos_core::EvidenceId;
+use custos_verify::note::{self, KeyType, VerifierKey};
+
+const EXPORT_HELP: &str = "\
+Examples:
+  custos export 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --grant G1 -o for-court
+  custos export --case C-2026-17 --grant G2 -o C-2026-17.tar
+
+Writes a BagIt directory, or one archive if the name ends with .tar: the sealed bytes, their
+complete custody history with proofs, notes, time-stamps, a cover sheet and a draft of the
+certification. The package is verified before it gets its name.
+
+Each item is a copy (rule R18): it needs a grant and uses it once. Details of entries that
+you may not read are withheld. Register the medium with `custos media-copy add`.
+
+JSON: as for `custos verify`.";
+
+const VERIFY_HELP: &str = "\
+Examples:
+  custos verify for-court --keys custos.keys
+  custos verify C-2026-17.tar --keys custos.keys --tsa-ca authority.pem --history
+
+Needs no configuration and no network. Get the key file from the agency by another way than
+the package. The exit code is 0 if the package verifies, and 5 if it does not.
+
+JSON: origin, size, signatures, keys_sha256, proven, not_proven, items (evidence_id, size,
+blake3, sha256, seal_index, sealed_at, entries, withheld, time_stamp, proven, not_proven).";
+
+const RECEIPT_HELP: &str = "\
+Examples:
+  custos put clip.mp4 --receipt clip.receipt
+  custos receipt verify clip.receipt --keys custos.keys --content clip.mp4 && rm clip.mp4
+
+Needs no configuration and no network. The exit code is 0 if the receipt verifies, and 5 if
+it does not. JSON: as for `custos verify`.";
+
+const AUDIT_HELP: &str = "\
+Examples:
+  custos log audit http://log.example:7470 --keys custos.keys --state audit.state
+  custos log audit http://log.example:7470 --keys custos.keys --state audit.state --sample 20
+
+Downloads the new entries, checks that they continue those of the last run and match the
+signed checkpoint, and that evidence was destroyed only by a disposition after its
+retention. This needs no certificate. The exit code is 5 if anything is wrong.
+
+--sample needs the certificate of an auditor. It compares the store's list of evidence with
+the log, and reads one random part of N random items. These reads are recorded as views.
+
+JSON: origin, entries, new_entries, accepted, destroyed, present; with --sample also listed,
+not_readable, sampled.";
+
+const WITNESS_HELP: &str = "\
+Examples:
+  custos witness run --name inspectorate.example --keys custos.keys --data witness
+
+Prints its verifier key and serves c2sp.org/tlog-witness until it is stopped. The agency adds
+address and key to `checkpoints.witnesses` of its ledger. Verifiers require the cosignature
+with --witness KEY. GET /checkpoint returns the last cosigned checkpoint.
+
+A checkpoint that contradicts an earlier one is reported on standard error, and kept in DIR.";
+
+const RECOVERY_HELP: &str = "\
+Examples:
+  custos recovery init -o recovery
+  custos recovery run --share alice.share --share bob.share
+
+`init` needs no server. Set `recovery_key_file` of all ledger members and gateways to
+recovery.pub. Give each share to another person, and delete them here. Any two shares
+recover evidence that was sealed from then on, together with the gateways' key file.
+
+Use `run` after `custosd restore`, when the storage nodes are online. It can be repeated.";
+
+/// The keys that a verifier trusts.
+#[derive(Debug, Args)]
+pub(crate) struct KeysArgs {
+    /// The key file from `custos log keys`
+    #[arg(long, value_name = "FILE", env = "CUSTOS_KEYS")]
+    pub(crate) keys: PathBuf,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = EXPORT_HELP)]
+pub(crate) struct ExportArgs {
+    /// Evidence IDs
+    #[arg(value_name = "ID", required_unless_present = "case")]
+    pub(crate) evidence: Vec<EvidenceId>,
+    /// All evidence of this case that you may read
+    #[arg(long, value_name = "ID")]
+    pub(crate) case: Option<String>,
+    /// New directory, or file that ends with .tar
+    #[arg(short, long, value_name = "PATH")]
+    pub(crate) output: PathBuf,
+    /// The grant that permits the copies
+    #[arg(long, value_name = "ID")]
+    pub(crate) grant: Option<String>,
+    /// Purpose, for the custody log
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) purpose: Option<String>,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = VERIFY_HELP)]
+pub(crate) struct VerifyArgs {
+    /// Directory or archive of the package
+    #[arg(value_name = "PATH")]
+    pub(crate) package: PathBuf,
+    #[command(flatten)]
+    pub(crate) keys: KeysArgs,
+    /// Require that this witness has seen each seal; can be repeated
+    #[arg(long = "witness", value_name = "KEY", value_parser = witness_key)]
+    pub(crate) witnesses: Vec<VerifierKey>,
+    /// Require a time-stamp of an authority with one of these root certificates (PEM)
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tsa_ca: Option<PathBuf>,
+    /// Also list the entries of each history
+    #[arg(long)]
+    pub(crate) history: bool,
+}
+
+/// The commands of `custos receipt`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ReceiptCommand {
+    /// Print the signed receipt of evidence
+    Get {
+        /// Evidence ID
+        #[arg(value_name = "ID")]
+        evidence_id: EvidenceId,
+    },
+    /// Verify a receipt, without a server
+    #[command(after_help = RECEIPT_HELP)]
+    Verify {
+        /// The receipt
+        #[arg(value_name = "FILE")]
+        receipt: PathBuf,
+        #[command(flatten)]
+        keys: KeysArgs,
+        /// Also check that the receipt is for this file
+        #[arg(long, value_name = "FILE")]
+        content: Option<PathBuf>,
+    },
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = AUDIT_HELP)]
+pub(crate) struct AuditArgs {
+    /// Address of the log: `log_listen` of a gateway
+    #[arg(value_name = "URL", value_parser = url)]
+    pub(crate) url: String,
+    #[command(flatten)]
+    pub(crate) keys: KeysArgs,
+    /// Continue from this file, and update it. Without one, a rewritten log is not detected
+    #[arg(long, value_name = "FILE")]
+    pub(crate) state: Option<PathBuf>,
+    /// Compare with the store's list, and verify a part of so many items
+    #[arg(long, value_name = "N")]
+    pub(crate) sample: Option<usize>,
+}
+
+/// The commands of `custos witness`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum WitnessCommand {
+    /// Cosign checkpoints that continue the earlier ones
+    Run(WitnessArgs),
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = WITNESS_HELP)]
+pub(crate) struct WitnessArgs {
+    /// Name in the cosignatures, such as your domain
+    #[arg(long, value_parser = key_name)]
+    pub(crate) name: String,
+    #[command(flatten)]
+    pub(crate) keys: KeysArgs,
+    /// Directory for the key and the last checkpoint; created if it does not exist
+    #[arg(long, value_name = "DIR")]
+    pub(crate) data: PathBuf,
+    /// Address to serve HTTP on; port 0 takes a free port
+    #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:7471")]
+    pub(crate) listen: SocketAddr,
+}
+
+/// The commands of `custos recovery`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum RecoveryCommand {
+    /// Create a recovery key: a public file and three shares
+    #[command(after_help = RECOVERY_HELP)]
+    Init {
+        /// New directory
+        #[arg(short, long, value_name = "DIR")]
+        output: PathBuf,
+    },
+    /// Seal the evidence again that is on the disks, but not in the restored ledger
+    #[command(after_help = RECOVERY_HELP)]
+    Run {
+        /// A share of the recovery key; give two
+        #[arg(long = "share", value_name = "FILE", required = true)]
+        shares: Vec<PathBuf>,
+    },
+}
+
+fn witness_key(text: &str) -> Result<VerifierKey, String> {
+    let key = text.parse().ok().filter(|it: &VerifierKey| it.key_type == KeyType::Witness);
+    key.ok_or("must be the key that the witness prints: NAME+ID+KEY".to_owned())
+}
+
+fn key_name(text: &str) -> Result<String, &'static str> {
+    let is_valid = note::is_name(text) && text.len() <= 128;
+    is_valid.then(|| text.to_owned()).ok_or("must have 1 to 128 bytes without spaces or `+`")
+}
+
+fn url(text: &str) -> Result<String, &'static str> {
+    let is_valid = text.starts_with("http://") || text.starts_with("https://");
+    let url = is_valid.then(|| text.trim_end_matches('/').to_owned());
+    url.ok_or("must start with http:// or https://")
+}

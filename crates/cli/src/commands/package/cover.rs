@@ -1,0 +1,176 @@
+//! The files of a package that people read (rule R22). They are made of verified data only.
+
+use std::{collections::BTreeMap, fs, path::Path};
+
+use askama::Template;
+use custos_core::text::grouped;
+use custos_verify::{
+    bag,
+    entry::{Entry, action},
+    names,
+    report::{Caution, Item, Report},
+    text::format_time,
+};
+use data_encoding::HEXLOWER;
+
+use crate::commands::verify::details;
+
+/// Most entries of one history on the cover sheet.
+const ROWS_MAX: usize = 500;
+
+const CHINESE: &str = "\
+    genesis=系统建立 upload-opened=开始上传 sealed=封存 viewed=查阅 rejected=被拒绝的操作 \
+    cluster-changed=系统变更 damage-found=发现损坏 damage-repaired=修复损坏 directory-changed=名录变更 \
+    policy-set=设定规则 case-opened=立案 case-changed=案件变更 case-closed=结案 case-archived=归档 \
+    case-reopened=重新开启案件 assigned=归入案件 noted=添加说明 evidence-updated=更正信息 related=建立关联 \
+    classified=定密 retention-extended=延长保存期限 copy-registered=登记副本 hold-placed=保全 \
+    hold-release-requested=申请解除保全 hold-released=解除保全 grant-requested=申请许可 \
+    grant-approved=批准许可 grant-denied=驳回许可 grant-revoked=撤销许可 copied=复制 taken-out=调出原件 \
+    disposition-proposed=提议销毁 disposition-approved=批准销毁 disposition-cancelled=取消销毁 \
+    disposition-executed=执行销毁 link-created=创建链接 link-revoked=撤销链接 \
+    legal-review-recorded=法制审核 sample-ordered=发起抽查 sample-drawn=抽取样本 reviewed=评查 \
+    finding-opened=提出问题 finding-answered=答复问题 finding-escalated=问题上报 finding-closed=问题办结 \
+    kind=类别 captured-at=记录开始时间 captured-until=记录结束时间 recorder=记录仪 officers=执法人员 case=案件 \
+    stage=环节 location=地点 note=说明 file-name=文件名 media-type=媒体类型 recording=录制编号 sequence=分段序号 \
+    notice-at-ms=告知时刻 device-ahead-ms=设备时钟偏差 station-at=采集站时间 classification=密级 source=来源 \
+    document=文书 signed-by=签名人 landmark=现场标志 recipient=收件人 consent=事先同意 screenshot=截图 \
+    routine=日常监管 recorder-signature=记录仪签名";
+
+/// Returns a name in both languages.
+fn label(name: &str) -> String {
+    let chinese = CHINESE.split(' ').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='));
+    format!("{} {}", chinese.unwrap_or_default(), name.replace('-', " "))
+}
+
+struct Row {
+    index: u64,
+    time: String,
+    action: String,
+    actor: Option<String>,
+    details: String,
+}
+
+/// The first entries of each history.
+#[derive(Default)]
+pub(super) struct Histories(BTreeMap<String, Vec<Row>>);
+
+impl Histories {
+    /// `root` is the directory of the package.
+    pub(super) fn add(&mut self, id: &str, entry: &Entry, root: &Path) {
+        let (rows, leaf) = (self.0.entry(id.to_owned()).or_default(), &entry.leaf);
+        if rows.len() == ROWS_MAX {
+            return;
+        }
+        let note = (leaf.action == action::NOTED)
+            .then(|| fs::read_to_string(root.join(format!("data/{id}/notes/{}.txt", leaf.index))));
+        rows.push(Row {
+            index: leaf.index,
+            time: format_time(leaf.time_ms),
+            action: label(&names::action(leaf.action)),
+            actor: entry.private.as_ref().map(|it| it.actor.clone()),
+            details: note.and_then(Result::ok).unwrap_or_else(|| details(entry)),
+        });
+    }
+}
+
+struct Sheet<'a> {
+    id: &'a str,
+    size: String,
+    sha256: String,
+    blake3: String,
+    sealed_at: String,
+    seal_index: u64,
+    time_stamp: Option<String>,
+    uploaded_by: &'a str,
+    described: Vec<(String, &'a str)>,
+    cautions: Vec<(&'static str, String)>,
+    entries: u64,
+    rows: &'a [Row],
+}
+
+impl<'a> Sheet<'a> {
+    fn new(item: &'a Item, histories: &'a Histories) -> Self {
+        let private = item.private.as_ref().expect("a package has the private part of the seal");
+        let is_signature = |(name, _): &&(String, String)| name == "recorder-signature";
+        let described = private.descriptor.iter().filter(|it| !is_signature(it));
+        let described = described.chain(private.parameters.iter().filter(is_signature));
+        Self {
+            id: &item.evidence_id,
+            size: grouped(item.size),
+            sha256: HEXLOWER.encode(&item.content.sha256),
+            blake3: HEXLOWER.encode(&item.content.blake3),
+            sealed_at: format_time(item.sealed_at_ms),
+            seal_index: item.seal_index,
+            time_stamp: item.time_stamp.map(|it| format_time(it.time_ms)),
+            uploaded_by: &private.actor,
+            described: described.map(|(name, value)| (label(name), value.as_str())).collect(),
+            cautions: cautions(item),
+            entries: item.history.map_or(0, |it| it.entries),
+            rows: &histories.0[&item.evidence_id],
+        }
+    }
+}
+
+/// Returns the cautions of an item in Chinese and in English.
+fn cautions(item: &Item) -> Vec<(&'static str, String)> {
+    let in_chinese = |caution| match caution {
+        Caution::RecorderSignature(_) => "记录仪未对该文件作出有效签名。",
+        Caution::Changed(_) => "所列信息为上传时的信息，其后有更正、改案或定密，见监管记录。",
+        Caution::Recovered => "该证据在系统恢复后重新封存，此前的记录已丢失。",
+    };
+    item.cautions().into_iter().map(|it| (in_chinese(it), it.to_string())).collect()
+}
+
+struct Summary<'a> {
+    report: &'a Report,
+    exported_at: String,
+    exported_by: &'a str,
+    keys_sha256: String,
+    root: String,
+    sheets: Vec<Sheet<'a>>,
+}
+
+#[derive(Template)]
+#[template(path = "cover.html")]
+struct Cover<'a> {
+    package: &'a Summary<'a>,
+}
+
+#[derive(Template)]
+#[template(path = "certification.html")]
+struct Certification<'a> {
+    package: &'a Summary<'a>,
+}
+
+/// Returns names and contents of the files. `payload` is the bytes and the number of the others.
+pub(super) fn files(
+    report: &Report,
+    histories: &Histories,
+    (bytes, count): (u64, u64),
+) -> [(&'static str, String); 4] {
+    let last = report.items.iter().filter_map(|it| it.history).max_by_key(|it| it.last_index);
+    let last = last.expect("a package has a history");
+    let copy = histories.0.values().flatten().find(|row| row.index == last.last_index);
+    let package = &Summary {
+        report,
+        exported_at: format_time(last.until_ms),
+        exported_by: copy.and_then(|row| row.actor.as_deref()).unwrap_or_default(),
+        keys_sha256: HEXLOWER.encode(&report.trust.keys.hash()),
+        root: HEXLOWER.encode(&report.checkpoint.root),
+        sheets: report.items.iter().map(|item| Sheet::new(item, histories)).collect(),
+    };
+    let info = format!(
+        "Bag-Software-Agent: custos {}\nBagging-Date: {:.10}\nExternal-Description: Evidence of \
+         the custody log {}\nPayload-Oxum: {bytes}.{count}\n",
+        env!("CARGO_PKG_VERSION"),
+        package.exported_at,
+        report.checkpoint.origin
+    );
+    let [readme, bag_info, certification, cover] = bag::FOR_PEOPLE;
+    [
+        (readme, include_str!("../../../templates/README.txt").to_owned()),
+        (bag_info, info),
+        (certification, Certification { package }.render().expect("a string grows")),
+        (cover, Cover { package }.render().expect("a string grows")),
+    ]
+}

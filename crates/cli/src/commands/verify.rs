@@ -1,0 +1,249 @@
+//! Verifies packages and receipts. Nothing here uses the network, except `receipt get`.
+
+use std::{
+    fs::File,
+    io::Read,
+    path::{Path, PathBuf},
+};
+
+use custos_client::ClientError;
+use custos_core::text;
+use custos_verify::{
+    Invalid,
+    bag::{Directory, Files},
+    entry::Entry,
+    key_set::KeySet,
+    names,
+    note::NOTE_BYTES_MAX,
+    package::{self, Trusted},
+    receipt,
+    report::{Item, Report},
+    text::format_time,
+    time_stamp::Authorities,
+};
+use data_encoding::HEXLOWER;
+use serde_json::{Value, json};
+use tokio::sync::mpsc;
+
+use super::{Session, package::Archive};
+use crate::{
+    args::{KeysArgs, ReceiptCommand, VerifyArgs},
+    error::{CliError, Result},
+    input_file,
+    output::Console,
+    printable,
+    table::{self, joined},
+};
+
+/// Largest file of root certificates: 4 MiB.
+const CERTIFICATES_BYTES_MAX: u64 = 4 << 20;
+/// Events that wait for the terminal.
+const EVENTS_QUEUED_MAX: usize = 16;
+
+/// Reads a key file.
+pub(super) fn keys(KeysArgs { keys: path }: &KeysArgs) -> Result<KeySet> {
+    KeySet::parse(&input_file::read(path, NOTE_BYTES_MAX as u64)?).map_err(|error| {
+        let reason = format!("{error}; a key file is the output of `custos log keys`");
+        CliError::InputFile { path: path.clone(), reason }
+    })
+}
+
+fn open(path: &Path) -> Result<File> {
+    Ok(File::open(path).map_err(|source| ClientError::File { path: path.to_owned(), source })?)
+}
+
+pub(super) async fn package(args: VerifyArgs, console: &Console) -> Result<()> {
+    let authorities = args.tsa_ca.map(|path| {
+        let pem = input_file::read(&path, CERTIFICATES_BYTES_MAX)?;
+        let parsed = Authorities::parse(pem.as_bytes());
+        parsed.map_err(|error| CliError::InputFile { path, reason: error.to_string() })
+    });
+    let (keys, authorities) = (keys(&args.keys)?, authorities.transpose()?);
+    let trusted = Trusted { keys, witnesses: args.witnesses, authorities };
+    let report = check(&args.package, trusted, console, |id, entry| match args.history {
+        true => print_entry(console, id, entry),
+        false => Ok(()),
+    });
+    print(console, &args.package, &report.await?)
+}
+
+enum Event {
+    Hashed(u64),
+    Entry(String, Box<Entry>),
+}
+
+/// Verifies a package in another thread, so that Ctrl-C works, and shows the progress.
+pub(super) async fn check(
+    path: &Path,
+    trusted: Trusted,
+    console: &Console,
+    mut visit: impl FnMut(&str, &Entry) -> Result<()>,
+) -> Result<Report> {
+    let found = path.metadata();
+    let found = found.map_err(|source| ClientError::File { path: path.to_owned(), source })?;
+    if !found.is_dir() && !found.is_file() {
+        return Err(ClientError::NotAFile(path.to_owned()).into());
+    }
+    let archive = found.is_file().then(|| open(path)).transpose()?;
+    let transfer = console
+        .progress()
+        .begin("verifying", if found.is_file() { found.len() } else { size_of(path) });
+    let (sender, mut events) = mpsc::channel(EVENTS_QUEUED_MAX);
+    let root = path.to_owned();
+    let verifying = tokio::task::spawn_blocking(move || {
+        let files: Box<dyn Files> = match archive {
+            Some(file) => Box::new(Archive::open(file)?),
+            None => Box::new(Directory(&root)),
+        };
+        // Sending fails only if the command has ended.
+        let send = |event| drop(sender.blocking_send(event));
+        let mut visit =
+            |id: &str, entry: &Entry| send(Event::Entry(id.to_owned(), entry.clone().into()));
+        package::verify(&*files, &trusted, &mut |bytes| send(Event::Hashed(bytes)), &mut visit)
+    });
+    let mut hashed = 0;
+    while let Some(event) = events.recv().await {
+        match event {
+            Event::Hashed(bytes) => {
+                hashed += bytes;
+                transfer.advance_to(hashed);
+            }
+            Event::Entry(id, entry) => visit(&id, &entry)?,
+        }
+    }
+    let verified = verifying.await.map_err(|it| CliError::Internal { reason: it.to_string() })?;
+    let report = verified.map_err(|error| not_verified(path, error))?;
+    transfer.finish();
+    Ok(report)
+}
+
+/// Returns the bytes of a package for the progress bar, or 0.
+fn size_of(root: &Path) -> u64 {
+    let files = Directory(root).list().unwrap_or_default();
+    files.iter().filter_map(|path| root.join(path).metadata().ok()).map(|it| it.len()).sum()
+}
+
+fn not_verified(path: &Path, Invalid(reason): Invalid) -> CliError {
+    let subject = format!("{} does NOT verify", path.display());
+    CliError::About { subject, source: Box::new(Invalid(printable::line(&reason)).into()) }
+}
+
+pub(super) async fn receipt<'a>(
+    command: ReceiptCommand,
+    console: &'a Console,
+    connect: impl FnOnce() -> Result<Session<'a>>,
+) -> Result<()> {
+    let (path, keys, content): (PathBuf, _, _) = match command {
+        ReceiptCommand::Get { evidence_id } => {
+            let (text, _) = connect()?.client.receipt(evidence_id, None).await?;
+            return console.print(&json!({ "signed_receipt": text }), text.lines());
+        }
+        ReceiptCommand::Verify { receipt, keys: args, content } => (receipt, keys(&args)?, content),
+    };
+    let mut bytes = Vec::new();
+    let read = open(&path)?.take(receipt::RECEIPT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes);
+    read.map_err(|source| ClientError::File { path: path.clone(), source })?;
+    let report = receipt::verify(&bytes, &keys).map_err(|error| not_verified(&path, error))?;
+    let Some(content) = content else {
+        print(console, &path, &report)?;
+        console.progress().note("no file was compared; use --content before you wipe one");
+        return Ok(());
+    };
+    let (item, file) = (report.items[0].clone(), open(&content)?);
+    let checked = tokio::task::spawn_blocking(move || receipt::check_content(&item, file)).await;
+    let checked = checked.map_err(|it| CliError::Internal { reason: it.to_string() })?;
+    checked.map_err(|error| not_verified(&content, error))?;
+    print(console, &path, &report)
+}
+
+/// Returns the record and the parameters of an entry in one line.
+pub(super) fn details(Entry { leaf, private }: &Entry) -> String {
+    let record = leaf.record.iter().chain(private.iter().flat_map(|it| &it.record)).cloned();
+    let values = private.iter().flat_map(|it| &it.parameters);
+    // A correction shows its new descriptor. That of the upload is shown with the item.
+    let is_correction = names::action(leaf.action) == "evidence-updated";
+    let values =
+        values.chain(private.iter().filter(|_| is_correction).flat_map(|it| &it.descriptor));
+    joined(record.chain(values.map(|(name, value)| format!("{name} {value}"))), ", ")
+}
+
+fn print_entry(console: &Console, id: &str, entry: &Entry) -> Result<()> {
+    let (index, time) = (entry.leaf.index, format_time(entry.leaf.time_ms));
+    let (action, details) = (names::action(entry.leaf.action), details(entry));
+    let actor = entry.private.as_ref().map(|it| it.actor.as_str());
+    let object = json!({
+        "evidence_id": id, "index": index, "time": time, "action": action, "actor": actor,
+        "detail": details,
+    });
+    let line =
+        format!("{id}  {index:>6}  {time}  {action}  {}  {details}", actor.unwrap_or("(withheld)"));
+    console.print(&object, [printable::line(&line)])
+}
+
+fn cautions(item: &Item) -> Vec<String> {
+    item.cautions().iter().map(ToString::to_string).collect()
+}
+
+fn item_object(item: &Item) -> Value {
+    json!({
+        "evidence_id": item.evidence_id,
+        "size": item.size,
+        "blake3": HEXLOWER.encode(&item.content.blake3),
+        "sha256": HEXLOWER.encode(&item.content.sha256),
+        "seal_index": item.seal_index,
+        "sealed_at": format_time(item.sealed_at_ms),
+        "entries": item.history.map(|it| it.entries),
+        "withheld": item.history.map(|it| it.withheld),
+        "time_stamp": item.time_stamp.filter(|it| it.is_verified).map(|it| format_time(it.time_ms)),
+        "cautions": cautions(item),
+        "proven": item.proven(),
+        "not_proven": item.not_proven(),
+    })
+}
+
+fn item_lines(item: &Item) -> Vec<String> {
+    let mut fields = vec![
+        ("  size".to_owned(), text::exact_size(item.size)),
+        ("  blake3".to_owned(), HEXLOWER.encode(&item.content.blake3)),
+        ("  sha256".to_owned(), HEXLOWER.encode(&item.content.sha256)),
+    ];
+    if let Some(private) = &item.private {
+        fields.push(("  uploaded by".to_owned(), private.actor.clone()));
+        let checks = private.parameters.iter().filter(|(name, _)| name == "recorder-signature");
+        let described = private.descriptor.iter().filter(|(name, _)| name != "recorder-signature");
+        let all = described.chain(checks);
+        fields.extend(
+            all.map(|(name, value)| (format!("  {}", name.replace('-', " ")), value.clone())),
+        );
+    }
+    // A line break in a value could imitate a line of the result.
+    fields.iter_mut().for_each(|(_, value)| *value = printable::line(value));
+    if let lines @ [_, ..] = &cautions(item)[..] {
+        fields.push(("  CAUTION".to_owned(), lines.join("\n")));
+    }
+    fields.push(("  proven".to_owned(), item.proven().join("\n")));
+    if let lines @ [_, ..] = &item.not_proven()[..] {
+        fields.push(("  not proven".to_owned(), lines.join("\n")));
+    }
+    let fields: Vec<_> =
+        fields.iter().map(|(name, value)| (name.as_str(), value.clone())).collect();
+    [vec![String::new(), format!("evidence {}", item.evidence_id)], table::fields(&fields)].concat()
+}
+
+/// Prints what is proven, and what is not.
+pub(super) fn print(console: &Console, path: &Path, report: &Report) -> Result<()> {
+    let object = json!({
+        "origin": report.checkpoint.origin,
+        "size": report.checkpoint.size,
+        "signatures": report.signatures,
+        "keys_sha256": HEXLOWER.encode(&report.trust.key_file),
+        "proven": report.proven(),
+        "not_proven": report.not_proven(),
+        "items": report.items.iter().map(item_object).collect::<Vec<_>>(),
+    });
+    let mut lines = vec![format!("{} verifies.", path.display()), report.proven()];
+    lines.extend(report.items.iter().flat_map(item_lines));
+    lines.extend([String::new(), "Not proven:".to_owned()]);
+    lines.extend(report.not_proven().iter().map(|line| format!("  - {line}")));
+    console.print(&object, lines.iter().map(|line| printable::line(line)))
+}

@@ -1,0 +1,72 @@
+//! Signed checkpoints, receipts and tiles. The gateway only passes them on: it cannot sign.
+
+use custos_core::{Actor, Checkpoint, ErrorKind, EvidenceId};
+use custos_ledger::proofs::{GetReceipt, GetSignedCheckpoint, ListTileItems, SignedCheckpoint};
+use custos_verify::{
+    note::{self, Note},
+    tiles::{TILE_WIDTH, Tile},
+};
+
+use crate::{Gateway, GatewayError};
+
+/// A checkpoint that a quorum has signed.
+#[derive(Debug, Clone)]
+pub struct Signed {
+    /// What the note says.
+    pub checkpoint: Checkpoint,
+    /// The signed note.
+    pub note: String,
+    /// The list of key sets.
+    pub key_sets: String,
+}
+
+fn keys_have_changed() -> GatewayError {
+    GatewayError::new(ErrorKind::Unavailable, "the keys of the ledger have just changed; retry")
+}
+
+impl Gateway {
+    /// Returns a checkpoint with at least `min_size` entries, or with all that exist.
+    ///
+    /// # Errors
+    /// No quorum of the ledger signs it.
+    pub async fn signed_checkpoint(&self, min_size: u64) -> Result<Signed, GatewayError> {
+        let SignedCheckpoint { note, key_sets } =
+            self.read(GetSignedCheckpoint { min_size }).await?;
+        let note = note.ok_or_else(keys_have_changed)?;
+        let parsed = Note::parse(&note).and_then(|it| note::Checkpoint::of(&it));
+        let note::Checkpoint { origin, size, root } = parsed.map_err(GatewayError::internal)?;
+        Ok(Signed { checkpoint: Checkpoint { origin, size, root }, note, key_sets })
+    }
+
+    pub(crate) async fn signed_receipt(
+        &self,
+        reader: &Actor,
+        evidence_id: EvidenceId,
+    ) -> Result<String, GatewayError> {
+        let mut receipt = self.read_as(reader, GetReceipt { evidence_id }).await?;
+        if receipt.text.is_none() {
+            self.read(GetSignedCheckpoint { min_size: receipt.seal_index.0 + 1 }).await?;
+            receipt = self.read_as(reader, GetReceipt { evidence_id }).await?;
+        }
+        receipt.text.ok_or_else(keys_have_changed)
+    }
+
+    /// Returns the content of a tile, or `None` if the log is shorter.
+    ///
+    /// # Errors
+    /// The ledger does not respond.
+    pub async fn tile(&self, tile: Tile) -> Result<Option<Vec<u8>>, GatewayError> {
+        let Some(start) = tile.index.checked_mul(TILE_WIDTH) else { return Ok(None) };
+        let (level, mut done, mut data) = (tile.level.map(u32::from), 0, Vec::new());
+        while done < tile.width {
+            let query = ListTileItems { level, from: start + done, count: tile.width - done };
+            let items = self.read(query).await?;
+            if items.count == 0 {
+                return Ok(None);
+            }
+            done += items.count;
+            data.extend(items.data);
+        }
+        Ok(Some(data))
+    }
+}

@@ -1,0 +1,201 @@
+//! Decides what one member signs (ADR 25). It relies only on its own state and its own files, so a
+//! member that lies cannot make it sign anything false.
+
+use std::{
+    collections::BTreeMap,
+    fs::{File, OpenOptions},
+    io,
+    os::unix::fs::FileExt,
+    path::Path,
+};
+
+use custos_fsutil::{Readers, read_small, write_atomically};
+use custos_ledger::{
+    KvRead,
+    proofs::{LogState, checkpoint_at},
+};
+use custos_verify::{
+    key_set::KeySet,
+    merkle::{self, Hash},
+    note::{KeyType, SigningKey, VerifierKey},
+};
+use data_encoding::HEXLOWER;
+use tracing::warn;
+use zeroize::Zeroizing;
+
+/// The name of a member without a Raft group.
+pub const SOLE_MEMBER_NAME: &str = "ledger";
+const KEY_FILE: &str = "signing-key";
+const SIGNED_FILE: &str = "signed-checkpoint";
+/// Most remembered keys of other members, which have distinct certificates.
+const INTRODUCED_MAX: usize = 64;
+/// Most changes of the key of one member until a restart. Each change makes a key set, and their
+/// number is limited.
+const KEY_CHANGES_MAX: u32 = 8;
+
+/// The signing key of a member, and what it has signed.
+pub struct Signer {
+    key: SigningKey,
+    name: String,
+    recovery: Option<VerifierKey>,
+    /// Size and root of the largest checkpoint that it has signed.
+    signed: (u64, Hash),
+    signed_file: File,
+    /// Keys that members have presented themselves, and how often they have changed them, by the
+    /// names in their certificates.
+    introduced: BTreeMap<String, ([u8; 32], u32)>,
+}
+
+/// Why a member does not sign.
+#[derive(Debug, thiserror::Error)]
+pub enum NotSigned {
+    #[error("the text is neither a checkpoint of this member's log nor its next key set")]
+    Differs,
+    #[error("the key set does not have this member's key")]
+    NotAMember,
+    #[error("the log of this member does not continue the {0} entries that it has signed")]
+    Contradicts(u64),
+    #[error("cannot record the signature: {0}")]
+    Io(#[from] io::Error),
+}
+
+impl Signer {
+    /// Opens the key in the directory of a ledger, or creates it with the secret `seed`. A restored
+    /// or emptied directory therefore has a new key. Blocks the thread.
+    ///
+    /// # Errors
+    /// The files cannot be written or are damaged.
+    pub fn open(
+        dir: &Path,
+        name: &str,
+        recovery: Option<VerifierKey>,
+        seed: [u8; 32],
+    ) -> io::Result<Self> {
+        let (key_path, signed_path) = (dir.join(KEY_FILE), dir.join(SIGNED_FILE));
+        if read_small(&key_path)?.is_none() {
+            let nothing = format_signed((0, merkle::empty_root()));
+            write_atomically(&signed_path, nothing.as_bytes(), Readers::Everyone)?;
+            let text = Zeroizing::new(HEXLOWER.encode(&seed));
+            write_atomically(&key_path, text.as_bytes(), Readers::OwnerOnly)?;
+        }
+        let seed = Zeroizing::new(read_small(&key_path)?.unwrap_or_default());
+        let signed = read_small(&signed_path)?.unwrap_or_default();
+        let Some((seed, signed)) = hex(&seed).zip(parse_signed(&signed)) else {
+            let reason = format!(
+                "{KEY_FILE} or {SIGNED_FILE} is damaged; delete both to give this member a new key"
+            );
+            return Err(io::Error::new(io::ErrorKind::InvalidData, reason));
+        };
+        let (key, name) = (SigningKey::new(&seed), name.to_owned());
+        Ok(Self {
+            introduced: BTreeMap::from([(name.clone(), (key.public(), 0))]),
+            signed_file: OpenOptions::new().write(true).open(signed_path)?,
+            key,
+            name,
+            recovery,
+            signed,
+        })
+    }
+
+    /// Returns the public key.
+    #[must_use]
+    pub fn public_key(&self) -> [u8; 32] {
+        self.key.public()
+    }
+
+    /// Notes the key that the holder of the certificate for `name` has presented.
+    pub fn introduce(&mut self, name: &str, public: [u8; 32]) {
+        let has_room = self.introduced.len() < INTRODUCED_MAX || self.introduced.contains_key(name);
+        if name == self.name || !has_room {
+            return;
+        }
+        let (known, changes) = self.introduced.entry(name.to_owned()).or_insert((public, 0));
+        if *known != public && *changes < KEY_CHANGES_MAX {
+            (*known, *changes) = (public, *changes + 1);
+            if *changes == KEY_CHANGES_MAX {
+                warn!(member = name, "a member changes its key often; ignoring further changes");
+            }
+        }
+    }
+
+    /// Returns the key set that should follow the current one: a key for each of these voters. A
+    /// machine has one certificate, so it cannot get a second key into it by inventing members.
+    #[must_use]
+    pub fn next_key_set(&self, state: &LogState, voters: &[String]) -> Option<KeySet> {
+        let key_of = |voter: &String| {
+            let name = format!("{}/{voter}", state.origin);
+            let current = || state.keys.as_ref()?.keys.iter().find(|it| it.name == name);
+            let introduced = self.introduced.get(voter).map(|(public, _)| *public);
+            let public = introduced.or_else(|| Some(current()?.public))?;
+            Some(VerifierKey { name, key_type: KeyType::Note, public })
+        };
+        let keys = voters.iter().filter_map(key_of).collect();
+        // Parsing rejects equal names and equal keys.
+        let next = state.next_key_set(keys, self.recovery.clone());
+        next.filter(|it| KeySet::parse(&it.to_string()).is_ok())
+    }
+
+    /// Returns the signature line for the text of a checkpoint or key set. Blocks the thread.
+    ///
+    /// # Errors
+    /// The member would not have written this text itself.
+    pub fn sign(
+        &mut self,
+        kv: &impl KvRead,
+        voters: &[String],
+        text: &str,
+    ) -> Result<String, NotSigned> {
+        let state = LogState::read(kv);
+        if let Some(size) = size_in(text) {
+            let own = checkpoint_at(kv, size).filter(|it| it.to_string() == text);
+            let own = own.ok_or(NotSigned::Differs)?;
+            let name = self.name_in(state.keys.as_ref())?;
+            self.record(kv, (own.size, own.root))?;
+            return Ok(self.key.sign(name, text));
+        }
+        let next = self.next_key_set(&state, voters).filter(|it| it.to_string() == text);
+        let next = next.ok_or(NotSigned::Differs)?;
+        // So the others cannot shrink the set until one of them is its quorum.
+        self.name_in(Some(&next))?;
+        Ok(self.key.sign(self.name_in(Some(state.signers_of(&next)))?, text))
+    }
+
+    fn name_in<'a>(&self, set: Option<&'a KeySet>) -> Result<&'a str, NotSigned> {
+        let own = set.and_then(|it| it.keys.iter().find(|it| it.public == self.key.public()));
+        own.map(|it| it.name.as_str()).ok_or(NotSigned::NotAMember)
+    }
+
+    /// Checks that the log continues everything that was signed, and makes a larger checkpoint
+    /// durable before its signature exists. Raft alone does not ensure this if the leader lies.
+    fn record(&mut self, kv: &impl KvRead, checkpoint: (u64, Hash)) -> Result<(), NotSigned> {
+        let (size, root) = self.signed;
+        if checkpoint_at(kv, size).is_none_or(|it| it.root != root) {
+            return Err(NotSigned::Contradicts(size));
+        }
+        if checkpoint.0 > size {
+            // The text has a fixed length within one sector, so it is written atomically.
+            self.signed_file.write_all_at(format_signed(checkpoint).as_bytes(), 0)?;
+            self.signed_file.sync_data()?;
+            self.signed = checkpoint;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the size if `text` can be a checkpoint.
+pub(crate) fn size_in(text: &str) -> Option<u64> {
+    text.lines().nth(1)?.parse().ok()
+}
+
+fn hex(text: &[u8]) -> Option<[u8; 32]> {
+    HEXLOWER.decode(text.trim_ascii_end()).ok()?.try_into().ok()
+}
+
+fn format_signed((size, root): (u64, Hash)) -> String {
+    format!("{size:020} {}\n", HEXLOWER.encode(&root))
+}
+
+fn parse_signed(text: &[u8]) -> Option<(u64, Hash)> {
+    let (size, root) = std::str::from_utf8(text).ok()?.split_once(' ')?;
+    Some((size.parse().ok()?, hex(root.as_bytes())?))
+}

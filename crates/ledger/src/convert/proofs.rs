@@ -1,0 +1,36 @@
+//! Signed checkpoints, and the queries for proofs.
+
+use custos_wire::{proto_message, proto_oneof, v1};
+
+use crate::{
+    ProveConsistency, ProveInclusion,
+    proofs::{
+        Endorsement, EndorsementProof, Endorsements, GetEndorsements, GetHistory, GetReceipt,
+        GetSignedCheckpoint, HistoryLines, ListTileItems, ProofQuery, ProofResponse,
+        SignedCheckpoint, SignedReceipt, TileItems,
+    },
+    proto::{self, internal},
+};
+
+proto_message!(Endorsement => proto::Endorsement { note, time_stamp });
+proto_message!(ProveInclusion => internal::ProveInclusion { index, size });
+proto_message!(ProveConsistency => internal::ProveConsistency { old, size });
+
+proto_oneof!(ProofQuery => internal::proof_query::Query {
+    GetSignedCheckpoint, GetReceipt, GetHistory, GetEndorsements, ListTileItems,
+});
+proto_message!(GetSignedCheckpoint => internal::GetSignedCheckpoint { min_size });
+proto_message!(GetReceipt => internal::GetReceipt { evidence_id });
+proto_message!(GetHistory => internal::GetHistory { copy, size, from });
+proto_message!(GetEndorsements => internal::GetEndorsements { entry, size });
+proto_message!(ListTileItems => internal::ListTileItems { level, from, count });
+
+proto_oneof!(ProofResponse => internal::proof_response::Response {
+    SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems,
+});
+proto_message!(SignedCheckpoint => internal::SignedCheckpoint { note, key_sets });
+proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text });
+proto_message!(HistoryLines => internal::HistoryLines { text, next });
+proto_message!(Endorsements => v1::GetEndorsementsResponse { endorsements });
+proto_message!(EndorsementProof => v1::Endorsement { signed_note, time_stamp, path });
+proto_message!(TileItems => internal::TileItems { count, data });

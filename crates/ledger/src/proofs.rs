@@ -1,0 +1,248 @@
+//! Signatures over the custody log, and the proofs that lead to them (ADR 25).
+//! `docs/formats/proof.md` has the formats of all texts.
+
+use custos_core::{EvidenceId, LogIndex};
+use custos_verify::{
+    key_set::{KeySet, Restored},
+    merkle::{self, Hash},
+    note::{Checkpoint, VerifierKey},
+};
+
+use crate::{
+    KvRead, LedgerQuery, Query, QueryResponse,
+    stored::{
+        custody_log::{self, Tree},
+        signatures::{self, Newest},
+    },
+};
+
+/// Signed notes that the ledger verifies and stores.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Publication {
+    /// The next key set.
+    KeySet(String),
+    /// A checkpoint with a quorum of signatures.
+    Checkpoint(String),
+    /// A checkpoint that outsiders have confirmed.
+    Endorsement(Endorsement),
+}
+
+/// A checkpoint that outsiders have confirmed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Endorsement {
+    /// The signed note, with the cosignatures of witnesses.
+    pub note: String,
+    /// RFC 3161 response for the SHA-256 of the note.
+    pub time_stamp: Option<Vec<u8>>,
+}
+
+/// What a member needs to decide what to sign.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LogState {
+    /// Name of the log. It is that of the cluster until the first restore.
+    pub origin: String,
+    /// The restore with which the log has started.
+    pub restored: Option<Restored>,
+    /// The current key set. After a restore, it is that of the old log at first.
+    pub keys: Option<KeySet>,
+    /// Number of entries.
+    pub size: u64,
+    /// Size of the newest checkpoint that the current keys have signed.
+    pub signed_size: u64,
+    /// Size of the newest checkpoint with a time-stamp.
+    pub stamped_size: u64,
+}
+
+impl LogState {
+    /// Reads the state of a member.
+    pub fn read(kv: &impl KvRead) -> Self {
+        let (origin, restored) = signatures::origin(kv);
+        Self {
+            origin,
+            restored,
+            keys: signatures::key_set(kv),
+            size: custody_log::size(kv),
+            signed_size: Newest::Signed.size(kv),
+            stamped_size: signatures::stamped_size(kv),
+        }
+    }
+
+    /// Returns the key set that would follow the current one, or `None` if nothing would change.
+    #[must_use]
+    pub fn next_key_set(
+        &self,
+        mut keys: Vec<VerifierKey>,
+        recovery: Option<VerifierKey>,
+    ) -> Option<KeySet> {
+        keys.sort_by(|a, b| a.name.cmp(&b.name));
+        let current = self.keys.as_ref();
+        let next = KeySet {
+            origin: self.origin.clone(),
+            number: current.map_or(1, |it| it.number + 1),
+            previous: current.map(KeySet::hash),
+            restored: self.restored.clone(),
+            recovery: recovery.or_else(|| current?.recovery.clone()),
+            keys,
+        };
+        let is_same = |it: &KeySet| {
+            (&it.origin, &it.recovery, &it.keys) == (&next.origin, &next.recovery, &next.keys)
+        };
+        (!current.is_some_and(is_same)).then_some(next)
+    }
+
+    /// Returns the set of which a quorum must sign `next`: the current one, unless too few of its
+    /// keys remain. Then the new keys sign, and earlier key files do not lead to them.
+    #[must_use]
+    pub fn signers_of<'a>(&'a self, next: &'a KeySet) -> &'a KeySet {
+        let remains = |key: &&VerifierKey| next.keys.iter().any(|it| it.public == key.public);
+        let can_sign = |it: &&KeySet| {
+            it.origin == next.origin && it.keys.iter().filter(remains).count() >= it.quorum()
+        };
+        self.keys.as_ref().filter(can_sign).unwrap_or(next)
+    }
+}
+
+/// Returns the checkpoint of the first `size` entries, if there are so many.
+pub fn checkpoint_at(kv: &impl KvRead, size: u64) -> Option<Checkpoint> {
+    (size <= custody_log::size(kv)).then(|| Checkpoint {
+        origin: signatures::origin(kv).0,
+        size,
+        root: merkle::root(&Tree(kv), size),
+    })
+}
+
+macro_rules! proof_queries {
+    ($($query:ident => $response:ident,)+) => {
+        /// A query for signatures, receipts, histories or tiles.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        #[allow(missing_docs, reason = "the structs are documented")]
+        pub enum ProofQuery { $($query($query),)+ }
+
+        /// The response to a [`ProofQuery`].
+        #[derive(Debug, Clone, PartialEq, Eq)]
+        #[allow(missing_docs, reason = "the structs are documented")]
+        pub enum ProofResponse { $($response($response),)+ }
+
+        $(impl LedgerQuery for $query {
+            type Response = $response;
+
+            fn into_query(self) -> Query {
+                Query::Proof(ProofQuery::$query(self))
+            }
+
+            fn from_response(response: QueryResponse) -> Option<$response> {
+                match response {
+                    QueryResponse::Proof(ProofResponse::$response(it)) => Some(it),
+                    _ => None,
+                }
+            }
+        })+
+    };
+}
+
+proof_queries! {
+    GetSignedCheckpoint => SignedCheckpoint,
+    GetReceipt => SignedReceipt,
+    GetHistory => HistoryLines,
+    GetEndorsements => Endorsements,
+    ListTileItems => TileItems,
+}
+
+/// Requests the newest signed checkpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetSignedCheckpoint {
+    /// The member first collects signatures unless the checkpoint has so many entries, or all.
+    pub min_size: u64,
+}
+
+/// The newest signed checkpoint.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SignedCheckpoint {
+    /// `None` if the current keys have not signed yet.
+    pub note: Option<String>,
+    /// The list of all key sets.
+    pub key_sets: String,
+}
+
+/// Requests the receipt of sealed or destroyed evidence. It needs a reader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetReceipt {
+    /// Evidence ID.
+    pub evidence_id: EvidenceId,
+}
+
+/// The proof of a seal.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SignedReceipt {
+    /// The entry of the seal.
+    pub seal_index: LogIndex,
+    /// `None` if no signed checkpoint has that entry yet.
+    pub text: Option<String>,
+}
+
+/// Requests a part of the history to which a copy commits. The reader must have made that copy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetHistory {
+    /// The entry of the copy.
+    pub copy: LogIndex,
+    /// Size of the checkpoint to which the proofs lead.
+    pub size: u64,
+    /// The first entry; 0 also returns the lines before it.
+    pub from: LogIndex,
+}
+
+/// A part of the file of a history.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HistoryLines {
+    /// Complete lines.
+    pub text: String,
+    /// `from` of the next part.
+    pub next: Option<LogIndex>,
+}
+
+/// Requests the earliest time-stamp and the newest cosignatures that cover an entry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetEndorsements {
+    /// The entry.
+    pub entry: LogIndex,
+    /// Size of the checkpoint to which the proofs lead.
+    pub size: u64,
+}
+
+/// Up to two endorsements.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Endorsements {
+    /// The one with a time-stamp is first.
+    pub endorsements: Vec<EndorsementProof>,
+}
+
+/// An [`Endorsement`] with its consistency proof.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EndorsementProof {
+    /// The earlier checkpoint.
+    pub signed_note: String,
+    /// Its time-stamp.
+    pub time_stamp: Option<Vec<u8>>,
+    /// The proof.
+    pub path: Vec<Hash>,
+}
+
+/// Requests up to 256 hashes or entries.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ListTileItems {
+    /// Hashes of subtrees with 256^level leaves, or entries if `None`.
+    pub level: Option<u32>,
+    /// Position of the first one.
+    pub from: u64,
+    /// The response has fewer at the end of the log, and if entries are large.
+    pub count: u64,
+}
+
+/// Hashes or entries.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TileItems {
+    /// Their number.
+    pub count: u64,
+    /// Their bytes as in a tile.
+    pub data: Vec<u8>,
+}

@@ -1,0 +1,229 @@
+//! What a verification has proven, and what it has not.
+
+use std::fmt;
+
+use data_encoding::HEXLOWER;
+
+use crate::{
+    entry::{Content, Private},
+    key_set::Trust,
+    note::{Checkpoint, VerifierKey},
+    text::format_time,
+};
+
+/// A time-stamp that is this much earlier than the seal shows a wrong clock: one hour.
+const CLOCK_TOLERANCE_MS: i64 = 3_600_000;
+
+/// A receipt or package that verifies.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Report {
+    /// The log that has all entries.
+    pub checkpoint: Checkpoint,
+    /// Number of ledger members that have signed it.
+    pub signatures: usize,
+    /// Their keys.
+    pub trust: Trust,
+    /// The evidence.
+    pub items: Vec<Item>,
+}
+
+/// Sealed evidence.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Item {
+    /// Evidence ID.
+    pub evidence_id: String,
+    /// Bytes.
+    pub size: u64,
+    /// Hashes.
+    pub content: Content,
+    /// The entry that seals it.
+    pub seal_index: u64,
+    /// The ledger's time of that entry.
+    pub sealed_at_ms: i64,
+    /// The private part of that entry.
+    pub private: Option<Private>,
+    /// `None` for a receipt.
+    pub history: Option<History>,
+    /// The earliest one that covers the seal.
+    pub time_stamp: Option<Stamp>,
+    /// The trusted witnesses that have seen the seal, and the size of the log that they saw.
+    pub witnesses: Vec<(VerifierKey, u64)>,
+}
+
+/// The complete history of evidence.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct History {
+    /// Number of entries.
+    pub entries: u64,
+    /// Number of entries without their private part.
+    pub withheld: u64,
+    /// Number of entries that have changed its description, case or classification.
+    pub changes: u64,
+    /// It was sealed again after a restore of the ledger.
+    pub is_recovered: bool,
+    /// The entry of the copy.
+    pub last_index: u64,
+    /// The ledger's time of the copy.
+    pub until_ms: i64,
+}
+
+/// The time in a time-stamp.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Stamp {
+    /// Milliseconds since 1970.
+    pub time_ms: i64,
+    /// Whether the signature of a trusted authority was verified.
+    pub is_verified: bool,
+}
+
+/// A fact about an item that a reader must not overlook.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Caution<'a> {
+    /// The check of the recorder's signature had this result.
+    RecorderSignature(&'a str),
+    /// So many entries have changed the description, the case or the classification.
+    Changed(u64),
+    /// It was sealed again after a restore.
+    Recovered,
+}
+
+impl fmt::Display for Caution<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::RecorderSignature(result) => {
+                write!(f, "The recorder has NOT confirmed this file (signature: {result}).")
+            }
+            Self::Changed(count) => write!(
+                f,
+                "The description is that of the upload. Later entries that change it, the case or \
+                 the classification: {count}. See the history."
+            ),
+            Self::Recovered => {
+                f.write_str("It was sealed again after a restore. Its earlier entries are lost.")
+            }
+        }
+    }
+}
+
+impl Item {
+    /// Returns the result of the ledger's check of the recorder's signature, if there was one.
+    fn recorder_signature(&self) -> Option<&str> {
+        let parameters = &self.private.as_ref()?.parameters;
+        parameters.iter().find(|(name, _)| name == "recorder-signature").map(|(_, it)| it.as_str())
+    }
+
+    /// Returns what a reader must not overlook, although the item verifies.
+    #[must_use]
+    pub fn cautions(&self) -> Vec<Caution<'_>> {
+        let signature = self.recorder_signature().filter(|it| *it != "valid");
+        let changes = self.history.map(|it| it.changes).filter(|count| *count > 0);
+        let recovered = self.history.filter(|it| it.is_recovered).map(|_| Caution::Recovered);
+        let all =
+            [signature.map(Caution::RecorderSignature), changes.map(Caution::Changed), recovered];
+        all.into_iter().flatten().collect()
+    }
+
+    /// Returns what is proven about this item.
+    #[must_use]
+    pub fn proven(&self) -> Vec<String> {
+        let subject = match self.history {
+            Some(_) => "The file has exactly the bytes that were",
+            None => "Content with this size and these hashes was",
+        };
+        let (index, time) = (self.seal_index, format_time(self.sealed_at_ms));
+        let mut lines = vec![format!("{subject} sealed in entry {index}, which is dated {time}.")];
+        if let Some(History { entries, last_index, until_ms, .. }) = self.history {
+            lines.push(format!(
+                "Its history of {entries} entries is complete up to this copy: entry \
+                 {last_index}, dated {}.",
+                format_time(until_ms)
+            ));
+        }
+        if let Some(Stamp { time_ms, is_verified: true }) = self.time_stamp {
+            let time = format_time(time_ms);
+            lines.push(format!("A time-stamp authority confirms that it was sealed by {time}."));
+        }
+        for (key, size) in &self.witnesses {
+            let (name, last) = (&key.name, size - 1);
+            lines.push(format!("Witness {name} has seen the same log up to entry {last}."));
+        }
+        lines
+    }
+
+    /// Returns what is not proven about this item.
+    #[must_use]
+    pub fn not_proven(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some(History { withheld: count @ 1.., .. }) = self.history {
+            lines.push(format!(
+                "The details of {count} entries, which can include notes and corrections. They \
+                 are withheld; whoever had the package can have removed them."
+            ));
+        }
+        lines.extend(match self.time_stamp {
+            None => Some("The time: it is only that of the ledger's own clock.".to_owned()),
+            Some(Stamp { is_verified: false, .. }) => Some(
+                "The time: there is a time-stamp, but no certificate of its authority was given."
+                    .to_owned(),
+            ),
+            Some(it) if it.time_ms < self.sealed_at_ms.saturating_sub(CLOCK_TOLERANCE_MS) => Some(
+                "The date of the seal: it is later than the time-stamp, so a clock was wrong."
+                    .to_owned(),
+            ),
+            Some(_) => None,
+        });
+        lines
+    }
+}
+
+impl Report {
+    /// Returns what is proven about all items.
+    #[must_use]
+    pub fn proven(&self) -> String {
+        let Checkpoint { origin, size, .. } = &self.checkpoint;
+        format!(
+            "{} of {} ledger members have signed the log {origin} with {size} entries (key set \
+             {}). The key file has SHA-256 {}.",
+            self.signatures,
+            self.trust.keys.keys.len(),
+            self.trust.keys.number,
+            HEXLOWER.encode(&self.trust.key_file)
+        )
+    }
+
+    /// Returns what is not proven about any item.
+    #[must_use]
+    pub fn not_proven(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if self.trust.relies_on_one_key {
+            lines.push(
+                "That more than one machine vouches for this: the key file leads through a key \
+                 set with a single key. If the ledger has more members, get its current key file."
+                    .to_owned(),
+            );
+        }
+        if let Some(restored) = &self.trust.keys.restored {
+            lines.push(format!(
+                "What happened between entry {} and {}: the ledger was then restored from a \
+                 backup, and the entries after the backup are lost.",
+                restored.from.size - 1,
+                format_time(restored.time_ms.cast_signed())
+            ));
+        }
+        let general: &[&str] = match self.items.iter().any(|item| item.history.is_some()) {
+            true => &[
+                "That the content and its description are true, or unchanged before the upload.",
+                "What happened after this copy, or that the package has all evidence of a case.",
+                "The cover sheet, the certification and the other files for people. Compare them \
+                 with this result.",
+            ],
+            false => &["That the shards are on the disks: only the gateway has confirmed this."],
+        };
+        lines.extend(general.iter().map(|it| (*it).to_owned()));
+        if self.items.iter().any(|item| item.witnesses.is_empty()) {
+            let line = "That the agency shows the same log to everybody: no witness was checked.";
+            lines.push(line.to_owned());
+        }
+        lines
+    }
+}

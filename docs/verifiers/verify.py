@@ -1,0 +1,742 @@
+#!/usr/bin/env python3
+"""Verifies a Custos evidence package or receipt, as docs/formats/proof.md describes. Shares no code with Custos.
+
+    verify.py PATH --keys KEYFILE [--witness VERIFIER-KEY]... [--tsa-ca PEMFILE] [--json]
+
+Get the keys and certificates from a source that you trust, never from the package. The exit status is 0 if PATH
+verifies, 1 if not, and 2 for wrong usage. Needs Python 3.9 or later, and `openssl` for --tsa-ca. Large files verify
+much faster if the module `blake3` is installed.
+"""
+import argparse, base64, binascii, json, os, re, stat, subprocess, sys, tempfile, uuid
+from array import array
+from collections import namedtuple
+from contextlib import contextmanager
+from datetime import datetime, timedelta
+from functools import lru_cache, reduce
+from hashlib import sha256, sha512
+from itertools import zip_longest
+from pathlib import Path
+from types import SimpleNamespace
+
+try:
+    from blake3 import blake3 as native_blake3
+except ImportError:
+    native_blake3 = None
+
+KIB, MIB, MAX_NOTE, MAX_LINE = 1 << 10, 1 << 20, 16 << 10, 256 << 10
+EPOCH = datetime(1970, 1, 1)
+SEALED, CLUSTER_CHANGED, NOTED, COPIED, TAKEN_OUT = 3, 7, 19, 32, 33  # actions
+CHANGES = {18: "case", 20: "description", 22: "classification"}  # actions, and what they change
+RECORDER_SIGNATURE, RECORDER_KEY = 78, 79  # parameters
+LEDGER_KEY, WITNESS_KEY = 1, 4  # key types
+
+class Invalid(Exception):
+    """The input does not verify. The message names the file and the fault."""
+
+def require(condition, fault):
+    if not condition:
+        raise Invalid(fault)
+
+def escape(text):
+    """Replaces control, bidirectional and other invisible characters with escape sequences."""
+    return "".join(c if c.isprintable() else ascii(c)[1:-1] for c in text)
+
+@contextmanager
+def within(place):
+    """Adds the name of a file or line to the faults that occur in it."""
+    try:
+        yield
+    except binascii.Error:
+        raise Invalid(escape(f"{place}: malformed base64 value")) from None
+    except (Invalid, OSError, ValueError, subprocess.TimeoutExpired) as error:  # ValueError: bad UTF-8, date or path.
+        raise Invalid(escape(f"{place}: {getattr(error, 'strerror', None) or error}")) from None
+
+# Ed25519 (RFC 8032). Points have the extended coordinates (X, Y, Z, T).
+P, ORDER = 2**255 - 19, 2**252 + 27742317777372353535851937790883648493
+D = -121665 * pow(121666, -1, P) % P
+
+def point_add(p, q):
+    a, b = (p[1] - p[0]) * (q[1] - q[0]) % P, (p[1] + p[0]) * (q[1] + q[0]) % P
+    c, d = 2 * D * p[3] * q[3] % P, 2 * p[2] * q[2] % P
+    e, f, g, h = b - a, d - c, d + c, b + a
+    return e * f % P, g * h % P, f * g % P, e * h % P
+
+def point_decode(encoded):
+    sign, y = divmod(int.from_bytes(encoded, "little"), 1 << 255)
+    square = (y * y - 1) * pow(D * y * y + 1, -1, P) % P
+    x = pow(square, (P + 3) // 8, P)
+    x = x if x * x % P == square else x * pow(2, (P - 1) // 4, P) % P
+    if y >= P or x * x % P != square or (x == 0 and sign):
+        return None  # Not the canonical encoding of a point.
+    x = x if x & 1 == sign else P - x
+    return x, y, 1, x * y % P
+
+NEUTRAL, BASE = (0, 1, 1, 0), point_decode((4 * pow(5, -1, P) % P).to_bytes(32, "little"))
+
+@lru_cache(maxsize=4096)
+def ed25519_equation(public, signature, k):
+    """Checks R = [S]B - [k]A. Keys of small order are refused, because anybody can sign for them."""
+    key, s = point_decode(public), int.from_bytes(signature[32:], "little")
+    if key is None or s >= ORDER or reduce(point_add, [key] * 8)[0] == 0:
+        return False
+    negated = (P - key[0], key[1], 1, P - key[3])
+    addends, total = (NEUTRAL, BASE, negated, point_add(BASE, negated)), NEUTRAL
+    for bit in range(252, -1, -1):
+        total = point_add(point_add(total, total), addends[(s >> bit & 1) + 2 * (k >> bit & 1)])
+    x, y = (value * pow(total[2], -1, P) % P for value in total[:2])
+    return (y | (x & 1) << 255).to_bytes(32, "little") == signature[:32]
+
+def ed25519_verify(public, message, signature):
+    k = int.from_bytes(sha512(signature[:32] + public + message).digest(), "little") % ORDER
+    return len(signature) == 64 and ed25519_equation(public, signature, k)
+
+# BLAKE3. For speed, many nodes of the tree are hashed at once: each integer holds one 32-bit word of every node,
+# in lanes of 64 bits. `ones` has the value 1 in each lane.
+IV = (0x6A09E667, 0xBB67AE85, 0x3C6EF372, 0xA54FF53A, 0x510E527F, 0x9B05688C, 0x1F83D9AB, 0x5BE0CD19)
+PERMUTATION = (2, 6, 3, 10, 7, 0, 4, 13, 1, 11, 12, 5, 9, 14, 15, 8)
+MIXES = ((0, 4, 8, 12), (1, 5, 9, 13), (2, 6, 10, 14), (3, 7, 11, 15),
+         (0, 5, 10, 15), (1, 6, 11, 12), (2, 7, 8, 13), (3, 4, 9, 14))
+CHUNK_START, CHUNK_END, PARENT, ROOT = 1, 2, 4, 8
+
+def blake3_compress(v, message, mask):
+    for _ in range(7):
+        words = iter(message)
+        for a, b, c, d in MIXES:
+            for first, second in (16, 12), (8, 7):
+                v[a] = (v[a] + v[b] + next(words)) & mask
+                x = v[d] ^ v[a]
+                v[d] = (x | x << 32) >> first & mask
+                v[c] = (v[c] + v[d]) & mask
+                x = v[b] ^ v[c]
+                v[b] = (x | x << 32) >> second & mask
+        message = [message[i] for i in PERMUTATION]
+    return [v[i] ^ v[i + 8] for i in range(8)]
+
+@lru_cache(maxsize=64)
+def blake3_nodes(data, count, chunk, root):
+    """Hashes `count` nodes of equal length: chunks from number `chunk` on, or parents if `chunk` is None."""
+    length, blocks = len(data) // count, max(1, (len(data) // count + 63) // 64)
+    words, lanes = array("I", data.ljust(count * blocks * 64, b"\0")), array("I", bytes(8 * count))
+    ones = int.from_bytes(b"\1\0\0\0\0\0\0\0" * count, "little")
+    mask, state = 0xFFFFFFFF * ones, [word * ones for word in IV]
+    counters = 0 if chunk is None else sum((chunk + i) << 64 * i for i in range(count))
+    for block in range(blocks):
+        message, last = [], block == blocks - 1
+        for i in range(16):
+            lanes[::2] = words[16 * block + i::16 * blocks]
+            message.append(int.from_bytes(lanes.tobytes(), "little"))
+        flags = (PARENT if chunk is None else CHUNK_START * (block == 0) + CHUNK_END * last) + ROOT * (root and last)
+        rest = [counters & mask, counters >> 32 & mask, min(64, length - 64 * block) * ones, flags * ones]
+        state = blake3_compress(state + [word * ones for word in IV[:4]] + rest, message, mask)
+    output = array("I", bytes(32 * count))
+    for i, word in enumerate(state):
+        output[i::8] = array("I", word.to_bytes(8 * count, "little"))[::2]
+    return output.tobytes()
+
+def blake3_tree(read, size, chunk=0, root=True):
+    """Hashes the next `size` bytes: directly if they are one chunk or a full tree up to 1 MiB, else in two parts."""
+    if size <= KIB or (size <= MIB and size & size - 1 == 0):
+        level = blake3_nodes(read(size), max(1, size // KIB), chunk, root and size <= KIB)
+    else:
+        left = 1 << (size - 1).bit_length() - 1
+        level = blake3_tree(read, left, chunk, False) + blake3_tree(read, size - left, chunk + left // KIB, False)
+    while len(level) > 32:
+        level = blake3_nodes(level, len(level) // 64, None, root and len(level) == 64)
+    return level
+
+def blake3_digest(file):
+    if native_blake3 is None:
+        return blake3_tree(file.read, file.size)
+    state = native_blake3()
+    for piece in iter(lambda: file.read(MIB), b""):
+        state.update(piece)
+    return state.digest()
+
+# Files and spelling.
+class Reader:
+    """Reads a regular file once, and computes the SHA-256 of exactly the bytes that were read."""
+
+    def __init__(self, file, size):
+        self.file, self.size, self.hash = file, size, sha256()
+
+    def consume(self, data):
+        require(self.file.tell() <= self.size, "the file has grown while it was read")
+        self.hash.update(data)
+        return data
+
+    def read(self, size):
+        return self.consume(self.file.read(min(size, self.size + 1)))
+
+    def lines(self):
+        return map(parse_line, iter(lambda: self.consume(self.file.readline(MAX_LINE + 1)), b""))
+
+    def digest(self):
+        while self.read(MIB):
+            pass
+        return self.hash.digest()
+
+@contextmanager
+def open_file(path, limit=None):
+    before = os.lstat(path)
+    require(stat.S_ISREG(before.st_mode), "not a regular file (symbolic links are not followed)")
+    flags = sum(getattr(os, name, 0) for name in ("O_NOFOLLOW", "O_NONBLOCK", "O_BINARY"))
+    with open(os.open(path, os.O_RDONLY | flags), "rb") as file:
+        require(os.path.samestat(before, os.fstat(file.fileno())), "the file was replaced while it was opened")
+        require(limit is None or before.st_size <= limit, f"the file has more than {limit} bytes")
+        yield Reader(file, before.st_size)
+
+def parse_line(raw):
+    require(len(raw) <= MAX_LINE, "a line is too long")
+    require(re.fullmatch(rb"[^\x00-\x1f]*\n", raw), "a line has a control character or no line feed")
+    return raw[:-1].decode()
+
+def parse_fields(line, keyword, count):
+    fields = line.split(" ", count + 1)
+    require(fields[0] == keyword and len(fields) == count + 1, f"expected a line '{keyword}' with {count} field(s)")
+    return fields[1:]
+
+def parse_number(text, least=0):
+    require(re.fullmatch("0|[1-9][0-9]{0,18}", text) and least <= int(text) < 1 << 63, "malformed number")
+    return int(text)
+
+def parse_origin(text):
+    require(re.fullmatch(r"[^\s+]+", text), "malformed origin")
+    return text
+
+def parse_name(text):
+    require(re.fullmatch(r"[^\s+\x00-\x1f\x7f-\x9f]+", text), "malformed name")
+    return text
+
+def parse_hex(text, size):
+    require(len(text) == 2 * size and re.fullmatch("[0-9a-f]*", text), "malformed hexadecimal value")
+    return bytes.fromhex(text)
+
+def parse_base64(text, size=None):
+    data = base64.b64decode(text)
+    require(data and base64.b64encode(data).decode() == text and size in (None, len(data)), "malformed base64 value")
+    return data
+
+class Message:
+    """A protobuf message. A field that is read as a single value must not occur twice."""
+
+    def __init__(self, data):
+        self.data, self.at, self.fields = data, 0, {}
+        while self.at < len(data):
+            number, wire_type = divmod(self.varint(), 8)
+            require(0 < number < 1 << 29 and wire_type in (0, 2), "malformed protobuf tag")
+            value = self.varint()
+            if wire_type == 2:
+                require(value <= len(data) - self.at, "truncated protobuf field")
+                value, self.at = data[self.at:self.at + value], self.at + value
+            if number < 32:  # No higher field is needed.
+                self.fields.setdefault(number, []).append(value)
+
+    def varint(self):
+        value = 0
+        for i, byte in enumerate(self.data[self.at:self.at + 10]):
+            value |= (byte & 0x7F) << 7 * i
+            if byte < 0x80 and value < 1 << 64:
+                self.at += i + 1
+                return value
+        raise Invalid("malformed protobuf number")
+
+    def repeated(self, number, kind):
+        values = self.fields.get(number, [])
+        require(all(isinstance(value, kind) for value in values), f"protobuf field {number} has the wrong type")
+        return values
+
+    def get(self, number, kind):
+        """Returns a field of the type `int` or `bytes`; an absent one is 0 or empty."""
+        values = self.repeated(number, kind)
+        require(len(values) <= 1, f"protobuf field {number} occurs twice")
+        return values[0] if values else kind()
+
+    def int64(self, number):
+        return (self.get(number, int) ^ 1 << 63) - (1 << 63)
+
+    def child(self, number):
+        return Message(self.get(number, bytes))
+
+# Notes, checkpoints and key sets.
+Key = namedtuple("Key", "name id public")
+Note = namedtuple("Note", "lines text signatures")
+Checkpoint = namedtuple("Checkpoint", "origin size root note")
+KeySet = namedtuple("KeySet", "origin number previous restored recovery keys hash")  # `recovery` lists 0 or 1 key.
+Restore = namedtuple("Restore", "time origin size root")
+KEY_SET_HEADER = "custos key set v1"
+
+def parse_key(text, key_type):
+    parts = text.split("+", 2)
+    require(len(parts) == 3, "malformed verifier key")
+    name, key_id, typed = parse_name(parts[0]), parse_hex(parts[1], 4), parse_base64(parts[2], 33)
+    require(typed[0] == key_type, f"the verifier key does not have the type {key_type:02x}")
+    require(sha256(name.encode() + b"\n" + typed).digest()[:4] == key_id, "the verifier key has a wrong key ID")
+    return Key(name, key_id, typed[1:])
+
+def parse_note(lines):
+    require("" in lines[1:], "a note lacks its text or the empty line")
+    end, signatures = lines.index(""), {}
+    require(1 <= len(lines) - end - 1 <= 64, "a note must have 1 to 64 signature lines")
+    for line in lines[end + 1:]:
+        name, encoded = parse_fields(line, "\u2014", 2)
+        data = parse_base64(encoded)
+        require(len(data) > 4, "a signature line is too short")
+        signatures.setdefault((parse_name(name), data[:4]), data[4:])  # Only the first line of a key counts.
+    return Note(lines[:end], "\n".join(lines[:end]).encode() + b"\n", signatures)
+
+def split_notes(lines):
+    """Yields consecutive notes. The first line of a key set starts the next one."""
+    current, size = [], 0
+    for line in lines:
+        if line == KEY_SET_HEADER and current:
+            yield parse_note(current)
+            current, size = [], 0
+        current.append(line)
+        size += len(line.encode()) + 1
+        require(size <= MAX_NOTE, "a note has more than 16 KiB")
+    yield parse_note(current)
+
+def count_signers(keys, note):
+    signatures = ((key.public, note.signatures.get((key.name, key.id), b"")) for key in keys)
+    return sum(ed25519_verify(public, note.text, signature) for public, signature in signatures)
+
+def has_quorum(keys, note):
+    return count_signers(keys, note) > len(keys) // 2
+
+def cosigned_at(key, note):
+    """Returns the time in seconds at which the witness has signed the note, or None."""
+    signature = note.signatures.get((key.name, key.id), b"")
+    seconds = int.from_bytes(signature[:8], "big")
+    message = b"cosignature/v1\ntime %d\n" % seconds + note.text
+    return seconds if seconds < 1 << 63 and ed25519_verify(key.public, message, signature[8:]) else None
+
+def parse_checkpoint(note):
+    require(len(note.lines) == 3, "the text of a checkpoint must have three lines")
+    origin, size, root = note.lines
+    return Checkpoint(parse_origin(origin), parse_number(size, 1), parse_base64(root, 32), note)
+
+def parse_key_set(lines):
+    require(lines[:1] == [KEY_SET_HEADER] and len(lines) >= 4, "not a key set")
+    origin = parse_origin(*parse_fields(lines[1], "origin", 1))
+    number = parse_number(*parse_fields(lines[2], "number", 1), least=1)
+    rest, previous, restored, recovery = lines[3:], None, None, []
+    if number != 1:
+        previous = parse_base64(*parse_fields(rest.pop(0), "previous", 1), size=32)
+    if rest and rest[0].startswith("restored "):
+        time, old, size, root = parse_fields(rest.pop(0), "restored", 4)
+        restored = Restore(parse_number(time), parse_origin(old), parse_number(size, 1), parse_base64(root, 32))
+    if rest and rest[0].startswith("recovery "):
+        recovery = [parse_key(*parse_fields(rest.pop(0), "recovery", 1), LEDGER_KEY)]
+    require(1 <= len(rest) <= 9, "a key set must have 1 to 9 keys")
+    keys = [parse_key(*parse_fields(line, "key", 1), LEDGER_KEY) for line in rest]
+    require(all(a.name.encode() < b.name.encode() for a, b in zip(keys, keys[1:])), "key names do not ascend")
+    require(len({key.public for key in keys}) == len(keys), "a key set has the same public key twice")
+    digest = sha256("\n".join(lines).encode() + b"\n").digest()
+    return KeySet(origin, number, previous, restored, recovery, keys, digest)
+
+def follow_key_sets(trusted, notes, report):
+    single, count = len(trusted.keys) == 1, 0
+    for count, note in enumerate(notes, 1):
+        require(count <= 1024, "more than 1,024 key sets")
+        new = parse_key_set(note.lines)
+        continues = (new.previous == trusted.hash and new.number == trusted.number + 1
+                     and new.origin == trusted.origin and new.restored == trusted.restored)
+        restores = new.restored and (not trusted.restored or new.restored.time > trusted.restored.time)
+        if (continues and has_quorum(trusted.keys, note)) or (restores and has_quorum(trusted.recovery, note)):
+            trusted, single = new, single or len(new.keys) == 1
+    require(count, "the list of key sets is missing")
+    if single:
+        report.warnings.append("A trusted key set had a single key: one machine could have made the checkpoint.")
+    if trusted.restored:
+        report.warnings.append(f"The ledger was restored at {show_time(trusted.restored.time)}, on the authority of "
+                               f"one recovery key. Entries of the old log {trusted.restored.origin} can be missing.")
+    return trusted
+
+def accept_checkpoint(note, trusted, report):
+    checkpoint = parse_checkpoint(note)
+    require(checkpoint.origin == trusted.origin, "the checkpoint is not that of the log in the trusted key set")
+    require(has_quorum(trusted.keys, note), f"no quorum of key set {trusted.number} has signed the checkpoint")
+    report.trust.append(f"Keys that have signed the checkpoint: {count_signers(trusted.keys, note)} of "
+                        f"{len(trusted.keys)} (key set {trusted.number})")
+    return checkpoint
+
+# Merkle proofs (RFC 9162 sections 2.1.3.2 and 2.1.4.2).
+def parse_path(text):
+    data = b"" if text == "-" else parse_base64(text)
+    require(len(data) % 32 == 0, "a proof does not consist of whole hashes")
+    return [data[i:i + 32] for i in range(0, len(data), 32)]
+
+def climb(index, last, value, path):
+    """Climbs from node `index` of 0 to `last`. Returns the root, and that of the tree that ends with the node."""
+    smaller = value
+    for sibling in path:
+        require(last > 0, "the proof is too long")
+        if index & 1 or index == last:
+            value, smaller = sha256(b"\1" + sibling + value).digest(), sha256(b"\1" + sibling + smaller).digest()
+            while not index & 1:
+                index, last = index >> 1, last >> 1
+        else:
+            value = sha256(b"\1" + value + sibling).digest()
+        index, last = index >> 1, last >> 1
+    require(last == 0, "the proof is too short")
+    return value, smaller
+
+def check_consistency(old, new, path):
+    require(old.size <= new.size, "the earlier checkpoint is larger than the checkpoint")
+    index, last = old.size - 1, new.size - 1
+    while index & 1:
+        index, last = index >> 1, last >> 1
+    path = [old.root] + path if index == 0 or old.size == new.size else path
+    require(path == [new.root] if old.size == new.size else
+            path and climb(index, last, path[0], path[1:]) == (new.root, old.root), "the proof does not verify")
+
+# Entries.
+Entry = namedtuple("Entry", "index action evidence leaf body")  # `body` is None if it is withheld.
+
+def parse_content(line):
+    return [parse_hex(field, 32) for field in parse_fields(line, "content", 3)]  # salt, BLAKE3, SHA-256
+
+def check_entry(line, checkpoint):
+    encoded, private, path = parse_fields(line, "entry", 3)
+    leaf, body = Message(parse_base64(encoded)), None
+    index, evidence = leaf.get(2, int), leaf.get(5, bytes)
+    require(leaf.get(1, int) == 1, "the leaf does not have version 1")
+    require(index < checkpoint.size, "the entry is beyond the checkpoint")
+    root, _ = climb(index, checkpoint.size - 1, sha256(b"\0" + leaf.data).digest(), parse_path(path))
+    require(root == checkpoint.root, "the inclusion proof does not verify")
+    require(len(evidence) in (0, 16), "the evidence ID does not have 16 bytes")
+    if private != "-":
+        data = parse_base64(private)
+        require(len(data) >= 16 and sha256(b"\2" + data).digest() == leaf.get(15, bytes),
+                "the private part does not match its commitment")
+        body = Message(data[16:])
+    return Entry(index, leaf.get(4, int), str(uuid.UUID(bytes=evidence)) if evidence else None, leaf, body)
+
+def check_seal(seal, content, entries, withheld):
+    sealed = seal.leaf.child(7)
+    require(sha256(b"\7" + b"".join(content)).digest() == sealed.get(2, bytes),
+            "the content line does not match the commitment in the seal")
+    return {"evidence_id": seal.evidence, "size": sealed.get(1, int), "blake3": content[1].hex(),
+            "sha256": content[2].hex(), "seal_index": seal.index, "entries": entries, "withheld": withheld}
+
+# Time-stamps (RFC 3161).
+INTEGER, OCTETS, OID, GENERALIZED_TIME, SEQUENCE, SET, EXPLICIT = 0x02, 0x04, 0x06, 0x18, 0x30, 0x31, 0xA0
+OID_SIGNED_DATA, OID_TST_INFO = bytes.fromhex("2a864886f70d010702"), bytes.fromhex("2a864886f70d0109100104")
+SHA256_ALGORITHMS = (bytes.fromhex("0609608648016503040201"), bytes.fromhex("06096086480165030402010500"))
+
+def der(data, *tags, more=False):
+    """Returns the contents of consecutive DER values with these tags. Others may follow only if `more` is set."""
+    values = []
+    for tag in tags:
+        require(len(data) >= 2 and data[0] == tag, "malformed time-stamp")
+        length, start = data[1], 2
+        if length >= 0x80:
+            start += length - 0x80
+            length = int.from_bytes(data[2:start], "big")
+            require(length >= 0x80 and data[2] != 0, "the time-stamp is not in DER")
+        require(start + length <= len(data), "truncated time-stamp")
+        values.append(data[start:start + length])
+        data = data[start + length:]
+    require(more or not data, "the time-stamp has excess bytes")
+    return values
+
+def parse_time_stamp(data, digest):
+    """Checks status and imprint, but not the signature. Returns genTime in whole seconds."""
+    response, = der(data, SEQUENCE)
+    status, = der(*der(response, SEQUENCE, more=True), INTEGER, more=True)
+    require(status in (b"\0", b"\1"), "the time-stamp was not granted")
+    outer_type, signed = der(der(response, SEQUENCE, SEQUENCE)[1], OID, EXPLICIT)
+    _, _, encapsulated = der(*der(signed, SEQUENCE), INTEGER, SET, SEQUENCE, more=True)
+    inner_type, content = der(encapsulated, OID, EXPLICIT)
+    info, = der(*der(content, OCTETS), SEQUENCE)
+    version, _, imprint, _, time = der(info, INTEGER, OID, SEQUENCE, INTEGER, GENERALIZED_TIME, more=True)
+    require((outer_type, inner_type, version) == (OID_SIGNED_DATA, OID_TST_INFO, b"\1"), "not a time-stamp token")
+    algorithm, hashed = der(imprint, SEQUENCE, OCTETS)
+    require(algorithm in SHA256_ALGORITHMS and hashed == digest, "the imprint is not the SHA-256 of the checkpoint")
+    match = re.fullmatch(rb"(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(?:\.\d+)?Z", time)
+    require(match, "malformed time in the time-stamp")
+    return (datetime(*map(int, match.groups())) - EPOCH) // timedelta(seconds=1)
+
+@lru_cache(maxsize=64)
+def check_time_stamp_signature(data, digest, seconds, authorities):
+    with within("openssl"), tempfile.TemporaryDirectory() as directory:  # It gets the bytes that were parsed here.
+        Path(directory, "response").write_bytes(data)
+        Path(directory, "roots").write_bytes(authorities)
+        command = ["openssl", "ts", "-verify", "-in", "response", "-digest", digest.hex(), "-CAfile", "roots",
+                   "-untrusted", "roots", "-partial_chain", "-attime", str(seconds)]
+        run = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
+    reason = run.stderr.decode(errors="replace").strip().rpartition("\n")[2].split(":", 5)[-1][:300]
+    require(run.returncode == 0 and b"Verification: OK" in run.stdout, f"the time-stamp does not verify ({reason})")
+
+# Descriptions for people. They do not affect the verdict.
+CAPTURE_TIMES = {2: "start of capture", 11: "end of capture"}
+DESCRIPTOR_TEXTS = {5: "case", 4: "officers", 3: "recorder", 7: "location", 9: "file name", 10: "media type"}
+
+def show_time(milliseconds):
+    try:
+        return (EPOCH + timedelta(milliseconds=milliseconds)).isoformat(" ", "seconds") + " UTC"
+    except OverflowError:
+        return f"{milliseconds} ms after 1970"
+
+def show_text(data):
+    return repr(data[:256].decode(errors="replace")) + ("..." if len(data) > 256 else "")
+
+def cautions(seal, resealed, changes):
+    """Yields what needs attention in a valid item. `changes` has the indexes of later entries by their action."""
+    parameters = [Message(data) for data in seal.body.repeated(3, bytes)] if seal.body else []
+    states, keys = ([it.get(2, bytes) for it in parameters if it.get(1, int) == key]
+                    for key in (RECORDER_SIGNATURE, RECORDER_KEY))
+    if any(state != b"valid" for state in states):
+        yield (f"The signature of the recorder was NOT valid at the upload: {show_text(b', '.join(states))}."
+               + (f" Key of the recorder in the register: {show_text(b', '.join(keys))}." if keys else ""))
+    for action, indexes in changes.items():
+        yield (f"The {CHANGES[action]} was changed after the seal: {len(indexes)} time(s), last in entry "
+               f"{indexes[-1]}. The seal has that of the upload.")
+    if resealed:
+        yield "The evidence was sealed again after a restore. Its earlier entries are lost."
+
+def report_item(item, seal, report, resealed=False, changes=None):
+    """Adds an item to the report. Its cautions stand next to it, and again among the warnings."""
+    sentences = list(cautions(seal, resealed, changes or {}))
+    report.items.append(item)
+    report.details += ["", f"Evidence {seal.evidence}", *(f"  ATTENTION: {sentence}" for sentence in sentences)]
+    report.details += describe(item, seal)
+    report.warnings += [f"Evidence {seal.evidence}: {sentence}" for sentence in sentences]
+
+def describe(item, seal):
+    yield from (f"  {name}: {item[name]}" for name in ("size", "blake3", "sha256"))
+    try:
+        yield f"  sealed: entry {seal.index}, at {show_time(seal.leaf.int64(3))} by the clock of the ledger"
+        yield f"  retention at sealing: until {show_time(seal.leaf.child(7).int64(5))}"
+        if seal.body:
+            yield f"  sealed by: {show_text(seal.body.child(1).get(1, bytes))}"
+            yield "  description at the upload (later changes are not applied):"
+            claims = seal.body.child(4)
+            yield from (f"    claimed {label}: {show_time(1000 * claims.child(number).int64(1))}"
+                        for number, label in CAPTURE_TIMES.items() if number in claims.fields)
+            yield from (f"    claimed {label}: {show_text(b', '.join(claims.repeated(number, bytes)))}"
+                        for number, label in DESCRIPTOR_TEXTS.items() if number in claims.fields)
+    except Invalid as error:
+        yield f"  further details cannot be decoded: {error}"
+
+# Packages and receipts.
+BAGIT = b"BagIt-Version: 1.0\nTag-File-Character-Encoding: UTF-8\n"
+FOR_PEOPLE = ("bag-info.txt", "README.txt", "cover.html", "certification.html")
+MANIFEST, TAG_MANIFEST = "manifest-sha256.txt", "tagmanifest-sha256.txt"
+FIXED_FILES = ("bagit.txt", MANIFEST, TAG_MANIFEST, "data/checkpoint.txt", "data/key-sets.txt") + FOR_PEOPLE
+ITEM_FILE = re.compile(r"data/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/"
+                       r"(?:history\.txt|content\.[a-z0-9]{1,8}|notes/(?:0|[1-9][0-9]{0,18})\.txt)")
+EARLIER_FILE = re.compile(r"data/earlier/([1-9][0-9]{0,18})\.(?:checkpoint|consistency|tsr)")
+
+class Bag:
+    """The files of a package. `open` checks a file against its manifest and removes it from `unread`."""
+
+    def __init__(self, root):
+        self.root, self.unread, self.digests = root, set(), {}
+        pending, count = [("", "")], 0
+        while pending:
+            prefix = "".join(pending.pop())
+            with within(prefix or root), os.scandir(os.path.join(root, prefix)) as children:
+                for child in children:
+                    count, name = count + 1, prefix + child.name
+                    require(count <= 20000, "the package has more than 20,000 files and directories")
+                    if child.is_dir(follow_symlinks=False):
+                        pending.append((prefix, child.name + "/"))
+                        continue
+                    require(child.is_file(follow_symlinks=False), f"{name} is not a regular file")
+                    require(name in FIXED_FILES or ITEM_FILE.fullmatch(name) or EARLIER_FILE.fullmatch(name),
+                            f"{name} does not belong in a package")
+                    self.unread.add(name)
+        payload = {name for name in self.unread if name.startswith("data/")}
+        for manifest, names in (TAG_MANIFEST, self.unread - payload - {TAG_MANIFEST}), (MANIFEST, payload):
+            with self.open(manifest, 4 * MIB) as file:
+                for name, line in zip_longest(sorted(names), file.lines(), fillvalue=""):
+                    digest, _, listed = line.partition("  ")
+                    require(name and listed == name, f"it lists '{listed[:200]}' where the package has '{name}'")
+                    self.digests[name] = parse_hex(digest, 32)
+
+    @contextmanager
+    def open(self, name, limit=None):
+        require(name in self.unread, f"{name}: the file is missing")
+        self.unread.remove(name)
+        with within(name), open_file(os.path.join(self.root, name), limit) as file:
+            yield file
+            require(name == TAG_MANIFEST or file.digest() == self.digests[name], "the file differs from its manifest")
+
+def check_item(bag, evidence, content_names, checkpoint, report):
+    seal, last, count, withheld, notes, indexes = None, None, 0, 0, {}, sha256(b"\x08")
+    resealed, changes = False, {}
+    with bag.open(f"data/{evidence}/history.txt") as file:
+        lines = file.lines()
+        require(next(lines, "") == "custos history v1", "not a history")
+        content = parse_content(next(lines, ""))
+        for count, line in enumerate(lines, 1):
+            with within(f"line {count + 2}"):
+                require(count <= 100001, "more than 100,001 entries")
+                entry = check_entry(line, checkpoint)
+                if last:
+                    require(entry.index > last.index, "the indexes do not ascend")
+                    indexes.update(last.index.to_bytes(8, "big"))
+                previous, last, withheld = last, entry, withheld + (entry.body is None)
+                action = entry.action if entry.evidence == evidence else None
+                if seal and action in CHANGES:
+                    changes.setdefault(action, []).append(entry.index)
+                if action == SEALED:
+                    require(seal is None, "the evidence is sealed twice")
+                    seal = entry
+                    resealed = previous and previous[:3] == (seal.index - 1, CLUSTER_CHANGED, evidence)
+                if action == NOTED and entry.body:
+                    name, digest = f"data/{evidence}/notes/{entry.index}.txt", entry.body.get(5, bytes)
+                    require(name in bag.unread and len(digest) == 32, f"{name} or its SHA-256 is missing")
+                    notes[name] = digest
+        require(seal and seal.body, "the seal or its private part is missing")
+        require(last.action in (COPIED, TAKEN_OUT) and last.evidence == evidence and 11 in last.leaf.fields,
+                "the last entry does not record a copy of this evidence with its history")
+        history = last.leaf.child(11)
+        require(history.get(1, int) == count - 1 and history.get(2, bytes) == indexes.digest(),
+                "the entries are not those that the last entry lists")
+        item, copied_at = check_seal(seal, content, count, withheld), show_time(last.leaf.int64(3))
+    for name, digest in notes.items():
+        with bag.open(name) as file:
+            require(file.digest() == digest, "the note is not the one that its entry has added")
+    require(len(content_names) == 1, f"data/{evidence}: there must be exactly one content file")
+    with bag.open(content_names[0]) as file:
+        require(file.size == item["size"], "the content does not have the sealed size")
+        require(blake3_digest(file) == content[1], "the content does not have the sealed BLAKE3")
+        require(file.digest() == content[2], "the content does not have the sealed SHA-256")
+    with within(f"data/{evidence}/history.txt"):
+        report_item(item, seal, report, resealed, changes)
+    report.details += [f"  copied: entry {last.index}, at {copied_at}",
+                       f"  history: {count} entries, {withheld} private parts withheld, {len(notes)} notes (not shown)"]
+
+def check_earlier(bag, checkpoint, witnesses, authorities, report):
+    """Checks the earlier checkpoints, and that the witnesses and time-stamps cover all items."""
+    sizes = sorted({int(match[1]) for match in map(EARLIER_FILE.fullmatch, bag.unread) if match})
+    require(len(sizes) <= 2000, "data/earlier: more than 2,000 earlier checkpoints")
+    cosigned, stamped = {key: [] for key in witnesses}, []  # Each list has pairs of seconds and size.
+    for size in sizes:
+        with bag.open(f"data/earlier/{size}.checkpoint", MAX_NOTE) as file:
+            old, digest = parse_checkpoint(parse_note(list(file.lines()))), file.digest()
+            require(old.size == size, "the size is not the one in the file name")
+        with bag.open(f"data/earlier/{size}.consistency", MAX_NOTE) as file:
+            lines = list(file.lines())
+            require(len(lines) == 1, "expected exactly one line")
+            check_consistency(old, checkpoint, parse_path(lines[0]))
+        for key, times in cosigned.items() if old.origin == checkpoint.origin else ():
+            times += [(seconds, size) for seconds in [cosigned_at(key, old.note)] if seconds is not None]
+        if f"data/earlier/{size}.tsr" in bag.unread:
+            with bag.open(f"data/earlier/{size}.tsr", 32 * KIB) as file:
+                data = file.read(file.size)
+                stamped.append((parse_time_stamp(data, digest), size))
+                if authorities is not None:
+                    check_time_stamp_signature(data, digest, stamped[-1][0], authorities)
+    sources = [(f"the witness {key.name}", times) for key, times in cosigned.items()]
+    for source, times in sources + ([] if authorities is None else [("a time-stamp authority", stamped)]):
+        for item in report.items:
+            evidence, covering = item["evidence_id"], [seconds for seconds, size in times if size > item["seal_index"]]
+            require(covering, escape(f"data/earlier: no checkpoint that {source} has signed covers {evidence}"))
+            report.proven.append(f"By {show_time(1000 * min(covering))}, {evidence} was sealed, according to {source}.")
+    if stamped and authorities is None:
+        report.unproven.append(f"The times in {len(stamped)} time-stamp(s): without --tsa-ca they are unchecked.")
+
+def check_package(path, trusted, witnesses, authorities, report):
+    bag, contents = Bag(path), {}
+    with bag.open("bagit.txt") as file:
+        require(file.read(KIB) == BAGIT, "not the declaration of a BagIt 1.0 bag")
+    for name in FOR_PEOPLE:
+        with bag.open(name) as file:
+            file.digest()
+    with bag.open("data/key-sets.txt", 4 * MIB) as file:
+        trusted = follow_key_sets(trusted, split_notes(file.lines()), report)
+    with bag.open("data/checkpoint.txt", MAX_NOTE) as file:
+        checkpoint = accept_checkpoint(parse_note(list(file.lines())), trusted, report)
+    for match in filter(None, map(ITEM_FILE.fullmatch, bag.unread)):
+        contents.setdefault(match[1], []).extend([match[0]] if "/content." in match[0] else [])
+    require(1 <= len(contents) <= 1000, "data: a package must have 1 to 1,000 evidence items")
+    report.proven += ["Each content file has the sealed bytes.", "Each history is unchanged and whole up to its copy."]
+    for evidence in sorted(contents):
+        check_item(bag, evidence, contents[evidence], checkpoint, report)
+    check_earlier(bag, checkpoint, witnesses, authorities, report)
+    require(not bag.unread, f"{min(bag.unread, default='')}: no entry with a private part has added this note")
+    report.unproven += ["Anything after the copy entry that ends each history.",
+                        "That the package has all evidence of a case. Whole items can have been removed.",
+                        f"The cover sheet and the like ({', '.join(FOR_PEOPLE)}), and file extensions."]
+    return checkpoint
+
+def check_receipt(path, trusted, witnesses, authorities, report):
+    with within(path), open_file(path) as file:
+        head = file.read(KIB)
+        require(head.startswith(b"custos receipt v1\n") or not (path.endswith(".tar") or head[257:262] == b"ustar"),
+                "this is an archive. Extract it first and verify the folder, or use `custos verify`")
+    with within(path), open_file(path, 4 * MIB) as file:
+        lines = file.lines()
+        require(next(lines, "") == "custos receipt v1", "not a receipt")
+        content, entry_line, notes = parse_content(next(lines, "")), next(lines, ""), split_notes(lines)
+        checkpoint = accept_checkpoint(next(notes), follow_key_sets(trusted, notes, report), report)
+        seal = check_entry(entry_line, checkpoint)
+        require(seal.action == SEALED and seal.evidence, "the entry is not the seal of evidence")
+        report_item(check_seal(seal, content, 1, int(seal.body is None)), seal, report)
+        require(not witnesses and authorities is None, "a receipt has no earlier checkpoints for --witness or --tsa-ca")
+    report.proven.append("Content with the size and the two hashes above was sealed under this evidence ID.")
+    report.unproven += ["That a file is this content: compare both hashes yourself.", "Anything after the seal."]
+    return checkpoint
+
+def examine(path, keys_text, witnesses, tsa_ca):
+    report, authorities = SimpleNamespace(trust=[], items=[], details=[], proven=[], unproven=[], warnings=[]), None
+    with within("key file"):
+        data = keys_text.encode() if isinstance(keys_text, str) else keys_text
+        trusted = parse_key_set([parse_line(line) for line in data.splitlines(keepends=True)])
+    report.trust.append(f"SHA-256 of the key file: {sha256(data).hexdigest()}")
+    with within("witness key"):
+        witnesses = [parse_key(parse_line(key.encode() + b"\n"), WITNESS_KEY) for key in witnesses]
+    if tsa_ca is not None:
+        with within(tsa_ca), open_file(tsa_ca, 4 * MIB) as file:
+            authorities = file.read(file.size)
+    path = path and str(Path(path))  # Removes a final slash, which would make the system follow a symbolic link.
+    check = check_package if os.path.isdir(path) and not os.path.islink(path) else check_receipt
+    report.proven.append("A quorum of the trusted ledger keys has signed a log that contains these entries.")
+    checkpoint = check(path, trusted, witnesses, authorities, report)
+    withheld = sum(item["withheld"] for item in report.items)
+    if withheld:
+        report.unproven.append(f"What {withheld} withheld private part(s) say. They can include the texts of notes and "
+                               "corrections. Any holder of this copy can have removed them.")
+    if not witnesses:
+        report.unproven.append("That the ledger has shown the same log to everybody: no witness was checked.")
+    report.unproven += ["That the content shows the truth, or what happened to it before it was sealed.",
+                        "That the claims of the uploader are true, or that the clock of the ledger was right.",
+                        "That the keys were still in use and secret when they signed. Use a recent key file."]
+    return {"origin": checkpoint.origin, "size": checkpoint.size, "items": report.items}, report
+
+def verify(path, keys_text, witnesses=(), tsa_ca=None):
+    """Returns what --json prints, or raises Invalid. `keys_text` is the text of the key file, `tsa_ca` a path."""
+    return examine(path, keys_text, witnesses, tsa_ca)[0]
+
+def main():
+    parser = argparse.ArgumentParser(description="Verifies a Custos evidence package or receipt.")
+    parser.add_argument("path", metavar="PATH", help="package directory or receipt file")
+    parser.add_argument("--keys", metavar="KEYFILE", required=True, help="trusted key set of the ledger")
+    parser.add_argument("--witness", metavar="VERIFIER-KEY", action="append", default=[], help="require this witness")
+    parser.add_argument("--tsa-ca", metavar="PEMFILE", help="require time-stamps that lead to these certificates")
+    parser.add_argument("--json", action="store_true", help="print JSON; all other text goes to standard error")
+    parser.error = lambda message: parser.exit(2, f"{parser.format_usage()}{escape(message)}\n")
+    options = parser.parse_args()
+    try:
+        with within(options.keys), open_file(options.keys, MAX_NOTE) as file:
+            keys_text = file.read(file.size)
+        result, report = examine(options.path, keys_text, options.witness, options.tsa_ca)
+        lines = [f"VERIFIED: log {result['origin']}, checkpoint of {result['size']} entries", *report.trust]
+        lines += report.details
+        for title, sentences in ("Proven", report.proven), ("NOT proven", report.unproven):
+            lines += ["", f"{title}:", *(f"  - {sentence}" for sentence in sentences)]
+        sys.stdout.reconfigure(errors="backslashreplace")
+        for line in [json.dumps(result)] if options.json else lines:
+            print(escape(line), flush=True)
+        for line in (report.trust if options.json else []) + [f"WARNING: {warning}" for warning in report.warnings]:
+            print(escape(line), file=sys.stderr if options.json else sys.stdout, flush=True)
+        return 0
+    except (Exception, KeyboardInterrupt) as error:
+        print(escape(f"NOT VERIFIED: {error if isinstance(error, Invalid) else repr(error)}"), file=sys.stderr)
+        return 1
+
+if __name__ == "__main__":
+    sys.exit(main())
