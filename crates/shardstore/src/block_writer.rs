@@ -5,7 +5,7 @@ use crate::disk::DiskFile;
 use crate::record::BLOCK_BYTES;
 
 /// Shorter payloads are copied, so that several of them share a write.
-const UNCOPIED_BYTES_MIN: usize = 1 << 20;
+const UNCOPIED_BYTES_MIN: usize = 128 << 10;
 
 /// Collects records in an aligned buffer and writes them in large pieces. A large payload that is
 /// aligned itself is written from where it is.
