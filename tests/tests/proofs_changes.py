@@ -1,4 +1,4 @@
-"""Changes single bytes of the golden package and receipt. The Python verifier must detect each change."""
+"""Changes single bytes of the golden package. The Python verifier must detect each change."""
 
 import pathlib
 import random
