@@ -4,8 +4,8 @@
     verify.py PATH --keys KEYFILE [--witness VERIFIER-KEY]... [--tsa-ca PEMFILE] [--json]
 
 Get the keys and certificates from a source that you trust, never from the package. The exit status is 0 if PATH
-verifies, 1 if not, and 2 for wrong usage. Needs Python 3.9 or later, and `openssl` for --tsa-ca. Large files verify
-much faster if the module `blake3` is installed.
+verifies, 1 if not, and 2 for wrong usage. Needs Python 3.9 or later, and `openssl` for --tsa-ca. Large content files
+verify much faster if the module `blake3` is installed.
 """
 import argparse, base64, binascii, json, os, re, stat, subprocess, sys, tempfile, uuid
 from array import array
@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from datetime import datetime, timedelta
 from functools import lru_cache, reduce
 from hashlib import sha256, sha512
-from itertools import zip_longest
+from itertools import chain, zip_longest
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -25,9 +25,9 @@ except ImportError:
 
 KIB, MIB, MAX_NOTE, MAX_LINE = 1 << 10, 1 << 20, 16 << 10, 256 << 10
 EPOCH = datetime(1970, 1, 1)
-SEALED, CLUSTER_CHANGED, NOTED, COPIED, TAKEN_OUT = 3, 7, 19, 32, 33  # actions
+SEALED, CLUSTER_CHANGED, NOTED, COPIED, TAKEN_OUT, READ_BACK = 3, 7, 19, 32, 33, 53  # actions
 CHANGES = {18: "case", 20: "description", 22: "classification"}  # actions, and what they change
-RECORDER_SIGNATURE, RECORDER_KEY = 78, 79  # parameters
+RECORDER_SIGNATURE, RECORDER_KEY, CLIP_LAYOUT = 78, 79, 81  # parameters
 LEDGER_KEY, WITNESS_KEY = 1, 4  # key types
 
 class Invalid(Exception):
@@ -73,22 +73,19 @@ def point_decode(encoded):
 
 NEUTRAL, BASE = (0, 1, 1, 0), point_decode((4 * pow(5, -1, P) % P).to_bytes(32, "little"))
 
-@lru_cache(maxsize=4096)
-def ed25519_equation(public, signature, k):
+@lru_cache(maxsize=256)
+def ed25519_verify(public, message, signature):
     """Checks R = [S]B - [k]A. Keys of small order are refused, because anybody can sign for them."""
     key, s = point_decode(public), int.from_bytes(signature[32:], "little")
-    if key is None or s >= ORDER or reduce(point_add, [key] * 8)[0] == 0:
+    if len(signature) != 64 or key is None or s >= ORDER or reduce(point_add, [key] * 8)[0] == 0:
         return False
+    k = int.from_bytes(sha512(signature[:32] + public + message).digest(), "little") % ORDER
     negated = (P - key[0], key[1], 1, P - key[3])
     addends, total = (NEUTRAL, BASE, negated, point_add(BASE, negated)), NEUTRAL
     for bit in range(252, -1, -1):
         total = point_add(point_add(total, total), addends[(s >> bit & 1) + 2 * (k >> bit & 1)])
     x, y = (value * pow(total[2], -1, P) % P for value in total[:2])
     return (y | (x & 1) << 255).to_bytes(32, "little") == signature[:32]
-
-def ed25519_verify(public, message, signature):
-    k = int.from_bytes(sha512(signature[:32] + public + message).digest(), "little") % ORDER
-    return len(signature) == 64 and ed25519_equation(public, signature, k)
 
 # BLAKE3. For speed, many nodes of the tree are hashed at once: each integer holds one 32-bit word of every node,
 # in lanes of 64 bits. `ones` has the value 1 in each lane.
@@ -133,20 +130,28 @@ def blake3_nodes(data, count, chunk, root):
         output[i::8] = array("I", word.to_bytes(8 * count, "little"))[::2]
     return output.tobytes()
 
-def blake3_tree(read, size, chunk=0, root=True):
-    """Hashes the next `size` bytes: directly if they are one chunk or a full tree up to 1 MiB, else in two parts."""
-    if size <= KIB or (size <= MIB and size & size - 1 == 0):
-        level = blake3_nodes(read(size), max(1, size // KIB), chunk, root and size <= KIB)
+def blake3_tree(start, end, ranges, read, proof, root=False):
+    """Hashes the content from `start` to `end`. `read` gives the bytes in the ranges, and `proof` all the rest."""
+    size, parts = end - start, [(max(a, start), min(b, end)) for a, b in ranges if a < end and b > start]
+    if not parts and not root:
+        return proof(32)
+    if size <= KIB:
+        data = b""
+        for a, b in parts + [(end, end)]:
+            data += proof(a - start - len(data)) + read(b - a)
+        return blake3_nodes(data, 1, start // KIB, root)
+    if parts == [(start, end)] and size <= MIB and size & size - 1 == 0:  # All chunks of a full tree at once.
+        level = blake3_nodes(read(size), size // KIB, start // KIB, False)
     else:
-        left = 1 << (size - 1).bit_length() - 1
-        level = blake3_tree(read, left, chunk, False) + blake3_tree(read, size - left, chunk + left // KIB, False)
+        middle = start + (1 << (size - 1).bit_length() - 1)
+        level = blake3_tree(start, middle, parts, read, proof) + blake3_tree(middle, end, parts, read, proof)
     while len(level) > 32:
         level = blake3_nodes(level, len(level) // 64, None, root and len(level) == 64)
     return level
 
 def blake3_digest(file):
     if native_blake3 is None:
-        return blake3_tree(file.read, file.size)
+        return blake3_tree(0, file.size, [(0, file.size)], file.take, lambda size: b"", root=True)
     state = native_blake3()
     for piece in iter(lambda: file.read(MIB), b""):
         state.update(piece)
@@ -166,6 +171,10 @@ class Reader:
 
     def read(self, size):
         return self.consume(self.file.read(min(size, self.size + 1)))
+
+    def take(self, size):
+        require(len(data := self.read(size)) == size, "the file is too short")
+        return data
 
     def lines(self):
         return map(parse_line, iter(lambda: self.consume(self.file.readline(MAX_LINE + 1)), b""))
@@ -331,8 +340,7 @@ def parse_key_set(lines):
     keys = [parse_key(*parse_fields(line, "key", 1), LEDGER_KEY) for line in rest]
     require(all(a.name.encode() < b.name.encode() for a, b in zip(keys, keys[1:])), "key names do not ascend")
     require(len({key.public for key in keys}) == len(keys), "a key set has the same public key twice")
-    digest = sha256("\n".join(lines).encode() + b"\n").digest()
-    return KeySet(origin, number, previous, restored, recovery, keys, digest)
+    return KeySet(origin, number, previous, restored, recovery, keys, sha256("\n".join(lines + [""]).encode()).digest())
 
 def follow_key_sets(trusted, notes, report):
     single, count = len(trusted.keys) == 1, 0
@@ -412,12 +420,18 @@ def check_entry(line, checkpoint):
         body = Message(data[16:])
     return Entry(index, leaf.get(4, int), str(uuid.UUID(bytes=evidence)) if evidence else None, leaf, body)
 
-def check_seal(seal, content, entries, withheld):
+def parameters(entry, key):
+    messages = map(Message, entry.body.repeated(3, bytes) if entry.body else [])
+    return [message.get(2, bytes) for message in messages if message.get(1, int) == key]
+
+def check_seal(seal, read_back, content, entries, withheld):
     sealed = seal.leaf.child(7)
     require(sha256(b"\7" + b"".join(content)).digest() == sealed.get(2, bytes),
             "the content line does not match the commitment in the seal")
     return {"evidence_id": seal.evidence, "size": sealed.get(1, int), "blake3": content[1].hex(),
-            "sha256": content[2].hex(), "seal_index": seal.index, "entries": entries, "withheld": withheld}
+            "sha256": content[2].hex(), "seal_index": seal.index, "entries": entries, "withheld": withheld,
+            "durable_shards": sealed.get(7, int), "read_back_chunks": read_back.leaf.get(12, int) if read_back else 0,
+            "clip": None}
 
 # Time-stamps (RFC 3161).
 INTEGER, OCTETS, OID, GENERALIZED_TIME, SEQUENCE, SET, EXPLICIT = 0x02, 0x04, 0x06, 0x18, 0x30, 0x31, 0xA0
@@ -481,11 +495,14 @@ def show_time(milliseconds):
 def show_text(data):
     return repr(data[:256].decode(errors="replace")) + ("..." if len(data) > 256 else "")
 
-def cautions(seal, resealed, changes):
+def cautions(item, seal, resealed, changes):
     """Yields what needs attention in a valid item. `changes` has the indexes of later entries by their action."""
-    parameters = [Message(data) for data in seal.body.repeated(3, bytes)] if seal.body else []
-    states, keys = ([it.get(2, bytes) for it in parameters if it.get(1, int) == key]
-                    for key in (RECORDER_SIGNATURE, RECORDER_KEY))
+    if item["clip"]:
+        yield ("This is a clip, only a part of the recording: from {start_ms} ms to {end_ms} ms. {sealed_bytes} of "
+               "its bytes are proven to be sealed content. Its header of {header_bytes} bytes and the times are those "
+               "that the gateway has recorded, and not sealed content. The SHA-256 of the content was not checked."
+               ).format_map(item["clip"])
+    states, keys = parameters(seal, RECORDER_SIGNATURE), parameters(seal, RECORDER_KEY)
     if any(state != b"valid" for state in states):
         yield (f"The signature of the recorder was NOT valid at the upload: {show_text(b', '.join(states))}."
                + (f" Key of the recorder in the register: {show_text(b', '.join(keys))}." if keys else ""))
@@ -497,7 +514,7 @@ def cautions(seal, resealed, changes):
 
 def report_item(item, seal, report, resealed=False, changes=None):
     """Adds an item to the report. Its cautions stand next to it, and again among the warnings."""
-    sentences = list(cautions(seal, resealed, changes or {}))
+    sentences = list(cautions(item, seal, resealed, changes or {}))
     report.items.append(item)
     report.details += ["", f"Evidence {seal.evidence}", *(f"  ATTENTION: {sentence}" for sentence in sentences)]
     report.details += describe(item, seal)
@@ -525,7 +542,8 @@ FOR_PEOPLE = ("bag-info.txt", "README.txt", "cover.html", "certification.html")
 MANIFEST, TAG_MANIFEST = "manifest-sha256.txt", "tagmanifest-sha256.txt"
 FIXED_FILES = ("bagit.txt", MANIFEST, TAG_MANIFEST, "data/checkpoint.txt", "data/key-sets.txt") + FOR_PEOPLE
 ITEM_FILE = re.compile(r"data/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/"
-                       r"(?:history\.txt|content\.[a-z0-9]{1,8}|notes/(?:0|[1-9][0-9]{0,18})\.txt)")
+                       r"(?:(content|clip)\.[a-z0-9]{1,8}|clip-layout\.txt|clip-proof\.bin|history\.txt|"
+                       r"notes/(?:0|[1-9][0-9]{0,18})\.txt)")
 EARLIER_FILE = re.compile(r"data/earlier/([1-9][0-9]{0,18})\.(?:checkpoint|consistency|tsr)")
 
 class Bag:
@@ -563,9 +581,34 @@ class Bag:
             yield file
             require(name == TAG_MANIFEST or file.digest() == self.digests[name], "the file differs from its manifest")
 
+def check_clip(bag, name, item, copy):
+    """Checks the clip in the file `name` against the seal and the entry of its copy. Returns its description."""
+    with bag.open(f"data/{item['evidence_id']}/clip-layout.txt", 64 * KIB) as file:
+        lines = list(file.lines())
+        require(parameters(copy, CLIP_LAYOUT)[:1] == [file.digest().hex().encode()],
+                "the last entry of the history has no private part that records this layout")
+        require(4 <= len(lines) <= 259 and lines[0] == "custos clip v1", "not a layout with 1 to 256 ranges")
+        start, end = map(parse_number, parse_fields(lines[1], "time", 2))
+        require(start < end, "the clip does not end after its start")
+        length, digest = parse_fields(lines[2], "header", 2)
+        length, digest = parse_number(length), parse_hex(digest, 32)
+        ranges = [tuple(map(parse_number, parse_fields(line, "range", 2))) for line in lines[3:]]
+        require(all(a < b <= limit for (a, b), (limit, _) in zip(ranges, ranges[1:] + [(item["size"], None)])),
+                "a range is empty, out of order, or beyond the sealed size")
+    with bag.open(name) as clip:
+        require(clip.size == length + sum(b - a for a, b in ranges), "the clip does not have the size in its layout")
+        for at in range(0, length, MIB):
+            clip.take(min(MIB, length - at))
+        require(clip.hash.digest() == digest, "the header is not the one in the layout")
+        with bag.open(f"data/{item['evidence_id']}/clip-proof.bin", 2 * MIB) as proof:
+            root = blake3_tree(0, item["size"], ranges, clip.take, proof.take, root=True)
+            require(not proof.read(1), "the file is too long")
+        require(root.hex() == item["blake3"], "the clip and its proof do not lead to the sealed BLAKE3")
+    return {"start_ms": start, "end_ms": end, "header_bytes": length, "sealed_bytes": clip.size - length}
+
 def check_item(bag, evidence, content_names, checkpoint, report):
     seal, last, count, withheld, notes, indexes = None, None, 0, 0, {}, sha256(b"\x08")
-    resealed, changes = False, {}
+    resealed, changes, read_back = False, {}, None
     with bag.open(f"data/{evidence}/history.txt") as file:
         lines = file.lines()
         require(next(lines, "") == "custos history v1", "not a history")
@@ -585,6 +628,7 @@ def check_item(bag, evidence, content_names, checkpoint, report):
                     require(seal is None, "the evidence is sealed twice")
                     seal = entry
                     resealed = previous and previous[:3] == (seal.index - 1, CLUSTER_CHANGED, evidence)
+                read_back = read_back or (entry if action == READ_BACK else None)
                 if action == NOTED and entry.body:
                     name, digest = f"data/{evidence}/notes/{entry.index}.txt", entry.body.get(5, bytes)
                     require(name in bag.unread and len(digest) == 32, f"{name} or its SHA-256 is missing")
@@ -595,18 +639,22 @@ def check_item(bag, evidence, content_names, checkpoint, report):
         history = last.leaf.child(11)
         require(history.get(1, int) == count - 1 and history.get(2, bytes) == indexes.digest(),
                 "the entries are not those that the last entry lists")
-        item, copied_at = check_seal(seal, content, count, withheld), show_time(last.leaf.int64(3))
+        item, copied_at = check_seal(seal, read_back, content, count, withheld), show_time(last.leaf.int64(3))
     for name, digest in notes.items():
         with bag.open(name) as file:
             require(file.digest() == digest, "the note is not the one that its entry has added")
-    require(len(content_names) == 1, f"data/{evidence}: there must be exactly one content file")
-    with bag.open(content_names[0]) as file:
-        require(file.size == item["size"], "the content does not have the sealed size")
-        require(blake3_digest(file) == content[1], "the content does not have the sealed BLAKE3")
-        require(file.digest() == content[2], "the content does not have the sealed SHA-256")
+    require(len(content_names) == 1, f"data/{evidence}: there must be exactly one content file or one clip")
+    if "/clip." in content_names[0]:
+        item["clip"] = check_clip(bag, content_names[0], item, last)
+    else:
+        with bag.open(content_names[0]) as file:
+            require(file.size == item["size"], "the content does not have the sealed size")
+            require(blake3_digest(file) == content[1], "the content does not have the sealed BLAKE3")
+            require(file.digest() == content[2], "the content does not have the sealed SHA-256")
     with within(f"data/{evidence}/history.txt"):
         report_item(item, seal, report, resealed, changes)
     report.details += [f"  copied: entry {last.index}, at {copied_at}",
+                       f"  read back by another gateway: {item['read_back_chunks']} chunk(s)",
                        f"  history: {count} entries, {withheld} private parts withheld, {len(notes)} notes (not shown)"]
 
 def check_earlier(bag, checkpoint, witnesses, authorities, report):
@@ -619,9 +667,7 @@ def check_earlier(bag, checkpoint, witnesses, authorities, report):
             old, digest = parse_checkpoint(parse_note(list(file.lines()))), file.digest()
             require(old.size == size, "the size is not the one in the file name")
         with bag.open(f"data/earlier/{size}.consistency", MAX_NOTE) as file:
-            lines = list(file.lines())
-            require(len(lines) == 1, "expected exactly one line")
-            check_consistency(old, checkpoint, parse_path(lines[0]))
+            check_consistency(old, checkpoint, parse_path(parse_line(file.read(file.size))))
         for key, times in cosigned.items() if old.origin == checkpoint.origin else ():
             times += [(seconds, size) for seconds in [cosigned_at(key, old.note)] if seconds is not None]
         if f"data/earlier/{size}.tsr" in bag.unread:
@@ -641,23 +687,22 @@ def check_earlier(bag, checkpoint, witnesses, authorities, report):
 
 def check_package(path, trusted, witnesses, authorities, report):
     bag, contents = Bag(path), {}
-    with bag.open("bagit.txt") as file:
-        require(file.read(KIB) == BAGIT, "not the declaration of a BagIt 1.0 bag")
-    for name in FOR_PEOPLE:
+    for name in ("bagit.txt", *FOR_PEOPLE):
         with bag.open(name) as file:
-            file.digest()
+            require(name in FOR_PEOPLE or file.read(KIB) == BAGIT, "not the declaration of a BagIt 1.0 bag")
     with bag.open("data/key-sets.txt", 4 * MIB) as file:
         trusted = follow_key_sets(trusted, split_notes(file.lines()), report)
     with bag.open("data/checkpoint.txt", MAX_NOTE) as file:
         checkpoint = accept_checkpoint(parse_note(list(file.lines())), trusted, report)
     for match in filter(None, map(ITEM_FILE.fullmatch, bag.unread)):
-        contents.setdefault(match[1], []).extend([match[0]] if "/content." in match[0] else [])
+        contents.setdefault(match[1], []).extend([match[0]] if match[2] else [])
     require(1 <= len(contents) <= 1000, "data: a package must have 1 to 1,000 evidence items")
-    report.proven += ["Each content file has the sealed bytes.", "Each history is unchanged and whole up to its copy."]
+    report.proven += ["Each content file has the sealed bytes, and each clip has a part of them after its header.",
+                      "Each history is unchanged and whole up to its copy."]
     for evidence in sorted(contents):
         check_item(bag, evidence, contents[evidence], checkpoint, report)
     check_earlier(bag, checkpoint, witnesses, authorities, report)
-    require(not bag.unread, f"{min(bag.unread, default='')}: no entry with a private part has added this note")
+    require(not bag.unread, f"{min(bag.unread, default='')}: it belongs to no clip and no entry with a private part")
     report.unproven += ["Anything after the copy entry that ends each history.",
                         "That the package has all evidence of a case. Whole items can have been removed.",
                         f"The cover sheet and the like ({', '.join(FOR_PEOPLE)}), and file extensions."]
@@ -671,14 +716,28 @@ def check_receipt(path, trusted, witnesses, authorities, report):
     with within(path), open_file(path, 4 * MIB) as file:
         lines = file.lines()
         require(next(lines, "") == "custos receipt v1", "not a receipt")
-        content, entry_line, notes = parse_content(next(lines, "")), next(lines, ""), split_notes(lines)
+        content, first, second = parse_content(next(lines, "")), next(lines, ""), next(lines, "")
+        has_second = second.startswith("entry ")  # A checkpoint cannot start so, because an origin has no space.
+        notes = split_notes(lines if has_second else chain([second], lines))
         checkpoint = accept_checkpoint(next(notes), follow_key_sets(trusted, notes, report), report)
-        seal = check_entry(entry_line, checkpoint)
+        seal, back = check_entry(first, checkpoint), has_second and check_entry(second, checkpoint)
         require(seal.action == SEALED and seal.evidence, "the entry is not the seal of evidence")
-        report_item(check_seal(seal, content, 1, int(seal.body is None)), seal, report)
+        require(not back or (back.action == READ_BACK and back.evidence == seal.evidence and back.index > seal.index),
+                "the second entry is not a read-back of this evidence after its seal")
+        bodies = [entry.body for entry in (seal, back) if entry]
+        item, needed = check_seal(seal, back, content, len(bodies), bodies.count(None)), seal.leaf.child(7).get(8, int)
+        report_item(item, seal, report)
         require(not witnesses and authorities is None, "a receipt has no earlier checkpoints for --witness or --tsa-ca")
     report.proven.append("Content with the size and the two hashes above was sealed under this evidence ID.")
-    report.unproven += ["That a file is this content: compare both hashes yourself.", "Anything after the seal."]
+    if item["size"]:
+        shards, chunks = item["durable_shards"], item["read_back_chunks"]
+        (report.proven if shards else report.unproven).append(
+            f"Storage nodes have signed for at least {shards} shard(s) of each chunk; {needed} are needed to read it."
+            if shards else "That anything was stored: the seal has no durable shards.")
+        (report.proven if chunks else report.unproven).append(
+            f"Another gateway has read {chunks} chunk(s) back, and found the sealed bytes." if chunks else
+            "That the shards have this content: only the gateway that received it has confirmed that.")
+    report.unproven += ["That a file is this content: compare both hashes yourself.", "Anything after these entries."]
     return checkpoint
 
 def examine(path, keys_text, witnesses, tsa_ca):
@@ -696,8 +755,7 @@ def examine(path, keys_text, witnesses, tsa_ca):
     check = check_package if os.path.isdir(path) and not os.path.islink(path) else check_receipt
     report.proven.append("A quorum of the trusted ledger keys has signed a log that contains these entries.")
     checkpoint = check(path, trusted, witnesses, authorities, report)
-    withheld = sum(item["withheld"] for item in report.items)
-    if withheld:
+    if withheld := sum(item["withheld"] for item in report.items):
         report.unproven.append(f"What {withheld} withheld private part(s) say. They can include the texts of notes and "
                                "corrections. Any holder of this copy can have removed them.")
     if not witnesses:

@@ -23,12 +23,13 @@ const ON_NODES: &str =
     "every_internal_call,every_ledger_command,nodes_act_for_nobody,silent_clients";
 
 /// Attacks of `attacks_evidence.py`.
-const ON_EVIDENCE: [&str; 7] = [
+const ON_EVIDENCE: [&str; 8] = [
     "decoys_after_the_seal",
     "decoys_before_the_seal",
     "decoys_before_a_resume",
     "storage_node_reads",
     "gateway_reads_and_alters",
+    "gateway_seals_what_it_has_not_stored",
     "stolen_station",
     "outsider",
 ];

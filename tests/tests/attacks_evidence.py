@@ -297,6 +297,41 @@ def gateway_reads_and_alters():
         expect_logged(evidence, name)
 
 
+def gateway_seals_what_it_has_not_stored():
+    """Nodes sign only for shards that they have. A gateway can store garbage, but then cannot confirm a read-back."""
+    real = sealed_evidence()[0]
+    record, first = query(evidence=real.bytes).evidence.record, [it for it in stored(real) if it[1].key.chunk == 0]
+    owner, submit = (record.actor.name, record.actor.role), (to("ledger", "gateway"), LEDGER + "Submit")
+    evidence, salt, forged = uuid.uuid4(), os.urandom(16), []
+    call(*submit, submission(owner, open_upload=dict(
+        upload_key=os.urandom(32), evidence_id=evidence.bytes, descriptor=record.descriptor, layout=record.layout, wrapped_key=b"x")))
+    for disk, shard in sorted(first, key=lambda it: it[1].key.slot):
+        shard.key.evidence_id, shard.header = evidence.bytes, shard.header.replace(real.bytes, evidence.bytes)
+        forged.append((disk, decoy(shard, salt)))
+    digest = blake3(forged[0][1][1][:-4]).digest()
+    parts = dict(size=1, blake3=bytes(32), sha256=bytes(32), head_salt=salt, manifest_root=digest)
+
+    def seal(about=evidence, manifest=dict(chunks=1, salt=salt, digest=digest)):
+        def holding(disk, key):
+            request = ledger.HoldingRequest(placement_group=key.placement_group, evidence_id=about.bytes, slot=key.slot, manifest=manifest)
+            request = shards.SignHoldingRequest(target=disk.target, request=request.SerializeToString())
+            response = call(to(disk.address, "gateway"), SHARDS + "SignHolding", request, shards.SignHoldingResponse)
+            return proto("store.v1.repair").Holding.FromString(response.holding)
+        written = dict(gateway="another", holdings=[holding(disk, shard.key) for disk, shard in first])
+        return code(*submit, submission(owner, seal=dict(evidence_id=evidence.bytes, parts=parts, written=written)))
+
+    check(seal(real, query(shard_policy=real.bytes).shard_policy.manifest), "FAILED_PRECONDITION", "signed for 0 shards")
+    for count, (disk, shard) in enumerate(forged):
+        if count < 2:
+            check(seal(), "FAILED_PRECONDITION", f"signed for {count} shards")
+        check(disk.write("gateway", *shard), "OK")
+    check(seal(manifest=dict(chunks=1, salt=salt, digest=bytes(32))), "FAILED_PRECONDITION", "signed for 0 shards")
+    expect_logged(evidence, "seal")
+    check(seal(), "OK")
+    confirm = dict(evidence_id=evidence.bytes, gateway="a third", log_size=query(evidence=evidence.bytes).evidence.record.seal_index + 1, chunks=1)
+    check(code(*submit, submission(owner, confirm_read_back=confirm)), "FAILED_PRECONDITION", "received the upload itself")
+
+
 def stolen_station():
     """A station can neither read, take over nor abort what others have uploaded."""
     upload, evidence = Upload(b""), sealed_evidence()[0]

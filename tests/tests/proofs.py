@@ -14,6 +14,7 @@ import threading
 import time
 import urllib.error
 import urllib.request
+from datetime import datetime, timedelta
 
 import bagit
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -25,8 +26,9 @@ import verify as second
 Path = pathlib.Path
 cluster = json.loads(sys.argv[1])
 members, gateway = [Path(it) for it in cluster["members"]], Path(cluster["dir"], "gateway")
+second_gateway, (FIRST, SECOND) = Path(cluster["dir"], "second"), (f"https://{it}" for it in cluster["gateways"])
 LOG, WITNESS, AUTHORITY = (f"http://127.0.0.1:{port}" for port in cluster["ports"])
-running = {}
+running, server_environment = {}, dict(os.environ)
 atexit.register(lambda: [stop(it) for it in list(running)])
 
 
@@ -54,7 +56,8 @@ def until(what, condition):
 
 def start(server):
     log = open(server / "custosd.log", "a")
-    running[server] = subprocess.Popen([cluster["custosd"], "run", "--config", server / "custosd.toml"], stdout=log, stderr=log)
+    running[server] = subprocess.Popen([cluster["custosd"], "run", "--config", server / "custosd.toml"], stdout=log, stderr=log,
+                                       env=server_environment)
 
 
 def stop(server):
@@ -96,10 +99,10 @@ def verdicts(package, *options, keys="keys"):
     return done[0].stderr if done[0].returncode else None
 
 
-def forged(change, *options):
+def forged(change, *options, package="package"):
     """Changes a copy of the package, and recomputes its manifests. Returns the error."""
     shutil.rmtree("forged", ignore_errors=True)
-    copy = Path(shutil.copytree("package", "forged"))
+    copy = Path(shutil.copytree(package, "forged"))
     change(copy)
     for manifest, is_payload in ("manifest-sha256.txt", True), ("tagmanifest-sha256.txt", False):
         names = sorted(str(it.relative_to(copy)) for it in copy.rglob("*") if it.is_file())
@@ -168,6 +171,7 @@ def set_up():
         start(member)
     key_file(lambda it: "\nrecovery " in it)
     until("the disks", lambda: '"healthy":true' in custos("--json", "cluster", "status", code=None).stdout)
+    start(second_gateway)
     return key
 
 
@@ -179,6 +183,16 @@ def receipts():
     assert second.verify("receipt", Path("keys").read_text())["items"][0]["evidence_id"] == item
     Path("other.mp4").write_bytes(os.urandom(600))
     assert "differs from the content" in custos(*check, "other.mp4", code=5).stderr
+
+    facts = lambda it: (it["items"][0]["durable_shards"], it["items"][0]["read_back_chunks"])
+    assert facts(result(*check, "clip.mp4")) == (3, 0)
+    assert "read back" in custos(*check, "clip.mp4", "--require-read-back", code=5).stderr
+    read_back = "receipt", "get", item, "--read-back"
+    assert "ask another one" in custos(*read_back, FIRST, who="zhao.min", code=3).stderr
+    assert "only the uploader" in custos(*read_back, SECOND, code=3).stderr
+    Path("receipt").write_text(custos(*read_back, SECOND, who="zhao.min").stdout)
+    assert facts(result(*check, "clip.mp4", "--require-read-back")) == (3, 1)
+    assert facts(second.verify("receipt", Path("keys").read_text())) == (3, 1)
     return item
 
 
@@ -292,6 +306,66 @@ def doubtful_evidence():
     cautions("changed", "Later entries that change it")
 
 
+def clips():
+    """Each container has a clip that plays, and of which a forger can change nothing."""
+    for extension, seconds, video, times in ("ts", 8, "-s 32x32", "0:04-0:06"), ("mkv", 8, "-s 32x32", "0:04-0:06"), ("mp4", 20, "-qp 0", "0:10-0:16"):
+        name = f"long.{extension}"
+        noise = f"testsrc=d={seconds}:r=10:s=320x240,noise=alls=100:allf=t"
+        run("ffmpeg", "-f", "lavfi", "-i", noise, "-c:v", "libx264", "-preset", "ultrafast", "-g", 10, *video.split(), name)
+        described = "--case", "C-2", "--stage", "investigation", "--receipt", f"{name}.receipt", "--read-back", SECOND
+        item, size = result("put", name, *described, who="zhao.min")["evidence_id"], Path(name).stat().st_size
+        checked = result("receipt", "verify", f"{name}.receipt", "--keys", "keys")["items"][0]
+        assert checked["read_back_chunks"] == min(4, -(-size // (8 << 20)))
+        grant = result("grant", "apply", "--scope", "copy", "--evidence", item, "--clip", times, "--purpose", "hearing", who="zhao.min")
+        custos("grant", "approve", grant["id"], "--reason", "party", "--uses", "1", who="wu.gang")
+        shutil.rmtree("clip", ignore_errors=True)
+        ours = result("export", item, "--grant", grant["id"], "-o", "clip", who="zhao.min")["items"][0]
+        assert second.verify("clip", Path("keys").read_text())["items"][0]["clip"] == ours["clip"]
+        cautions("clip", "only a clip")
+        clip = f"data/{item}/clip.{extension}"
+        assert ours["clip"]["sealed_bytes"] < size * 0.6
+        assert run("ffmpeg", "-v", "error", "-xerror", "-i", Path("clip", clip), "-f", "null", "-").stderr == ""
+        assert "maximum" in custos("export", item, "--grant", grant["id"], "-o", "again", who="zhao.min", code=3).stderr
+        if os.environ.get("CUSTOS_BLESS") and extension == "mkv":
+            shutil.copytree("clip", ROOT / "crates/verify/tests/golden/clip")
+    assert size > 16 << 20 and ours["clip"]["sealed_bytes"] > 4 << 20, "several chunks and responses"
+
+    def edit(name, change):
+        return lambda copy: (copy / name).write_bytes(change((copy / name).read_bytes()))
+    flip = lambda at: lambda it: it[:at] + bytes([it[at] ^ 1]) + it[at:][1:]
+    for change, reason in [
+        (edit(clip, flip(40)), "another header"),
+        (edit(clip, flip(-1)), "not a part of the content"),
+        (edit(clip, lambda it: it + b"x"), "after the end"),
+        (edit(f"data/{item}/clip-proof.bin", flip(0)), "not a part of the content"),
+        (edit(f"data/{item}/clip-layout.txt", lambda it: it.replace(b"time 10", b"time 11")), "not the clip that"),
+        (lambda copy: (copy / clip).rename(copy / f"data/{item}/content.mp4"), "were sealed"),
+    ]:
+        assert reason in (error := forged(change, package="clip")), (reason, error)
+    assert "only a clip" in register("clip", "disc 9", "shelf 9", code=2).stderr
+
+
+def register(package, medium, location, **options):
+    return custos("package", "register", package, "--keys", "keys", "--medium", medium, "--location", location, **options)
+
+
+def package_register(item):
+    listed = lambda *args: [json.loads(it) for it in custos("--json", "package", *args).stdout.splitlines()]
+    assert listed("missing") == []
+    custos("hold", "place", "--reason", "complaint", "--evidence", item, "--reference", "1")
+    custos("media-copy", "add", item, "--file", "clip.mp4", "--medium", "stick", "--location", "desk", "--reason", "no package")
+    assert [it["evidence_id"] for it in listed("missing")] == [item]
+    forged(lambda copy: (copy / f"data/{item}/content.mp4").write_text("rotten"))
+    register("forged", "disc 1", "shelf 1", code=5)
+    assert listed("ls") == []
+    for package, medium, location in ("package", "disc 1", "shelf 1"), ("case.tar", "disc 2", "shelf 2"), ("package", "disc 1", "safe"):
+        register(package, medium, location)
+    older, newer = listed("ls", item)
+    assert (older["medium"], newer["medium"], newer["location"], newer["evidence"]) == ("disc 2", "disc 1", "safe", [item])
+    assert newer["package"] == hashlib.sha256(Path("package/manifest-sha256.txt").read_bytes()).hexdigest()
+    assert listed("missing") == []
+
+
 def witness_detects_a_split():
     """Even a quorum of stolen keys gets no cosignature for a second version."""
     keys = Path("keys").read_text()
@@ -348,13 +422,35 @@ def lose_and_restore(shares):
     key_file(lambda it: it.count("\nkey ") == 3)
 
 
-def confirm_restore():
+def confirm_clock():
     for person in "zheng.yi", "wang.fei":
         custos("cluster", "clock", "confirm", "--reason", "repeated", who=person)
 
 
+def a_day_later():
+    """Restarts the servers with clocks that are 25 hours ahead."""
+    Path("clock.c").write_text("""
+        #include <sys/syscall.h>
+        #include <time.h>
+        #include <unistd.h>
+        int clock_gettime(clockid_t clock, struct timespec *time) {
+            int result = syscall(SYS_clock_gettime, clock, time);
+            if (result == 0 && clock == CLOCK_REALTIME) time->tv_sec += 25 * 3600;
+            return result;
+        }""")
+    run("cc", "-shared", "-fPIC", "-o", "clock.so", "clock.c")
+    server_environment["LD_PRELOAD"] = os.path.abspath("clock.so")
+    for server in *members, gateway:
+        stop(server)
+    for server in *members, gateway:
+        start(server)
+    confirm_clock()
+    until("the disks", lambda: '"healthy":true' in custos("--json", "cluster", "status", code=None).stdout)
+
+
 def restores():
     custos("cluster", "backup", "--to", "backups")
+    a_day_later()
     late = {put(name, size)["evidence_id"]: name for name, size in (("small.mp4", 1000), ("large.mp4", 9 << 20))}
     audit()
     shares = [f"recovery/recovery-{it}.share" for it in (3, 1)]
@@ -368,8 +464,10 @@ def restores():
     recover(*shares, who="zhao.min", code=3)
     until("the recovery", lambda: recover(*shares, code=None).returncode == 0)
     assert recover(*shares).stdout == ""
-    confirm_restore()
+    confirm_clock()
     report = result("export", "--case", "C-1", "-o", "restored")
+    times = sorted(datetime.fromisoformat(it["sealed_at"]) for it in report["items"])
+    assert times[2] - times[1] > timedelta(days=1)
     assert len(report["items"]) == 4 and verdicts("restored") is None
     for item, name in late.items():
         assert Path(f"restored/data/{item}/content.mp4").read_bytes() == Path(name).read_bytes()
@@ -379,7 +477,7 @@ def restores():
     # The cluster keeps its name, so its backups and disks are still its own after a second restore.
     custos("cluster", "backup", "--to", "backups")
     lose_and_restore(shares)
-    confirm_restore()
+    confirm_clock()
     until("the disks", lambda: '"healthy":true' in custos("--json", "cluster", "status", code=None).stdout)
     put("last.mp4", 1000, "--receipt", "last")
     assert result("receipt", "verify", "last", "--keys", "keys")["origin"] != report["origin"]
@@ -391,6 +489,9 @@ packages(item, trusted)
 forgeries(item, trusted)
 witness_detects_a_split()
 audits()
+package_register(item)
+clips()
+stop(second_gateway)
 emptied_member()
 doubtful_evidence()
 restores()

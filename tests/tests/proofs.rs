@@ -18,7 +18,10 @@ fn i7_r21_r22_outsiders_verify_receipts_packages_and_the_log_also_after_a_restor
     };
     let scratch = Scratch::new("proofs");
     let mut group = LedgerGroup::start(&scratch, 3);
-    Agency::register_in_group(&group).create_case("C-1");
+    let agency = Agency::register_in_group(&group);
+    agency.create_case("C-1");
+    agency.create_case("C-2");
+    let gateways = [group.gateway.listen(), group.prepare_gateway("second")];
     group.gateway.terminate();
     let members = group.members.iter_mut().map(|member| {
         member.daemon.kill9();
@@ -27,6 +30,7 @@ fn i7_r21_r22_outsiders_verify_receipts_packages_and_the_log_also_after_a_restor
     let cluster = json!({
         "members": members.collect::<Vec<_>>(),
         "dir": scratch.path().join("group"),
+        "gateways": gateways,
         "ports": ([(); 3].map(|()| free_address().port())),
         "custos": program("custos"),
         "custosd": program("custosd"),
@@ -62,8 +66,10 @@ fn i7_the_page_verifies_a_package_and_a_receipt_without_a_server() {
     let changed = scratch.path().join("changed");
     custos_tests::copy_dir(&golden.join("package"), &changed);
     std::fs::write(changed.join("cover.html"), "another cover").expect("written");
-    for (path, exit_code) in
-        [(golden.join("package"), 0), (golden.join("receipt"), 0), (changed, 1)]
+    for (path, exit_code) in ["package", "receipt", "clip"]
+        .map(|it| (golden.join(it), 0))
+        .into_iter()
+        .chain([(changed, 1)])
     {
         let mut node = Command::new("node");
         node.arg(repository().join("tests/console/verifier.mjs")).arg(golden.join("keys"));

@@ -143,6 +143,13 @@ async fn receive(
 impl PlaybackService for Sink {
     type StreamEvidenceStream = custos_transport::Responses<StreamEvidenceResponse>;
 
+    async fn copy_clip(
+        &self,
+        _: Request<custos_wire::v1::CopyClipRequest>,
+    ) -> Result<Response<custos_wire::v1::CopyClipResponse>, Status> {
+        Err(Status::unimplemented("this server only measures the transport"))
+    }
+
     async fn stream_evidence(
         &self,
         request: Request<StreamEvidenceRequest>,

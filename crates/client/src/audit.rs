@@ -218,6 +218,8 @@ mod tests {
                 content_commitment: [0; 32],
                 retain_until,
                 sampling: None,
+                durable_shards: 6,
+                needed_shards: 4,
             };
             let leaf = CustodyLeaf {
                 index: LogIndex(index),

@@ -1,4 +1,4 @@
-use custos_core::{Checkpoint, CustodyEntry, EvidenceId, InclusionProof, LogIndex};
+use custos_core::{Checkpoint, CustodyEntry, EvidenceId, InclusionProof, LogIndex, RejectionCode};
 use custos_verify::{
     key_set::{self, KeySet, Trust},
     merkle, receipt,
@@ -6,7 +6,10 @@ use custos_verify::{
 };
 use custos_wire::{FieldError, ProtoField, v1};
 
-use crate::{Client, ClientError, pages::Pages};
+use crate::{Client, ClientConfig, ClientError, pages::Pages};
+
+/// With two gateways, all of them lead to the same one once in a million times.
+const READ_BACK_CONNECTIONS_MAX: usize = 20;
 
 /// A checkpoint that a quorum of the last of its key sets has signed. Only a key file from another
 /// source shows that these are the right keys.
@@ -51,17 +54,37 @@ impl Client {
         known: Option<String>,
     ) -> Result<(String, Item), ClientError> {
         let evidence = evidence.to_string();
+        let request = v1::GetReceiptRequest { evidence: evidence.clone(), read_back: false };
         let text = match known {
             Some(text) => text,
-            None => {
-                self.call(v1::GetReceiptRequest { evidence: evidence.clone() })
-                    .await?
-                    .signed_receipt
-            }
+            None => self.call(request).await?.signed_receipt,
         };
         let item = receipt::verify(text.as_bytes(), &last_key_set(&text)?)?.items.pop();
         let item = item.filter(|it| it.evidence_id == evidence);
         Ok((text, item.ok_or_else(|| ClientError::protocol("the receipt is for other evidence"))?))
+    }
+
+    /// Lets a gateway that has not received the upload read it back, and returns the receipt as
+    /// [`receipt`](Self::receipt) does. Tries several connections, because a load balancer can lead
+    /// to any gateway.
+    ///
+    /// # Errors
+    /// The chunks are wrong, or no other gateway is at that address.
+    pub async fn read_back(
+        config: &ClientConfig,
+        evidence: EvidenceId,
+    ) -> Result<(String, Item), ClientError> {
+        let request = v1::GetReceiptRequest { evidence: evidence.to_string(), read_back: true };
+        let mut attempts = 1..READ_BACK_CONNECTIONS_MAX;
+        loop {
+            let client = Self::connect(config)?;
+            match client.call(request.clone()).await {
+                Err(ClientError::Server(error))
+                    if error.code == Some(RejectionCode::SameGateway)
+                        && attempts.next().is_some() => {}
+                response => return client.receipt(evidence, Some(response?.signed_receipt)).await,
+            }
+        }
     }
 
     /// Returns size and root hash of the custody log.

@@ -8,7 +8,7 @@ use custos_transport::MessageReader;
 use custos_wire::{
     ProtoField,
     v1::{
-        Frame, StreamEvidenceRequest, StreamEvidenceResponse, StreamHead,
+        CopyClipRequest, Frame, StreamEvidenceRequest, StreamEvidenceResponse, StreamHead,
         stream_evidence_response::Message,
     },
 };
@@ -128,6 +128,13 @@ impl Client {
             open: Some(open),
             is_complete: false,
         })
+    }
+
+    /// Returns the request for the first part of the clip of a grant. Requests that differ only in
+    /// their offset are the same copy.
+    #[must_use]
+    pub fn clip_request(grant: String, purpose: Option<String>) -> CopyClipRequest {
+        CopyClipRequest { request_id: random_request_id(), grant, purpose, offset: 0 }
     }
 
     async fn open_messages(

@@ -52,3 +52,4 @@ pub use range_verifier::RangeVerifier;
 pub use sha256::{EvidenceSha256, Sha256Midstate};
 pub use shard_header::{SEALED_PROGRESS_BYTES, ShardHash, ShardHeader};
 pub use tree::EMPTY_BLAKE3;
+pub use tree::{frame_cv, subtree_cv};

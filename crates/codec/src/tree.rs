@@ -15,8 +15,9 @@ pub const EMPTY_BLAKE3: Blake3Hash = Blake3Hash([
     0x9b, 0xcb, 0x25, 0xc9, 0xad, 0xc1, 0x12, 0xb7, 0xcc, 0x9a, 0x93, 0xca, 0xe4, 0x1f, 0x32, 0x62,
 ]);
 
-/// Chaining value of a frame. `offset` is its offset in the evidence.
-pub(crate) fn frame_cv(plain: &[u8], offset: u64) -> ChainingValue {
+/// Chaining value of a frame, or of a subtree within one. `offset` is its offset in the evidence.
+#[must_use]
+pub fn frame_cv(plain: &[u8], offset: u64) -> ChainingValue {
     debug_assert!(!plain.is_empty() && plain.len() <= FRAME_BYTES);
     ChainingValue(Hasher::new().set_input_offset(offset).update(plain).finalize_non_root())
 }
@@ -35,7 +36,8 @@ pub(crate) fn parent_root(left: &ChainingValue, right: &ChainingValue) -> Blake3
 }
 
 /// Chaining value of the parent of consecutive aligned nodes. Only the last one can be smaller.
-pub(crate) fn subtree_cv(nodes: &[ChainingValue]) -> ChainingValue {
+#[must_use]
+pub fn subtree_cv(nodes: &[ChainingValue]) -> ChainingValue {
     let mut nodes = nodes.to_vec();
     merge_until(&mut nodes, 1);
     nodes[0]

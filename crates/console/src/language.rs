@@ -79,7 +79,7 @@ const CHINESE: &str = "
 
     legal-review-recorded=法制审核 sample-ordered=确定抽查方案 sample-drawn=抽取样本 reviewed=已审查
     finding-opened=提出问题 finding-answered=答复问题 finding-escalated=逾期上报 finding-closed=办结问题
-    records-exported=批量导出
+    records-exported=批量导出 read-back=回读校验
 
     acceptance-record=受理立案登记 on-site-record=现场笔录 decision=决定书 service-receipt=送达回证
     file-index=卷内目录 captured-at=发送时间 recipient=收件人 consent=事先同意 screenshot=截图

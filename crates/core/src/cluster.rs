@@ -45,6 +45,8 @@ pub struct NodeRecord {
     pub labels: Labels,
     /// The process that registered last.
     pub run: RunId,
+    /// The Ed25519 key with which that process signs for its shards; `None` if the node is revoked.
+    pub signing_key: Option<[u8; 32]>,
     /// Cluster time of the first registration.
     pub registered_at: Timestamp,
 }

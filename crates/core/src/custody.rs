@@ -77,6 +77,8 @@ named_enum!(
         FindingClosed = "finding-closed",
         /// Metadata was exported in bulk.
         RecordsExported = "records-exported",
+        /// Another gateway has read chunks of new evidence, and found the sealed bytes.
+        ReadBack = "read-back",
     }
 );
 
@@ -163,6 +165,9 @@ named_enum!(
         Missing = "missing",
         RecorderSignature = "recorder-signature",
         RecorderKey = "recorder-key",
+        Gateway = "gateway",
+        ClipLayout = "clip-layout",
+        Package = "package",
     }
 );
 

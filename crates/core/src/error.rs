@@ -247,6 +247,8 @@ named_enum!(
         TokenInvalid = "TOKEN_INVALID",
         /// The link needs its code.
         CodeRequired = "CODE_REQUIRED",
+        /// Another gateway than the one that has received the evidence must read it back.
+        SameGateway = "SAME_GATEWAY",
     }
 );
 

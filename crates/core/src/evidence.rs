@@ -56,6 +56,14 @@ pub struct SealedParts {
     pub recovery_bytes: u32,
 }
 
+impl SealedParts {
+    #[must_use]
+    pub fn manifest(&self, chunk_size: ChunkSize) -> ManifestRoot {
+        let Self { size, head_salt: salt, manifest_root: digest, recovery_bytes, .. } = *self;
+        ManifestRoot { chunks: chunk_size.chunk_count(size), salt, digest, recovery_bytes }
+    }
+}
+
 /// The part of a seal with which the manifest is found and verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ManifestRoot {
@@ -136,9 +144,7 @@ impl EvidenceRecord {
 
     #[must_use]
     pub fn manifest_root(&self) -> ManifestRoot {
-        let SealedParts { size, head_salt: salt, manifest_root: digest, recovery_bytes, .. } =
-            self.parts;
-        ManifestRoot { chunks: self.chunk_size.chunk_count(size), salt, digest, recovery_bytes }
+        self.parts.manifest(self.chunk_size)
     }
 
     #[must_use]

@@ -77,6 +77,11 @@ impl SlotSet {
     }
 
     #[must_use]
+    pub fn union(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
+    #[must_use]
     pub fn without(self, slot: ShardSlot) -> Self {
         Self(self.0 & !Self::bit(slot))
     }
@@ -95,33 +100,6 @@ impl SlotSet {
 impl FromIterator<ShardSlot> for SlotSet {
     fn from_iter<I: IntoIterator<Item = ShardSlot>>(slots: I) -> Self {
         slots.into_iter().fold(Self::default(), Self::with)
-    }
-}
-
-/// Where an upload has written its shards.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct WrittenSlots {
-    /// For each slot, the disk that has all of its shards, or [`Self::NO_DISK`]. Empty if no shard
-    /// was written.
-    pub disks: Vec<DiskId>,
-    /// Most failure domains that a chunk lacks.
-    pub missing: usize,
-}
-
-impl WrittenSlots {
-    pub const NO_DISK: DiskId = DiskId([0; 16]);
-
-    /// Adds the shards of another chunk.
-    pub fn add(&mut self, chunk: &Self) {
-        if self.disks.is_empty() {
-            self.disks.clone_from(&chunk.disks);
-        }
-        for (disk, other) in self.disks.iter_mut().zip(&chunk.disks) {
-            if disk != other {
-                *disk = Self::NO_DISK;
-            }
-        }
-        self.missing = self.missing.max(chunk.missing);
     }
 }
 

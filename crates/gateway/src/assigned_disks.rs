@@ -1,11 +1,8 @@
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use custos_core::{
     ClusterMap, DiskId, ErasureProfile, ErrorKind, FailureDomainId, PlacementGroupId,
-    PlacementGroupRecord, ShardSlot, repair::WrittenSlots,
+    PlacementGroupRecord, ShardSlot,
 };
 
 use crate::{Gateway, GatewayError};
@@ -44,14 +41,6 @@ impl AssignedDisks {
     /// Returns the failure domain of a disk at the level of the placement group.
     pub(crate) fn domain(&self, disk: DiskId) -> FailureDomainId {
         self.map.domain_of(disk, self.placement_group.level)
-    }
-
-    /// Describes the durable shards of a chunk for the seal.
-    pub(crate) fn written(&self, durable: &BTreeMap<ShardSlot, DiskId>) -> WrittenSlots {
-        let disk = |(slot, _)| durable.get(&slot).copied().unwrap_or(WrittenSlots::NO_DISK);
-        let domains: BTreeSet<_> = durable.values().map(|disk| self.domain(*disk)).collect();
-        let missing = self.placement_group.slots.len().saturating_sub(domains.len());
-        WrittenSlots { disks: self.slots().map(disk).collect(), missing }
     }
 }
 

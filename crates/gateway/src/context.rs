@@ -22,6 +22,8 @@ use crate::{
 /// Options of a gateway. The defaults suit most clusters.
 #[derive(Debug, Clone)]
 pub struct GatewayOptions {
+    /// Name of the node.
+    pub name: String,
     /// Erasure profile of uploads that do not select one.
     pub profile: ErasureProfile,
     /// Plaintext bytes of a chunk.
@@ -60,6 +62,7 @@ pub struct GatewayOptions {
 impl Default for GatewayOptions {
     fn default() -> Self {
         Self {
+            name: "gateway".to_owned(),
             profile: ErasureProfile::P4_2,
             chunk_size: ChunkSize::DEFAULT,
             ingest_buffer_bytes_max: 192 << 20,

@@ -45,7 +45,8 @@ impl Gateway {
     ) -> Result<String, GatewayError> {
         let mut receipt = self.read_as(reader, GetReceipt { evidence_id }).await?;
         if receipt.text.is_none() {
-            self.read(GetSignedCheckpoint { min_size: receipt.seal_index.0 + 1 }).await?;
+            let min_size = receipt.read_back.unwrap_or(receipt.seal_index).0 + 1;
+            self.read(GetSignedCheckpoint { min_size }).await?;
             receipt = self.read_as(reader, GetReceipt { evidence_id }).await?;
         }
         receipt.text.ok_or_else(keys_have_changed)

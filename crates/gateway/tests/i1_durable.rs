@@ -151,3 +151,19 @@ async fn i8_a_store_with_an_endless_listing_does_not_block_a_resume() {
     rig.fail(&[2], Fault::ListsForever);
     assert_eq!(rig.open_new(1).await.durable_offset(), 2 * CHUNK as u64);
 }
+
+#[tokio::test]
+async fn i1_shards_that_are_lost_before_the_seal_are_replaced_or_prevent_it() {
+    for (disks, size) in [(6, 5 * CHUNK), (8, 5 * CHUNK), (8, CHUNK)] {
+        let (rig, bytes) = (Rig::with_hosts(ErasureProfile::P4_2, disks, disks), footage(size));
+        let upload = rig.start_put(1, &bytes).await.expect("uploaded");
+        rig.fail(&[0, 1], Fault::Offline);
+        let sealed = upload.finish(size as u64, hash(&bytes)).await;
+        if disks == 6 {
+            assert_eq!(sealed.expect_err("four disks").kind(), ErrorKind::Unavailable);
+            continue;
+        }
+        rig.fail(&[2, 3], Fault::Offline);
+        rig.check(&sealed.expect("sealed with fallback disks"), &bytes).await;
+    }
+}

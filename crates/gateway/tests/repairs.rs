@@ -14,6 +14,7 @@ use custos_ledger::{
         SlotCondition, UpdateSettings,
     },
 };
+use custos_ledger::{holdings::copied_statement, repair::ReportCopied};
 use custos_ports::{Cluster, LedgerExt, ShardStore, fakes::Fault};
 use rig::{
     CHUNK, Rig, footage, officer,
@@ -284,7 +285,9 @@ async fn falsely_copied(sim: &mut Simulation) -> MoveId {
     };
     sim.command(RepairCommand::BeginMoves(BeginMoves { moves: vec![planned] })).await;
     let id = sim.ledger.map().placement_groups[0].moves[0].id(placement_group);
-    sim.command(RepairCommand::ReportCopied(id)).await;
+    let node = sim.ledger.map().disk(id.to).expect("a disk").node_id;
+    let signature = custos_ports::fakes::node_key(node).sign(copied_statement(id));
+    sim.command(RepairCommand::ReportCopied(ReportCopied { id, signature })).await;
     id
 }
 

@@ -53,7 +53,8 @@ impl LedgerHandler {
         })
     }
 
-    /// Checks that the caller may submit a command. A node is the actor of what it reports itself.
+    /// Checks that the caller may submit a command. A node is the actor of what it reports itself,
+    /// and a gateway cannot seal or read back in the name of another.
     /// The commands of a storage node must be about that node.
     async fn check_submitter(
         &self,
@@ -67,6 +68,11 @@ impl LedgerHandler {
             matches!(envelope.command, Command::AdoptKey { .. } | Command::RecordRejection { .. });
         if is_report || node.role == NodeRole::Storage {
             envelope.actor = Actor { name: node.name.clone(), ..Actor::system() };
+        }
+        match &mut envelope.command {
+            Command::Seal { written, .. } => written.gateway.clone_from(&node.name),
+            Command::ConfirmReadBack(read) => read.gateway.clone_from(&node.name),
+            _ => {}
         }
         if node.role != NodeRole::Storage {
             return Ok(());

@@ -5,7 +5,6 @@ use custos_core::{
     UploadSession, ViewSession,
     feed::Feed,
     records::{GrantScope, RecordsCommand, RecordsPolicy, Revision},
-    repair::WrittenSlots,
 };
 
 use crate::{proofs::Publication, repair::RepairCommand, tokens::TokenCommand};
@@ -101,9 +100,11 @@ pub enum Command {
         evidence_id: EvidenceId,
         /// Size, hashes and first write attempt.
         parts: SealedParts,
-        /// Where the shards are. Repair completes the slots that are assigned to other disks.
-        written: WrittenSlots,
+        /// Each chunk needs enough signed shards. Repair completes the slots that lack some.
+        written: crate::holdings::Written,
     },
+    /// Enters in the custody log that another gateway has found the sealed content.
+    ConfirmReadBack(crate::proofs::ConfirmReadBack),
     /// Aborts an open upload.
     AbortUpload {
         /// Evidence ID.
@@ -134,6 +135,8 @@ pub enum Command {
         labels: Labels,
         /// The process that registers.
         run: RunId,
+        /// The key with which it signs for its shards. Without one, they do not count for a seal.
+        signing_key: Option<[u8; 32]>,
     },
     /// Puts disks into service, before the node serves them. Rejects copies of disks, and disks
     /// that another node has not released.

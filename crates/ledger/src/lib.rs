@@ -13,6 +13,7 @@ mod decode_error;
 mod envelope;
 pub mod feed;
 mod handlers;
+pub mod holdings;
 mod kv;
 pub mod proofs;
 mod proto;

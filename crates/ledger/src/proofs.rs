@@ -176,8 +176,25 @@ pub struct GetReceipt {
 pub struct SignedReceipt {
     /// The entry of the seal.
     pub seal_index: LogIndex,
-    /// `None` if no signed checkpoint has that entry yet.
+    /// `None` if no signed checkpoint has that entry and `read_back` yet.
     pub text: Option<String>,
+    /// The gateway that has received the upload.
+    pub gateway: Option<String>,
+    /// The entry with which another gateway has confirmed the content.
+    pub read_back: Option<LogIndex>,
+}
+
+/// A gateway has read chunks of evidence that another one has received, and found the sealed bytes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConfirmReadBack {
+    /// Evidence ID.
+    pub evidence_id: EvidenceId,
+    /// Name of the gateway. The ledger takes it from the certificate of a caller.
+    pub gateway: String,
+    /// Size of the checkpoint whose hash has chosen the chunks.
+    pub log_size: u64,
+    /// Their number.
+    pub chunks: u32,
 }
 
 /// Requests a part of the history to which a copy commits. The reader must have made that copy.

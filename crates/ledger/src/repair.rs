@@ -17,8 +17,7 @@ pub const BYTES_PER_SECOND_MIN: u64 = 64 << 10;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RepairCommand {
     BeginMoves(BeginMoves),
-    /// The receiving node reports that it has all shards of the slot.
-    ReportCopied(MoveId),
+    ReportCopied(ReportCopied),
     FinishMoves(FinishMoves),
     CancelMoves(CancelMoves),
     ReportSlot(ReportSlot),
@@ -34,11 +33,19 @@ impl RepairCommand {
     #[must_use]
     pub fn reporting_disk(&self) -> Option<DiskId> {
         match self {
-            Self::ReportCopied(id) => Some(id.to),
+            Self::ReportCopied(report) => Some(report.id.to),
             Self::ReportSlot(report) => Some(report.disk),
             _ => None,
         }
     }
+}
+
+/// The receiving node reports that it has all shards of the slot.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReportCopied {
+    pub id: MoveId,
+    /// For [`copied_statement`](crate::holdings::copied_statement).
+    pub signature: crate::holdings::NodeSignature,
 }
 
 /// Begins all of the moves, or none.

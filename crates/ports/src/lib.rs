@@ -24,7 +24,9 @@ pub use entropy::Entropy;
 pub use ledger::{Ledger, LedgerError, LedgerExt, LedgerState};
 pub use offline::OfflineStore;
 pub use peer_transport::{PeerFault, PeerInbox, PeerLane, PeerTransport, RaftPeer};
-pub use shard_store::{ShardError, ShardPieces, ShardStore, possession_proof};
+pub use shard_store::{
+    ShardError, ShardPieces, ShardStore, held_runs, possession_proof, read_manifest,
+};
 
 pub use custos_core::{
     DeletionAuthorization, DiskReport, Quarantined, RemovalReason, ShardEntry, ShardKey, ShardPage,

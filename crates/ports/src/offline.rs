@@ -6,6 +6,7 @@ use crate::{
 };
 use async_trait::async_trait;
 use custos_core::{ChunkIndex, EvidenceId, PlacementGroupId};
+use custos_ledger::holdings::{Holding, HoldingRequest};
 
 /// Replaces the store of an unavailable disk. All calls return `Offline`.
 #[derive(Debug, Clone)]
@@ -68,6 +69,10 @@ impl ShardStore for OfflineStore {
     }
 
     async fn verify(&self, _: &ShardKey) -> Result<(), ShardError> {
+        Err(self.error())
+    }
+
+    async fn sign_holding(&self, _: &HoldingRequest) -> Result<Holding, ShardError> {
         Err(self.error())
     }
 

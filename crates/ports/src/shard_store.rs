@@ -2,10 +2,13 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use custos_codec::{EvidenceManifest, ShardHeader};
 use custos_core::{
-    ChunkIndex, DeletionAuthorization, DiskReport, Epoch, ErrorKind, EvidenceId, PlacementGroupId,
-    Quarantined, ShardEntry, ShardKey, ShardPage, ShardRead, ShardWrite,
+    ChunkIndex, DeletionAuthorization, DiskReport, Epoch, ErrorKind, EvidenceId, ManifestRoot,
+    PlacementGroupId, Quarantined, ShardEntry, ShardKey, ShardPage, ShardRead, ShardWrite,
+    limits::PAGE_ITEMS_MAX,
 };
+use custos_ledger::holdings::{Holding, HoldingRequest};
 use serde::{Deserialize, Serialize};
 
 /// A store for shards: a disk or a bucket, local or on another machine.
@@ -95,6 +98,15 @@ pub trait ShardStore: Send + Sync {
         Ok(possession_proof(&self.read(key, None).await?, challenge))
     }
 
+    /// Lets the node of the disk sign the result of [`held_runs`].
+    ///
+    /// # Errors
+    /// `Offline`, `Io`; `NotAuthorized` if the store is not a disk of a node.
+    async fn sign_holding(&self, _request: &HoldingRequest) -> Result<Holding, ShardError> {
+        let (store, reason) = (self.name().to_owned(), "it has no signing key".to_owned());
+        Err(ShardError::NotAuthorized { store, reason })
+    }
+
     /// Lists data that the store does not recognize and therefore keeps.
     ///
     /// # Errors
@@ -127,6 +139,48 @@ pub fn possession_proof(shard: &ShardRead, challenge: [u8; 32]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(&challenge);
     hasher.update(&(shard.header.len() as u64).to_be_bytes()).update(&shard.header);
     hasher.update(&shard.payload).finalize().into()
+}
+
+/// Returns [`Holding::runs`] for the shards in `store` that match a manifest. The store has checked
+/// each payload against its header when it was written.
+///
+/// # Errors
+/// `Offline`, `Io`.
+pub async fn held_runs(
+    store: &dyn ShardStore,
+    request: &HoldingRequest,
+    manifest: &EvidenceManifest,
+) -> Result<Vec<u32>, ShardError> {
+    let (mut chunks, mut after) = (Vec::new(), None);
+    loop {
+        let HoldingRequest { placement_group, evidence_id, slot, .. } = *request;
+        let page = store.list(placement_group, evidence_id, after, PAGE_ITEMS_MAX).await?;
+        for ShardEntry { key, header, .. } in page.items.iter().filter(|it| it.key.slot == slot) {
+            let Some(entry) = manifest.entry(key.chunk).filter(|it| it.salt == key.salt) else {
+                continue;
+            };
+            let matches = match key.chunk {
+                ChunkIndex::MANIFEST => read_manifest(store, *key, manifest.root()).await.is_some(),
+                _ => ShardHeader::decode(header).is_ok_and(|it| it.entry() == entry),
+            };
+            chunks.extend(matches.then_some(key.chunk));
+        }
+        match page.items.last() {
+            Some(last) if page.more && Some(last.key) > after => after = Some(last.key),
+            _ => return Ok(request.runs(chunks)),
+        }
+    }
+}
+
+/// Returns a stored manifest if it matches `root`.
+pub async fn read_manifest(
+    store: &dyn ShardStore,
+    key: ShardKey,
+    root: ManifestRoot,
+) -> Option<EvidenceManifest> {
+    let len = EvidenceManifest::stored_len(root) as u64;
+    let stored = store.read(&key, Some(0..len)).await.ok()?;
+    EvidenceManifest::decode(&stored.payload, root).ok()
 }
 
 /// Error of the shard store with the name `store`.

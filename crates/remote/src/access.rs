@@ -14,7 +14,7 @@ pub use crate::authorized::{Authorized, RejectionLog, record_rejection};
 use crate::{identity::rejected, node_of};
 
 /// The internal calls, and the roles that may make them.
-pub const CALLS: [(&str, &[NodeRole]); 22] = [
+pub const CALLS: [(&str, &[NodeRole]); 23] = [
     ("/custos.internal.v1.LedgerService/Submit", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/Query", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/ListMembers", &[Gateway]),
@@ -32,6 +32,7 @@ pub const CALLS: [(&str, &[NodeRole]); 22] = [
     ("/custos.internal.v1.ShardService/ListAll", &[Gateway, Storage]),
     ("/custos.internal.v1.ShardService/Verify", &[Gateway]),
     ("/custos.internal.v1.ShardService/Prove", &[Gateway, Storage]),
+    ("/custos.internal.v1.ShardService/SignHolding", &[Gateway]),
     ("/custos.internal.v1.ShardService/Remove", &[Gateway]),
     ("/custos.internal.v1.ShardService/ListQuarantinedItems", &[Gateway]),
     // Storage nodes look for another process with their own identity.
@@ -67,6 +68,7 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         Command::Repair(_)
         | Command::OpenUpload { .. }
         | Command::Seal { .. }
+        | Command::ConfirmReadBack(_)
         | Command::AbortUpload { .. }
         | Command::RecordView { .. }
         | Command::RecordWatch { .. }

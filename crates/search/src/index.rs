@@ -95,7 +95,7 @@ impl<S: LedgerState> SearchIndex<S> {
     pub fn update(&self, commit: Commit) -> Result<bool, LedgerError> {
         let mut store = self.store.lock();
         if store.is_none() || self.is_damaged.load(SeqCst) {
-            *store = None;
+            store.take().into_iter().for_each(Store::close);
             *store = Some(self.state.with_snapshot(|kv| self.guarded(|| self.open(&kv)))??);
         }
         let mut locked = self.projection.lock();

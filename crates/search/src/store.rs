@@ -139,6 +139,13 @@ impl Store {
         Ok(Self { dir: dir.to_owned(), writer, reader, fields: schema().1 })
     }
 
+    /// Waits for running merges. After a drop they continue to write to the directory, where they
+    /// would disturb the next index.
+    pub(crate) fn close(self) {
+        // A merge of a damaged index can fail.
+        let _ = self.writer.wait_merging_threads();
+    }
+
     /// Compares all files with their checksums.
     pub(crate) fn verify(&self) -> Result<()> {
         // A merge can remove a file between listing and reading it.

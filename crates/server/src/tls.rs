@@ -195,6 +195,12 @@ pub(crate) fn check_identity(config: &ServerConfig) -> Result<(), ServerError> {
     check_identity_in(config, &read(&config.tls.certificate)?)
 }
 
+/// Returns the name that the certificate has for a gateway.
+pub(crate) fn gateway_name(files: &TlsFiles) -> Option<String> {
+    let nodes = nodes_of(&read(&files.certificate).ok()?).ok()?;
+    nodes.into_iter().find(|it| it.role == custos_core::NodeRole::Gateway).map(|it| it.name)
+}
+
 fn check_identity_in(config: &ServerConfig, certificate: &str) -> Result<(), ServerError> {
     let path = &config.tls.certificate;
     let named = nodes_of(certificate).map_err(|reason| {

@@ -36,7 +36,7 @@ use crate::{
     server::{Server, StartCondition},
     sockets::Sockets,
     storage_start, tiles,
-    tls::Certificates,
+    tls::{Certificates, gateway_name},
     waiting::wait_for,
 };
 
@@ -374,9 +374,17 @@ impl Wiring<'_> {
             metrics: metrics.clone(),
         };
         let (profile, chunk_size) = (config.profile, config.chunk_size);
+        let name = gateway_name(&self.config.tls).unwrap_or_default();
         let (console_url, recovery_key) = (self.console_url.clone(), self.recovery_key.clone());
         Gateway::new(
-            GatewayOptions { profile, chunk_size, console_url, recovery_key, ..Default::default() },
+            GatewayOptions {
+                name,
+                profile,
+                chunk_size,
+                console_url,
+                recovery_key,
+                ..Default::default()
+            },
             deps,
         )
     }

@@ -57,6 +57,7 @@ impl Registrar {
         options: &StorageOptions,
         node_id: NodeId,
         run: RunId,
+        signing_key: [u8; 32],
     ) -> Result<Epoch, NotRegistered> {
         let command = Command::RegisterNode {
             node_id,
@@ -64,6 +65,7 @@ impl Registrar {
             endpoint: options.endpoint.clone(),
             labels: options.labels.clone(),
             run,
+            signing_key: Some(signing_key),
         };
         self.change_map(command, &format!("node {}", options.name)).await
     }

@@ -81,6 +81,7 @@ mod tests {
             endpoint: format!("https://{name}:7400"),
             labels: Labels::default(),
             run: NODE.run,
+            signing_key: None,
             registered_at: Timestamp::from_millis(0),
         };
         let disk = DiskRecord {

@@ -125,6 +125,8 @@ pub(crate) struct Bag<'a> {
     pub(crate) files: &'a dyn Files,
     /// The files that no check has used yet.
     pub(crate) unused: BTreeMap<String, Hashes>,
+    /// SHA-256 of [`MANIFEST`].
+    pub(crate) manifest: Hash,
 }
 
 impl<'a> Bag<'a> {
@@ -132,7 +134,7 @@ impl<'a> Bag<'a> {
         let paths = files.list()?;
         let is_bag = paths.iter().any(|path| path == DECLARATION.0);
         ensure(is_bag, "has no file bagit.txt, so it is not a package")?;
-        let mut bag = Self { files, unused: BTreeMap::new() };
+        let mut bag = Self { files, unused: BTreeMap::new(), manifest: [0; 32] };
         for path in paths {
             let hash = || hash_file(files.open(&path).map_err(Invalid::new)?, &mut *progress);
             let hashes = within(&path, hash)?;
@@ -140,6 +142,7 @@ impl<'a> Bag<'a> {
             ensure(earlier.is_none(), format_args!("{path}: occurs twice"))?;
         }
         bag.check_manifest(TAG_MANIFEST, |path| !path.starts_with("data/"))?;
+        bag.manifest = bag.unused.get(MANIFEST).map(|it| it.sha256).unwrap_or_default();
         bag.check_manifest(MANIFEST, |path| path.starts_with("data/"))?;
         let declaration = bag.read(DECLARATION.0, DECLARATION.1.len())?;
         ensure(declaration == DECLARATION.1.as_bytes(), "bagit.txt: was changed")?;

@@ -32,6 +32,7 @@ pub mod action {
     pub const TAKEN_OUT: u64 = 33;
     pub const DISPOSITION_EXECUTED: u64 = 37;
     pub const DESTROYED: u64 = 38;
+    pub const READ_BACK: u64 = 53;
 }
 
 /// The public part of an entry.
@@ -52,6 +53,8 @@ pub struct Leaf {
     /// For a copy: the number of the earlier entries about the evidence, and their
     /// [`HistoryDigest`].
     pub history: Option<(u64, Hash)>,
+    /// For a read-back: the number of chunks.
+    pub read_back_chunks: u64,
     private_commitment: Hash,
 }
 
@@ -64,6 +67,10 @@ pub struct Sealed {
     pub content_commitment: Hash,
     /// The evidence must not be destroyed before this time.
     pub retain_until_ms: i64,
+    /// Storage nodes have signed for at least so many shards of each chunk.
+    pub durable_shards: u64,
+    /// So many suffice to read a chunk.
+    pub needed_shards: u64,
 }
 
 impl Leaf {
@@ -81,6 +88,8 @@ impl Leaf {
                 size,
                 content_commitment,
                 retain_until_ms,
+                durable_shards: it.number(7),
+                needed_shards: it.number(8),
             })
         });
         let history = leaf.message(11)?.map(|it| hash(it, 2).map(|digest| (it.number(1), digest)));
@@ -93,6 +102,7 @@ impl Leaf {
             record: leaf.text(8),
             sealed: sealed.transpose()?,
             history: history.transpose()?,
+            read_back_chunks: leaf.number(12),
             private_commitment: hash(leaf, 15)?,
         })
     }
@@ -114,6 +124,12 @@ pub struct Private {
 }
 
 impl Private {
+    /// Returns the first value of a parameter.
+    #[must_use]
+    pub fn parameter(&self, name: &str) -> Option<&str> {
+        self.parameters.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
+
     fn parse(body: &[u8]) -> Result<Self> {
         let body = Message::parse(body)?;
         let actor = body.message(1)?.unwrap_or_default();

@@ -14,13 +14,14 @@ use crate::{
     text, within,
 };
 
-/// Verifies the history and the notes of evidence `id`, and calls `visit` with each entry.
+/// Verifies the history and the notes of evidence `id`, and calls `visit` with each entry. Also
+/// returns the hash of the layout if the copy is a clip.
 pub(crate) fn verify(
     bag: &mut Bag<'_>,
     id: &str,
     checkpoint: &Checkpoint,
     visit: &mut dyn FnMut(&str, &Entry),
-) -> Result<Item> {
+) -> Result<(Item, Option<String>)> {
     let path = format!("data/{id}/history.txt");
     bag.take(&path)?;
     within(&path, || {
@@ -33,6 +34,7 @@ pub(crate) fn verify(
         let (mut item, mut last) = (None, None::<Leaf>);
         let (mut earlier, mut digest, mut withheld) = (0, HistoryDigest::default(), 0);
         let (mut changes, mut recovery, mut is_recovered) = (0, None, false);
+        let (mut read_back, mut layout) = (None, None);
         while let Some(line) = next_line(&mut file)? {
             let entry = Entry::verify(&line, checkpoint)?;
             let Entry { leaf, private } = &entry;
@@ -43,6 +45,7 @@ pub(crate) fn verify(
                 earlier += 1;
                 ensure(earlier <= HISTORY_ENTRIES_MAX as u64, "has too many entries")?;
             }
+            layout = private.as_ref().and_then(|it| it.parameter("clip-layout")).map(str::to_owned);
             withheld += u64::from(private.is_none());
             match (leaf.action, private) {
                 (action::SEALED, _) if is_own(leaf) => {
@@ -55,6 +58,9 @@ pub(crate) fn verify(
                     let note = format!("data/{id}/notes/{}.txt", leaf.index);
                     let is_genuine = Some(bag.take(&note)?.sha256) == private.note_hash;
                     ensure(is_genuine, format_args!("{note} is not the note that was added"))?;
+                }
+                (action::READ_BACK, _) if is_own(leaf) => {
+                    read_back.get_or_insert(leaf.read_back_chunks);
                 }
                 (action::CLUSTER_CHANGED, _) if is_own(leaf) => recovery = Some(leaf.index),
                 (action::ASSIGNED | action::UPDATED | action::CLASSIFIED, _) if is_own(leaf) => {
@@ -81,7 +87,8 @@ pub(crate) fn verify(
         let (entries, last_index, until_ms) = (earlier + 1, index, time_ms);
         let history = History { entries, withheld, changes, is_recovered, last_index, until_ms };
         let item = item.ok_or(Invalid::new("has no entry that seals this evidence"))?;
-        Ok(Item { history: Some(history), ..item })
+        let read_back_chunks = read_back.unwrap_or(0);
+        Ok((Item { history: Some(history), read_back_chunks, ..item }, layout))
     })
 }
 

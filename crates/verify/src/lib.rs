@@ -5,13 +5,14 @@
 //!
 //! 1. [`note`] and [`key_set`]: why a checkpoint is trusted.
 //! 2. [`merkle`] and [`entry`]: why an entry belongs to that checkpoint.
-//! 3. [`receipt`], then [`package`] and `history.rs`: why content and history belong to entries.
+//! 3. [`receipt`], then [`package`] and `history.rs` with [`clip`]: why content and history belong to entries.
 //! 4. [`time_stamp`]: why a checkpoint existed at a certain time.
 //! 5. [`report`]: what is told to the user.
 //!
 //! All input is hostile. Nothing here may panic on it, and each length has a limit.
 
 pub mod bag;
+pub mod clip;
 pub mod entry;
 mod history;
 pub mod key_set;

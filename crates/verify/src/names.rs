@@ -15,7 +15,7 @@ const ACTIONS: &str = "\
     disposition-proposed disposition-approved disposition-cancelled disposition-executed \
     destroyed watch-opened signed-in signed-out link-created link-revoked legal-review-recorded \
     sample-ordered sample-drawn reviewed finding-opened finding-answered finding-escalated \
-    finding-closed records-exported";
+    finding-closed records-exported read-back";
 const PARAMETERS: &str = "\
     command code rule reason purpose case previous-case case-type stage previous-stage \
     missing-stage missing-audio-visual overdue-since classification previous-classification \
@@ -26,7 +26,7 @@ const PARAMETERS: &str = "\
     member removed-member source chunk slot time previous-time compliance-time approvals caller \
     previous-disk bytes-per-second delay-seconds link recipient volume major opinion tag since \
     selector missing \
-    recorder-signature recorder-key";
+    recorder-signature recorder-key gateway clip-layout package";
 const DESCRIPTOR_FIELDS: &str = "\
     kind captured-at recorder officers case stage location note file-name media-type \
     captured-until recording sequence notice-at-ms device-ahead-ms station-at classification \

@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use crate::{
     Invalid, Result,
     bag::{Bag, Files},
-    ensure,
+    clip, ensure,
     entry::Entry,
     history,
     key_set::{KeySet, Trust},
@@ -60,9 +60,12 @@ pub fn verify(
 
     let mut items = Vec::new();
     for (id, path) in content_files(&bag)? {
-        let item = history::verify(&mut bag, &id, &checkpoint, visit)?;
+        let (mut item, layout) = history::verify(&mut bag, &id, &checkpoint, visit)?;
         let found = bag.take(&path)?;
-        within(&path, || receipt::check_hashes(&item, &found))?;
+        match path.starts_with(&format!("data/{id}/clip.")) {
+            true => item.clip = Some(clip::verify(&mut bag, &path, &item, layout.as_deref())?),
+            false => within(&path, || receipt::check_hashes(&item, &found))?,
+        }
         items.push(item);
     }
     for size in earlier_sizes(&bag)? {
@@ -74,7 +77,7 @@ pub fn verify(
     for item in &items {
         within(format_args!("evidence {}", item.evidence_id), || check_required(item, trusted))?;
     }
-    Ok(Report { checkpoint, signatures, trust, items })
+    Ok(Report { checkpoint, signatures, trust, package: Some(bag.manifest), items })
 }
 
 /// Returns whether a content file can have this extension.
@@ -83,10 +86,11 @@ pub fn is_extension(text: &str) -> bool {
     (1..=8).contains(&text.len()) && text.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9'))
 }
 
-/// Returns the evidence ID and the path of each content file.
+/// Returns the evidence ID and the path of each content file or clip.
 fn content_files(bag: &Bag<'_>) -> Result<Vec<(String, String)>> {
     let content = |path: &String| {
-        let (id, extension) = path.strip_prefix("data/")?.split_once("/content.")?;
+        let (id, name) = path.strip_prefix("data/")?.split_once('/')?;
+        let extension = name.strip_prefix("content.").or(name.strip_prefix("clip."))?;
         is_extension(extension).then(|| (id.to_owned(), path.clone()))
     };
     let found: Vec<_> = bag.unused.keys().filter_map(content).collect();

@@ -25,11 +25,22 @@ pub fn verify(receipt: &[u8], keys: &KeySet) -> Result<Report> {
     let [content, entry, rest] = text::utf8(body)?.splitn(3, '\n').collect::<Vec<_>>()[..] else {
         return Err(Invalid::new("is incomplete"));
     };
-    let (checkpoint, key_sets) = key_set::split_at_first(rest);
+    let second = rest.split_once('\n').filter(|(line, _)| line.starts_with("entry "));
+    let (checkpoint, key_sets) = key_set::split_at_first(second.map_or(rest, |(_, rest)| rest));
     let trust = Trust::new(keys.clone()).follow(key_sets)?;
     let (checkpoint, signatures) = within("checkpoint", || trust.accept(checkpoint))?;
-    let item = sealed_item(Entry::verify(entry, &checkpoint)?, Content::parse(content)?)?;
-    Ok(Report { checkpoint, signatures, trust, items: vec![item] })
+    let seal = Entry::verify(entry, &checkpoint)?;
+    let (id, mut item) = (seal.leaf.evidence_id, sealed_item(seal, Content::parse(content)?)?);
+    if let Some((line, _)) = second {
+        let Entry { leaf, .. } = Entry::verify(line, &checkpoint)?;
+        ensure(
+            (leaf.action, leaf.evidence_id) == (action::READ_BACK, id)
+                && leaf.index > item.seal_index,
+            format_args!("entry {} is not a read-back of this evidence", leaf.index),
+        )?;
+        item.read_back_chunks = leaf.read_back_chunks;
+    }
+    Ok(Report { checkpoint, signatures, trust, package: None, items: vec![item] })
 }
 
 /// Checks that an entry seals this content.
@@ -45,7 +56,11 @@ pub(crate) fn sealed_item(Entry { leaf, private }: Entry, content: Content) -> R
         content,
         seal_index: leaf.index,
         sealed_at_ms: leaf.time_ms,
+        durable_shards: sealed.durable_shards,
+        needed_shards: sealed.needed_shards,
+        read_back_chunks: 0,
         private,
+        clip: None,
         history: None,
         time_stamp: None,
         witnesses: Vec::new(),

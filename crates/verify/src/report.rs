@@ -5,8 +5,10 @@ use std::fmt;
 use data_encoding::HEXLOWER;
 
 use crate::{
+    clip::Layout,
     entry::{Content, Private},
     key_set::Trust,
+    merkle::Hash,
     note::{Checkpoint, VerifierKey},
     text::format_time,
 };
@@ -23,6 +25,8 @@ pub struct Report {
     pub signatures: usize,
     /// Their keys.
     pub trust: Trust,
+    /// For a package: the SHA-256 of the manifest of its data, which identifies it.
+    pub package: Option<Hash>,
     /// The evidence.
     pub items: Vec<Item>,
 }
@@ -40,8 +44,16 @@ pub struct Item {
     pub seal_index: u64,
     /// The ledger's time of that entry.
     pub sealed_at_ms: i64,
-    /// The private part of that entry.
+    /// Storage nodes have signed for at least so many shards of each chunk.
+    pub durable_shards: u64,
+    /// So many suffice to read a chunk.
+    pub needed_shards: u64,
+    /// Chunks in which another gateway has found the sealed bytes.
+    pub read_back_chunks: u64,
+    /// The private part of the seal.
     pub private: Option<Private>,
+    /// Present if the package has only a part of the content.
+    pub clip: Option<Layout>,
     /// `None` for a receipt.
     pub history: Option<History>,
     /// The earliest one that covers the seal.
@@ -85,6 +97,8 @@ pub enum Caution<'a> {
     Changed(u64),
     /// It was sealed again after a restore.
     Recovered,
+    /// The package has only this part.
+    Clip(&'a Layout),
 }
 
 impl fmt::Display for Caution<'_> {
@@ -101,6 +115,15 @@ impl fmt::Display for Caution<'_> {
             Self::Recovered => {
                 f.write_str("It was sealed again after a restore. Its earlier entries are lost.")
             }
+            Self::Clip(Layout { time_ms, .. }) => {
+                let [start, end] = [time_ms.start, time_ms.end]
+                    .map(|ms| format!("{}:{:02}.{:03}", ms / 60_000, ms / 1000 % 60, ms % 1000));
+                write!(
+                    f,
+                    "This is only a clip of the recording, from {start} to {end}. \
+                     The size and the hashes are those of the whole."
+                )
+            }
         }
     }
 }
@@ -108,8 +131,14 @@ impl fmt::Display for Caution<'_> {
 impl Item {
     /// Returns the result of the ledger's check of the recorder's signature, if there was one.
     fn recorder_signature(&self) -> Option<&str> {
-        let parameters = &self.private.as_ref()?.parameters;
-        parameters.iter().find(|(name, _)| name == "recorder-signature").map(|(_, it)| it.as_str())
+        self.private.as_ref()?.parameter("recorder-signature")
+    }
+
+    /// # Errors
+    /// The evidence is not empty, and no second gateway has read it back.
+    pub fn require_read_back(&self) -> crate::Result<()> {
+        let is_read = self.size == 0 || self.read_back_chunks > 0;
+        crate::ensure(is_read, "the receipt does not say that the evidence was read back")
     }
 
     /// Returns what a reader must not overlook, although the item verifies.
@@ -120,18 +149,32 @@ impl Item {
         let recovered = self.history.filter(|it| it.is_recovered).map(|_| Caution::Recovered);
         let all =
             [signature.map(Caution::RecorderSignature), changes.map(Caution::Changed), recovered];
-        all.into_iter().flatten().collect()
+        self.clip.iter().map(Caution::Clip).chain(all.into_iter().flatten()).collect()
     }
 
     /// Returns what is proven about this item.
     #[must_use]
     pub fn proven(&self) -> Vec<String> {
-        let subject = match self.history {
-            Some(_) => "The file has exactly the bytes that were",
-            None => "Content with this size and these hashes was",
+        let subject = match (&self.clip, self.history) {
+            (Some(clip), _) => &format!(
+                "After its header, the clip has {} bytes that are exactly a part of the content",
+                clip.sealed_bytes()
+            ),
+            (None, Some(_)) => "The file has exactly the bytes that were",
+            (None, None) => "Content with this size and these hashes was",
         };
         let (index, time) = (self.seal_index, format_time(self.sealed_at_ms));
         let mut lines = vec![format!("{subject} sealed in entry {index}, which is dated {time}.")];
+        if let (None, durable @ 1..) = (self.history, self.durable_shards) {
+            lines.push(format!(
+                "Storage nodes have signed for at least {durable} shards of each chunk; {} suffice \
+                 to read it.",
+                self.needed_shards
+            ));
+        }
+        if let (None, count @ 1..) = (self.history, self.read_back_chunks) {
+            lines.push(format!("Another gateway has read it back. Verified chunks: {count}."));
+        }
         if let Some(History { entries, last_index, until_ms, .. }) = self.history {
             lines.push(format!(
                 "Its history of {entries} entries is complete up to this copy: entry \
@@ -154,6 +197,22 @@ impl Item {
     #[must_use]
     pub fn not_proven(&self) -> Vec<String> {
         let mut lines = Vec::new();
+        if let Some(Layout { header_bytes, .. }) = self.clip {
+            lines.push(format!(
+                "The times and the first {header_bytes} bytes of the clip, which tell a player how \
+                 to show it: a gateway has made them, and the log has their hash. Nor the SHA-256 \
+                 of the whole."
+            ));
+        }
+        if self.history.is_none() && self.size > 0 {
+            if self.durable_shards == 0 {
+                lines.push("That it is stored: no storage node has signed for it.".to_owned());
+            }
+            if self.read_back_chunks == 0 {
+                let line = "That the shards have this content: no other gateway has read it back.";
+                lines.push(line.to_owned());
+            }
+        }
         if let Some(History { withheld: count @ 1.., .. }) = self.history {
             lines.push(format!(
                 "The details of {count} entries, which can include notes and corrections. They \
@@ -217,7 +276,7 @@ impl Report {
                 "The cover sheet, the certification and the other files for people. Compare them \
                  with this result.",
             ],
-            false => &["That the shards are on the disks: only the gateway has confirmed this."],
+            false => &["That the shards are still on the disks today."],
         };
         lines.extend(general.iter().map(|it| (*it).to_owned()));
         if self.items.iter().any(|item| item.witnesses.is_empty()) {

@@ -1,92 +1,24 @@
 //! The verifier detects every change of the golden package and receipt, within its memory limit.
 //! `tests/tests/proofs.py` writes them with `CUSTOS_BLESS=1`.
 
-use std::{
-    collections::BTreeMap,
-    fs,
-    io::{self, Read},
-    path::{Path, PathBuf},
-};
+mod hostile;
+
+use std::fs;
 
 use custos_verify::{
-    Invalid, Result,
-    bag::{self, Directory, Files},
-    key_set::KeySet,
+    bag,
+    entry::{HISTORY_ENTRIES_MAX, Leaf},
     package::{self, Trusted},
     receipt,
     report::Report,
-    time_stamp::Authorities,
 };
-use sha2::{Digest, Sha256};
-
-const MEMORY_BYTES_MAX: u64 = 64 << 20;
-
-#[derive(Clone)]
-struct Package(BTreeMap<String, Vec<u8>>);
-
-impl Files for Package {
-    fn list(&self) -> Result<Vec<String>> {
-        Ok(self.0.keys().cloned().collect())
-    }
-
-    fn open(&self, path: &str) -> io::Result<Box<dyn Read + '_>> {
-        Ok(Box::new(self.0[path].as_slice()))
-    }
-}
-
-fn golden(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name)
-}
-
-fn trusted() -> Trusted {
-    let text = |name| fs::read_to_string(golden(name)).expect("exists");
-    Trusted {
-        keys: KeySet::parse(&text("keys")).expect("a key set"),
-        witnesses: vec![text("witness").trim_end().parse().expect("a key")],
-        authorities: Some(Authorities::parse(text("authority.pem").as_bytes()).expect("PEM")),
-    }
-}
+use hostile::package::{Package, golden, trusted};
 
 fn random() -> fastrand::Rng {
     let seed = std::env::var("CUSTOS_SEED")
         .map_or_else(|_| fastrand::u64(..), |it| it.parse().expect("a number"));
     println!("CUSTOS_SEED={seed}");
     fastrand::Rng::with_seed(seed)
-}
-
-impl Package {
-    fn golden() -> Self {
-        let root = golden("package");
-        let paths = Directory(&root).list().expect("listed").into_iter();
-        Self(paths.map(|path| (path.clone(), fs::read(root.join(path)).expect("read"))).collect())
-    }
-
-    fn verify(&self, trusted: &Trusted) -> Result<Report> {
-        let mut result = Err(Invalid(String::new()));
-        let memory = allocation_counter::measure(|| {
-            result = package::verify(self, trusted, &mut |_| {}, &mut |_, _| {});
-        });
-        assert!(memory.bytes_max < MEMORY_BYTES_MAX, "{memory:?}");
-        result
-    }
-
-    /// Recomputes the manifests, as a forger would.
-    fn with_new_manifests(mut self) -> Self {
-        self.0.remove(bag::TAG_MANIFEST);
-        for (manifest, is_payload) in [(bag::MANIFEST, true), (bag::TAG_MANIFEST, false)] {
-            let files = self.0.iter().filter(|(path, _)| path.starts_with("data/") == is_payload);
-            let hashes: Vec<_> =
-                files.map(|(path, it)| (path.clone(), Sha256::digest(it).into())).collect();
-            let text =
-                bag::format_manifest(hashes.iter().map(|(path, hash)| (path.as_str(), hash)));
-            self.0.insert(manifest.to_owned(), text.into());
-        }
-        self
-    }
-
-    fn path(&self, suffix: &str) -> String {
-        self.0.keys().find(|path| path.ends_with(suffix)).expect("exists").clone()
-    }
 }
 
 fn change_one_byte(bytes: &mut [u8], random: &mut fastrand::Rng) -> usize {
@@ -139,6 +71,18 @@ fn i7_with_new_manifests_a_change_is_detected_or_changes_no_claim() {
 }
 
 #[test]
+fn i7_with_new_manifests_each_change_of_a_clip_is_detected() {
+    let (golden, mut random) = (Package::read("clip"), random());
+    let trusted = Trusted { witnesses: Vec::new(), authorities: None, ..trusted() };
+    assert!(golden.verify(&trusted).expect("the golden clip verifies").items[0].clip.is_some());
+    for name in ["clip.mkv", "clip-layout.txt", "clip-proof.bin"].repeat(300) {
+        let (mut package, path) = (golden.clone(), golden.path(name));
+        let at = change_one_byte(package.0.get_mut(&path).expect("exists"), &mut random);
+        assert!(package.with_new_manifests().verify(&trusted).is_err(), "byte {at} of {name}");
+    }
+}
+
+#[test]
 fn i7_no_change_of_a_receipt_changes_its_claim() {
     let (genuine, keys, mut random) =
         (fs::read(golden("receipt")).expect("read"), trusted().keys, random());
@@ -183,4 +127,43 @@ fn i10_huge_and_escaping_input_is_named_and_needs_little_memory() {
     package.0.get_mut(bag::TAG_MANIFEST).expect("exists").splice(..0, line.bytes());
     let error = package.verify(&trusted).expect_err("a path outside").0;
     assert!(error.starts_with("../../etc/passwd: is listed"), "{error}");
+}
+
+#[test]
+fn i10_the_longest_history_needs_little_memory() {
+    let mut pieces = hostile::pieces_of(&Package::golden());
+    let last = pieces.len() - 2;
+    let missing = HISTORY_ENTRIES_MAX + 1 - pieces[2..].len() / 2;
+    let viewed = [b"\x20\x05".to_vec(), Vec::new()];
+    pieces.splice(last..last, viewed.iter().cycle().take(2 * missing).cloned());
+    let report = hostile::verify_signed(&Package::golden(), &pieces).expect("it verifies");
+    assert_eq!(report.items[0].history.map(|it| it.entries), Some(100_001));
+    pieces.splice(last..last, viewed);
+    let error = hostile::verify_signed(&Package::golden(), &pieces).expect_err("one too many");
+    assert!(error.0.contains("too many entries"), "{error}");
+}
+
+/// `cargo xtask fuzz` does the same for longer, guided by coverage.
+#[test]
+fn i10_no_input_causes_a_panic_even_if_it_is_signed() {
+    let (seeds, mut random) = (hostile::seeds(), random());
+    assert!(seeds.iter().all(|it| hostile::verify(it)), "the seeds are valid");
+    for _ in 0..3000 {
+        let mut input = random.choice(&seeds).expect("not empty").clone();
+        change_one_byte(&mut input, &mut random);
+        hostile::verify(&input);
+    }
+}
+
+#[test]
+fn i10_a_clip_of_content_with_the_largest_size_causes_no_panic() {
+    let golden = Package::read("clip");
+    let mut pieces = hostile::pieces_of(&golden);
+    let is_seal = |leaf: &&mut Vec<u8>| Leaf::parse(leaf).is_ok_and(|it| it.sealed.is_some());
+    let seal = pieces.iter_mut().find(is_seal).expect("has a seal");
+    let sealed = Leaf::parse(seal).expect("a leaf").sealed.expect("a seal");
+    let huge =
+        [hostile::number(1, u64::MAX), hostile::bytes(2, &sealed.content_commitment)].concat();
+    seal.splice(..0, hostile::bytes(7, &huge));
+    assert!(hostile::verify_signed(&golden, &pieces).is_err());
 }

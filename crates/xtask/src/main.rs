@@ -10,6 +10,7 @@ mod console;
 mod demo;
 mod dependencies;
 mod footage;
+mod fuzz;
 mod image;
 mod layers;
 mod names;
@@ -48,6 +49,7 @@ cargo xtask COMMAND
                     Simulate 10,000 crashes of the shard store, 1,000 faulty runs of the ledger,
                     and 10,000 command sequences against its model, starting with seed N; --long
                     runs 10 to 100 times as many, which takes hours. Also fails repair at each step
+  fuzz [SECONDS]    Fuzz the verifier of receipts and packages, for 300 seconds by default
   image [--name NAME:TAG] [--output FILE] [--binaries DIR]
                     Build the container image, without a container engine, and write it to
                     target/custos-image.tar; --binaries takes the programs from DIR instead
@@ -92,6 +94,7 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
             setup::run()?;
             image::run(&workspace, &arguments)
         }
+        "fuzz" => fuzz::run(&workspace, &arguments),
         "sim" => sim::run(&workspace, &arguments),
         name if !arguments.is_empty() => bail!("`{name}` takes no arguments\n\n{HELP}"),
         "verify" => verify::run(&workspace),

@@ -107,6 +107,23 @@ impl LedgerGroup {
         group
     }
 
+    /// Writes the configuration of another gateway into the directory `name`. Returns its address.
+    pub fn prepare_gateway(&self, name: &str) -> SocketAddr {
+        let Location { ip, listen, metrics, .. } = Location::on_this_host();
+        let config = DaemonConfig {
+            name: name.to_owned(),
+            dir: self.dir.join(name),
+            listen,
+            metrics,
+            namespace: None,
+            tls: self.authority.issue_node(name, &["gateway"], ip),
+            role: Role::Gateway { ledger: self.members[0].config.listen },
+        };
+        config.prepare();
+        std::fs::copy(self.dir.join("gateway/kek"), config.key_file()).expect("copied");
+        listen
+    }
+
     /// Returns a client with a new certificate.
     pub fn cli_of(&self, name: &str, role: &str) -> Cli {
         let developer = ClientConfig::read(&self.dir.join("client.toml"));

@@ -44,8 +44,8 @@ pub(crate) use log::{LogCommand, LogProveArgs, LogShowArgs};
 pub(crate) use ls::LsArgs;
 pub(crate) use node::NodeCommand;
 pub(crate) use proof::{
-    AuditArgs, ExportArgs, KeysArgs, ReceiptCommand, RecoveryCommand, VerifyArgs, WitnessArgs,
-    WitnessCommand,
+    AuditArgs, ExportArgs, KeysArgs, PackageCommand, ReceiptCommand, RecoveryCommand, RegisterArgs,
+    VerifyArgs, WitnessArgs, WitnessCommand,
 };
 pub(crate) use put::PutArgs;
 #[cfg(test)]
@@ -138,6 +138,9 @@ pub(crate) enum Command {
     Export(ExportArgs),
     /// Verify a package, without a server
     Verify(VerifyArgs),
+    /// Keep the register of packages: where each one is, and when it was last checked
+    #[command(subcommand)]
+    Package(PackageCommand),
     /// Fetch and verify signed receipts
     #[command(subcommand)]
     Receipt(ReceiptCommand),

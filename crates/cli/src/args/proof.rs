@@ -14,7 +14,9 @@ complete custody history with proofs, notes, time-stamps, a cover sheet and a dr
 certification. The package is verified before it gets its name.
 
 Each item is a copy (rule R18): it needs a grant and uses it once. Details of entries that
-you may not read are withheld. Register the medium with `custos media-copy add`.
+you may not read are withheld. With a grant for a clip (`custos grant apply --clip`), the
+package has only that clip, with the proof that it is a part of the sealed whole.
+Register the medium with `custos package register`.
 
 JSON: as for `custos verify`.";
 
@@ -27,15 +29,34 @@ Needs no configuration and no network. Get the key file from the agency by anoth
 the package. The exit code is 0 if the package verifies, and 5 if it does not.
 
 JSON: origin, size, signatures, keys_sha256, proven, not_proven, items (evidence_id, size,
-blake3, sha256, seal_index, sealed_at, entries, withheld, time_stamp, proven, not_proven).";
+blake3, sha256, seal_index, sealed_at, entries, withheld, time_stamp, durable_shards,
+read_back_chunks, clip, cautions, proven, not_proven).";
 
 const RECEIPT_HELP: &str = "\
 Examples:
   custos put clip.mp4 --receipt clip.receipt
   custos receipt verify clip.receipt --keys custos.keys --content clip.mp4 && rm clip.mp4
 
+A receipt proves that storage nodes have signed for the shards. That these have the right
+content is confirmed only if a second gateway has read them back: use --read-back URL with
+`put` or `receipt get`, and --require-read-back here.
+
 Needs no configuration and no network. The exit code is 0 if the receipt verifies, and 5 if
 it does not. JSON: as for `custos verify`.";
+
+const PACKAGE_HELP: &str = "\
+Examples:
+  custos package register /mnt/disc/C-2026-17.tar --keys custos.keys \\
+      --medium \"disc 2026-014\" --location \"archive room, shelf 3\"
+  custos package ls
+  custos package missing
+
+`register` verifies the package as it is read from the medium, and registers a copy of each
+item (rules R12, R20). Repeat it with the same --medium to record a later check or a new
+location. Clips are not copies, so they are not registered.
+
+JSON of `register` and `ls`: package (SHA-256 of manifest-sha256.txt), medium, location,
+checked_at, checked_by, evidence. `missing` prints what `custos find` does.";
 
 const AUDIT_HELP: &str = "\
 Examples:
@@ -120,6 +141,42 @@ pub(crate) struct VerifyArgs {
     pub(crate) history: bool,
 }
 
+/// The commands of `custos package`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PackageCommand {
+    /// Verify a package on a medium, and record where it is and that it was checked
+    #[command(after_help = PACKAGE_HELP)]
+    Register(RegisterArgs),
+    /// List the registered packages, the one with the oldest check first
+    #[command(after_help = PACKAGE_HELP)]
+    Ls {
+        /// Only packages with this evidence
+        #[arg(value_name = "ID")]
+        evidence: Option<EvidenceId>,
+    },
+    /// List evidence under a hold that is in no registered package
+    #[command(after_help = PACKAGE_HELP)]
+    Missing,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RegisterArgs {
+    /// Directory or archive of the package, on the medium
+    #[arg(value_name = "PATH")]
+    pub(crate) package: PathBuf,
+    #[command(flatten)]
+    pub(crate) keys: KeysArgs,
+    /// Medium, such as "disc 2026-014"
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) medium: String,
+    /// Where the medium is kept
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) location: String,
+    /// Reason, recorded in the custody log
+    #[arg(long, value_name = "TEXT", default_value = "the package was verified")]
+    pub(crate) reason: String,
+}
+
 /// The commands of `custos receipt`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReceiptCommand {
@@ -128,6 +185,9 @@ pub(crate) enum ReceiptCommand {
         /// Evidence ID
         #[arg(value_name = "ID")]
         evidence_id: EvidenceId,
+        /// First let another gateway at this address read some chunks back; only for the uploader
+        #[arg(long, value_name = "URL")]
+        read_back: Option<String>,
     },
     /// Verify a receipt, without a server
     #[command(after_help = RECEIPT_HELP)]
@@ -140,6 +200,9 @@ pub(crate) enum ReceiptCommand {
         /// Also check that the receipt is for this file
         #[arg(long, value_name = "FILE")]
         content: Option<PathBuf>,
+        /// Fail unless a second gateway has read the evidence back
+        #[arg(long)]
+        require_read_back: bool,
     },
 }
 

@@ -22,7 +22,7 @@ use crate::{
 };
 
 #[derive(Serialize)]
-struct ResultObject {
+pub(super) struct ResultObject {
     #[serde(flatten)]
     evidence: EvidenceObject,
     captured_at: Timestamp,
@@ -45,11 +45,6 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
             })
             .collect()
     });
-    let object = |SearchResult { evidence, captured_at, findings }| ResultObject {
-        evidence: evidence.into(),
-        captured_at,
-        findings,
-    };
     let shown = session.list(pages, limit, &if_empty, row, object).await?;
     if limit == Some(shown) && total.get() != Some(shown) {
         let more = total.get().map_or("there can be more".to_owned(), |it| {
@@ -58,6 +53,12 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
         session.console.progress().note(&format!("{more}; add filters, --limit or --all"));
     }
     Ok(())
+}
+
+pub(super) fn object(
+    SearchResult { evidence, captured_at, findings }: SearchResult,
+) -> ResultObject {
+    ResultObject { evidence: evidence.into(), captured_at, findings }
 }
 
 /// Names the likely mistakes in a search without results.
@@ -73,7 +74,7 @@ fn no_match_message(filter: &SearchFilter) -> String {
     ["no evidence matches"].into_iter().chain(hints.into_iter().flatten()).collect()
 }
 
-fn request(filter: &SearchFilter, page_size: u32) -> SearchEvidenceRequest {
+pub(super) fn request(filter: &SearchFilter, page_size: u32) -> SearchEvidenceRequest {
     SearchEvidenceRequest { filter: Some(filter.to_proto()), page_size, ..Default::default() }
 }
 
@@ -97,7 +98,7 @@ pub(super) fn finding_row(finding: &Finding) -> Row {
     ]
 }
 
-fn row(SearchResult { evidence, captured_at, findings }: &SearchResult) -> Row {
+pub(super) fn row(SearchResult { evidence, captured_at, findings }: &SearchResult) -> Row {
     let descriptor = evidence.current_descriptor();
     let assigned = match evidence.metadata.as_ref().map(|it| &it.record) {
         Some(Record::Evidence(it)) => it.case.as_ref(),

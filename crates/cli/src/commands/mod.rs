@@ -61,6 +61,7 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Recovery(command) => recovery::run(command, console, connect).await,
 
         Command::Export(args) => package::export(&connect()?, &args).await,
+        Command::Package(command) => package::register::run(&connect()?, command).await,
         Command::Get(args) => get::run(&connect()?, &args).await,
         Command::Ls(args) => ls::run(&connect()?, args).await,
         Command::Find(args) => find::run(&connect()?, *args).await,

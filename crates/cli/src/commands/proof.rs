@@ -96,6 +96,8 @@ mod tests {
             content_commitment: [3; 32],
             retain_until: Timestamp::from_millis(1_000),
             sampling: None,
+            durable_shards: 6,
+            needed_shards: 4,
         };
         let leaf = CustodyLeaf {
             index: LogIndex(2),

@@ -34,6 +34,8 @@ struct Job {
     options: PutOptions,
     /// File or directory for the signed receipt.
     receipt: Option<PathBuf>,
+    /// Address of the gateway that reads the evidence back.
+    read_back: Option<String>,
 }
 
 /// A sealed file. If an interrupt drops it while its metadata is read, it still prints its receipt.
@@ -125,8 +127,9 @@ fn prepare(args: &PutArgs, console: &Console) -> Result<Vec<Job>> {
         options.profile = args.profile;
         options.retry_for = args.retry_for;
         options.upload_key = args.again.then(random_upload_key);
-        options.sign_receipt = args.receipt.is_some();
-        Ok(Job { path: path.clone(), options, receipt: args.receipt.clone() })
+        options.sign_receipt = args.receipt.is_some() && args.read_back.is_none();
+        let (receipt, read_back) = (args.receipt.clone(), args.read_back.clone());
+        Ok(Job { path: path.clone(), options, receipt, read_back })
     };
     args.files.iter().map(job).collect()
 }
@@ -161,15 +164,21 @@ async fn put<'a>(session: &Session<'a>, job: &Job) -> Result<SealedFile<'a>> {
     let evidence = timeout(METADATA_MAX, session.client.evidence(evidence_id)).await;
     sealed.unassigned = evidence.ok().and_then(Result::ok).and_then(|it| it.unassigned());
     if let Some(target) = &job.receipt {
-        write_receipt(session, target, &sealed.report).await?;
+        write_receipt(session, target, &sealed.report, job.read_back.as_deref()).await?;
     }
     Ok(sealed)
 }
 
 /// Writes the signed receipt durably, after checking that it is for the uploaded bytes.
-async fn write_receipt(session: &Session<'_>, target: &Path, report: &PutReport) -> Result<()> {
+async fn write_receipt(
+    session: &Session<'_>,
+    target: &Path,
+    report: &PutReport,
+    read_back: Option<&str>,
+) -> Result<()> {
     let Receipt { evidence_id, size, blake3, .. } = report.receipt;
-    let (text, item) = session.client.receipt(evidence_id, report.signed_receipt.clone()).await?;
+    let (text, item) =
+        session.receipt(evidence_id, report.signed_receipt.clone(), read_back).await?;
     if (item.size, item.content.blake3) != (size, blake3.0) {
         return Err(Invalid("the signed receipt is for other content".to_owned()).into());
     }

@@ -2,6 +2,7 @@ use std::{ops::Range, pin::pin};
 
 use custos_client::{Client, ClientConfig, ClientError};
 use custos_core::{ErrorKind, EvidenceId, EvidenceSummary, limits, records::Revision};
+use custos_verify::report::Item;
 use custos_wire::{GetRequest, Rpc};
 use futures::{Stream, TryStreamExt};
 use serde::Serialize;
@@ -17,12 +18,36 @@ use crate::{
 pub(super) struct Session<'a> {
     pub(super) client: Client,
     pub(super) console: &'a Console,
+    config: ClientConfig,
 }
 
 impl<'a> Session<'a> {
     pub(super) fn connect(args: &GlobalArgs, console: &'a Console) -> Result<Self> {
         let config = ClientConfig::load(&ClientConfig::locate(args.config.as_deref()))?;
-        Ok(Self { client: Client::connect(&config)?.connect_for(args.connect_for), console })
+        Ok(Self {
+            client: Client::connect(&config)?.connect_for(args.connect_for),
+            console,
+            config,
+        })
+    }
+
+    /// Returns the signed receipt of evidence, after the gateway at `read_back` has read it back.
+    /// `known` is the one from the upload.
+    pub(super) async fn receipt(
+        &self,
+        id: EvidenceId,
+        known: Option<String>,
+        read_back: Option<&str>,
+    ) -> Result<(String, Item)> {
+        let Some(endpoint) = read_back else { return Ok(self.client.receipt(id, known).await?) };
+        let config = ClientConfig { endpoint: endpoint.to_owned(), ..self.config.clone() };
+        let (text, item) =
+            Client::read_back(&config, id).await.map_err(|error| CliError::About {
+                subject: format!("evidence {id} was NOT read back; keep the original"),
+                source: Box::new(error.into()),
+            })?;
+        item.require_read_back()?;
+        Ok((text, item))
     }
 
     /// Calls a method that changes the cluster.

@@ -1,10 +1,6 @@
 //! Verifies packages and receipts. Nothing here uses the network, except `receipt get`.
 
-use std::{
-    fs::File,
-    io::Read,
-    path::{Path, PathBuf},
-};
+use std::{fs::File, io::Read, path::Path};
 
 use custos_client::ClientError;
 use custos_core::text;
@@ -133,17 +129,22 @@ pub(super) async fn receipt<'a>(
     console: &'a Console,
     connect: impl FnOnce() -> Result<Session<'a>>,
 ) -> Result<()> {
-    let (path, keys, content): (PathBuf, _, _) = match command {
-        ReceiptCommand::Get { evidence_id } => {
-            let (text, _) = connect()?.client.receipt(evidence_id, None).await?;
+    let (path, keys, content, needs_read_back) = match command {
+        ReceiptCommand::Get { evidence_id, read_back } => {
+            let (text, _) = connect()?.receipt(evidence_id, None, read_back.as_deref()).await?;
             return console.print(&json!({ "signed_receipt": text }), text.lines());
         }
-        ReceiptCommand::Verify { receipt, keys: args, content } => (receipt, keys(&args)?, content),
+        ReceiptCommand::Verify { receipt, keys: args, content, require_read_back } => {
+            (receipt, keys(&args)?, content, require_read_back)
+        }
     };
     let mut bytes = Vec::new();
     let read = open(&path)?.take(receipt::RECEIPT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes);
     read.map_err(|source| ClientError::File { path: path.clone(), source })?;
     let report = receipt::verify(&bytes, &keys).map_err(|error| not_verified(&path, error))?;
+    if needs_read_back {
+        report.items[0].require_read_back().map_err(|error| not_verified(&path, error))?;
+    }
     let Some(content) = content else {
         print(console, &path, &report)?;
         console.progress().note("no file was compared; use --content before you wipe one");
@@ -195,6 +196,14 @@ fn item_object(item: &Item) -> Value {
         "entries": item.history.map(|it| it.entries),
         "withheld": item.history.map(|it| it.withheld),
         "time_stamp": item.time_stamp.filter(|it| it.is_verified).map(|it| format_time(it.time_ms)),
+        "durable_shards": item.durable_shards,
+        "read_back_chunks": item.read_back_chunks,
+        "clip": item.clip.as_ref().map(|it| json!({
+            "start_ms": it.time_ms.start,
+            "end_ms": it.time_ms.end,
+            "header_bytes": it.header_bytes,
+            "sealed_bytes": it.sealed_bytes(),
+        })),
         "cautions": cautions(item),
         "proven": item.proven(),
         "not_proven": item.not_proven(),
@@ -202,8 +211,9 @@ fn item_object(item: &Item) -> Value {
 }
 
 fn item_lines(item: &Item) -> Vec<String> {
+    let size = if item.clip.is_some() { "  size of the whole" } else { "  size" };
     let mut fields = vec![
-        ("  size".to_owned(), text::exact_size(item.size)),
+        (size.to_owned(), text::exact_size(item.size)),
         ("  blake3".to_owned(), HEXLOWER.encode(&item.content.blake3)),
         ("  sha256".to_owned(), HEXLOWER.encode(&item.content.sha256)),
     ];

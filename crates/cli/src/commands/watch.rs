@@ -10,7 +10,7 @@ const RECONNECT_PAUSE: Duration = Duration::from_secs(2);
 
 /// Prints changes until it is interrupted.
 pub(super) async fn run(session: &Session<'_>, args: WatchArgs) -> Result<()> {
-    let Session { client, console } = session;
+    let Session { client, console, .. } = session;
     let feed = if args.cases { Feed::Cases } else { Feed::Evidence };
     let mut position = args.position.unwrap_or_default();
     let mut batches = client.watch(feed, &position).await?;

@@ -52,6 +52,7 @@ pub(crate) fn fields(revision: &Revision) -> Fields {
             ("blake3", it.blake3.to_string()),
             ("medium", it.medium.clone()),
             ("location", it.location.clone()),
+            ("package", it.package.or_dash().to_string()),
             ("created", by(&it.created)),
         ],
         Record::Hold(it) => hold(it),

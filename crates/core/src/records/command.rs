@@ -176,6 +176,8 @@ commands! {
         medium: String,
         /// Where the medium is stored, 1 to 256 bytes.
         location: String,
+        /// If the copy is in a package: the hash of its manifest.
+        package: Option<crate::Sha256Hash>,
         reason: String,
     }
 

@@ -101,5 +101,7 @@ pub struct MediaCopy {
     pub medium: String,
     /// Where the medium is stored, 1 to 256 bytes.
     pub location: String,
+    /// If the copy is in a package: the hash of its manifest.
+    pub package: Option<crate::Sha256Hash>,
     pub created: Attribution,
 }

@@ -59,6 +59,8 @@ pub struct Clip {
     pub covered_end_ms: u64,
     /// The index of the container and the media, in order. A gateway determines them.
     pub ranges: Vec<ByteRange>,
+    /// Fixes the playable file that a package can have. A gateway determines it.
+    pub layout_sha256: Option<crate::Sha256Hash>,
 }
 
 /// An applicant outside the agency (rule R27).

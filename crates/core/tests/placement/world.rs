@@ -43,6 +43,7 @@ pub(crate) fn cluster(nodes: &[Node]) -> ClusterMap {
             endpoint: String::new(),
             labels,
             run: RunId([0; 16]),
+            signing_key: None,
             registered_at: Timestamp::from_millis(0),
         });
         for weight in &node.weights {

@@ -3,10 +3,12 @@
 use std::{ops::Range, sync::Arc};
 
 use custos_codec::{
-    ChainingValue, DataKey, EvidenceManifest, OpenError, RangeProver, evidence_hash,
-    write_partial_frame,
+    ChainingValue, DataKey, EvidenceManifest, OpenError, RangeProver, evidence_hash, frame_cv,
+    subtree_cv, write_partial_frame,
 };
-use custos_core::{ChunkIndex, EvidenceRecord, LogIndex, ViewSession, units::FRAME_BYTES};
+use custos_core::{
+    ChunkIndex, EvidenceRecord, LogIndex, ShardSlot, ViewSession, units::FRAME_BYTES,
+};
 
 use super::{ChunkSource, opened_chunk::OpenedChunk, shared_reads::Viewer};
 use crate::{Gateway, GatewayError};
@@ -138,6 +140,36 @@ impl Content {
             write_partial_frame(frame, offset, &range, out);
         })
         .await
+    }
+
+    /// Verifies every frame of a chunk, and that its parity shards belong to its data.
+    pub(super) async fn check_chunk(&self, index: u32) -> Result<(), GatewayError> {
+        let Opened { record, manifest, .. } = &*self.opened;
+        let (chunk, bytes) = (ChunkIndex(index), record.chunk_size.bytes() as u64);
+        let start = u64::from(index) * bytes;
+        self.each_frame(&(start..record.parts.size.min(start + bytes)), |_, _, _| {}).await?;
+        let entry = manifest.entry(chunk).expect("the chunk is within the evidence");
+        let slots: Vec<_> = (0..).map(ShardSlot).take(record.profile.total()).collect();
+        self.gateway.recode(ChunkSource::of_evidence(record, chunk, entry), &slots).await.map(drop)
+    }
+
+    /// Returns the chaining value of a subtree of the hash tree, other than the whole.
+    pub(super) async fn subtree(&self, range: Range<u64>) -> Result<ChainingValue, GatewayError> {
+        let Opened { record, chunk_cvs, .. } = &*self.opened;
+        let bytes = record.chunk_size.bytes() as u64;
+        if range.start.is_multiple_of(bytes)
+            && range.end >= record.parts.size.min(range.start + bytes)
+        {
+            let chunks = (range.start / bytes) as usize..range.end.div_ceil(bytes) as usize;
+            return Ok(subtree_cv(&chunk_cvs[chunks]));
+        }
+        let mut cvs = Vec::new();
+        self.each_frame(&range, |_, offset, frame| {
+            let (start, end) = (range.start.max(offset), range.end.min(offset + FRAME));
+            cvs.push(frame_cv(&frame[(start - offset) as usize..(end - offset) as usize], start));
+        })
+        .await?;
+        Ok(subtree_cv(&cvs))
     }
 
     async fn each_frame(

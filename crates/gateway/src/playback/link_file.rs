@@ -4,17 +4,19 @@ use std::{collections::VecDeque, ops::Range, sync::Arc};
 
 use bytes::Bytes;
 use custos_core::{
-    Actor, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule,
+    Actor, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule, Sha256Hash,
     media::Position,
-    records::{ByteRange, Clip, CreateGrant, GrantScope},
+    records::{ByteRange, Clip, CreateGrant, GrantScope, Record, RecordKind},
 };
 use custos_ledger::{
     ViewRequest,
     tokens::{TokenAccess, TokenKind},
 };
 use custos_media::{ClipFile, Playlist, ReadBlock};
+use custos_verify::clip::{Layout, Piece};
 use custos_wire::WireError;
 use parking_lot::Mutex;
+use sha2::{Digest, Sha256};
 
 use super::{
     StreamRequest,
@@ -142,7 +144,46 @@ impl Gateway {
         clip.ranges = layout.needed_ranges().into_iter().map(ByteRange::from).collect();
         Range { start: clip.covered_start_ms, end: clip.covered_end_ms } =
             layout.covered_ms.clone();
+        clip.layout_sha256 = Some(Sha256Hash(package_layout(&layout).sha256()));
         Ok(())
+    }
+
+    /// Opens the clip of a grant for a package. All calls with one request ID are the same copy.
+    pub(crate) async fn copy_clip(
+        &self,
+        actor: &Actor,
+        request_id: [u8; 16],
+        grant: String,
+        purpose: Option<String>,
+    ) -> Result<LinkFile, GatewayError> {
+        let Record::Grant(found) = self.record(actor, RecordKind::Grant, &grant).await?.record
+        else {
+            return Err(GatewayError::unexpected("GetGrant"));
+        };
+        let clip = found.clip.as_ref().and_then(|it| Some((it, *it.ranges.first()?)));
+        let (Some((clip, first)), &[evidence_id]) = (clip, &found.evidence[..]) else {
+            return Err(WireError::invalid("grant", "is not for a clip").into());
+        };
+        let (start, end, scope) = (first.start, Some(first.end), GrantScope::Copy);
+        let view = ViewRequest { evidence_id, start, end, purpose, scope, grant: Some(grant) };
+        let request = StreamRequest { view, request_id: Some(request_id), resume_offset: None };
+        let content = self.for_client(actor).open_view(actor, request).await?.content.clone();
+        let layout = LinkFile::of_range(content.clone(), None).cut(clip).await?;
+        if clip.layout_sha256 != Some(Sha256Hash(package_layout(&layout).sha256())) {
+            let reason = "is for a clip that this version cuts in another way; apply for a new one";
+            let code = RejectionCode::GrantScopeExceeded;
+            return Err(Rejection::new(code, Rule::R18, "grant", reason).into());
+        }
+        Ok(LinkFile { content, layout })
+    }
+}
+
+fn package_layout(clip: &ClipFile) -> Layout {
+    Layout {
+        time_ms: clip.covered_ms.clone(),
+        header_bytes: clip.header.len() as u64,
+        header_sha256: Sha256::digest(&clip.header).into(),
+        ranges: clip.media.clone(),
     }
 }
 
@@ -217,6 +258,19 @@ impl LinkFile {
         self.content.prove(range, &mut bytes).await?;
         self.content.gateway.metrics().playback_bytes.inc_by(length);
         Ok(with_guard(bytes, reservation))
+    }
+
+    /// Returns the layout and the proof of a clip in a package.
+    pub(crate) async fn package_proof(&self) -> Result<(String, Vec<u8>), GatewayError> {
+        let (layout, mut proof) = (package_layout(&self.layout), Vec::new());
+        for piece in layout.pieces(self.record().parts.size) {
+            match piece {
+                Piece::Hash(range) => proof.extend(self.content.subtree(range).await?.0),
+                Piece::Proof(range) => self.content.read(range, &mut proof).await?,
+                Piece::Clip(_) => {}
+            }
+        }
+        Ok((layout.to_string(), proof))
     }
 
     /// Returns the segments of a transport stream or a fragmented MP4.

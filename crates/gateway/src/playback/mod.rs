@@ -8,6 +8,7 @@ mod hedging;
 mod link_file;
 mod opened_chunk;
 mod pace;
+mod read_back;
 mod rebuild;
 mod shard_reads;
 mod shared_reads;

@@ -5,15 +5,16 @@ use std::{
     time::Duration,
 };
 
-use custos_core::records::GrantScope;
+use custos_core::{media::Container, records::GrantScope};
 use custos_ledger::ViewRequest;
 use custos_remote::actor_of;
 use custos_transport::{Encoded, Responses, respond};
 use custos_wire::{
     WireError, parse_request_id,
     v1::{
-        self, StreamEnd, StreamEvidenceRequest, StreamEvidenceResponse, StreamHead,
-        playback_service_server::PlaybackService, stream_evidence_response::Message,
+        self, CopyClipRequest, CopyClipResponse, StreamEnd, StreamEvidenceRequest,
+        StreamEvidenceResponse, StreamHead, playback_service_server::PlaybackService,
+        stream_evidence_response::Message,
     },
 };
 use futures::{FutureExt, Stream, StreamExt};
@@ -22,7 +23,7 @@ use tokio::sync::{
     oneshot,
 };
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Status};
+use tonic::{Request, Response, Status};
 use tracing::{Instrument, info_span, warn};
 
 use super::{Api, Reply, parse};
@@ -39,6 +40,33 @@ type MessageSender = mpsc::Sender<Result<Encoded, Status>>;
 #[tonic::async_trait]
 impl PlaybackService for Api {
     type StreamEvidenceStream = Responses<StreamEvidenceResponse>;
+
+    async fn copy_clip(&self, request: Request<CopyClipRequest>) -> Reply<CopyClipResponse> {
+        let actor = actor_of(&request)?;
+        let CopyClipRequest { request_id, grant, purpose, offset } = request.into_inner();
+        let request_id = parse_request_id(&request_id).map_err(WireError::from)?;
+        let file = self.gateway.copy_clip(&actor, request_id, grant, purpose).await?;
+        let size = file.size();
+        if offset >= size {
+            let reason = format!("is {offset}; must be less than {size}");
+            return Err(WireError::invalid("offset", reason).into());
+        }
+        let (layout, proof) =
+            if offset == 0 { file.package_proof().await? } else { Default::default() };
+        let extension = match file.record().parts.media.as_ref().map(|it| it.container) {
+            Some(Container::Matroska) => "mkv",
+            Some(Container::MpegTs) => "ts",
+            _ => "mp4",
+        };
+        Ok(Response::new(CopyClipResponse {
+            log_index: file.log_index().0,
+            size,
+            extension: extension.to_owned(),
+            data: file.read(offset..size).await?.into(),
+            layout,
+            proof,
+        }))
+    }
 
     async fn stream_evidence(
         &self,

@@ -1,6 +1,7 @@
 use std::{future::Future, ops::Range, pin::pin, sync::Arc, time::Duration};
 
 use custos_core::{ChunkIndex, DiskId, EvidenceId, PlacementGroupId};
+use custos_ledger::holdings::{Holding, HoldingRequest};
 use custos_ports::{
     DeletionAuthorization, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage, ShardPieces,
     ShardRead, ShardStore, ShardWrite,
@@ -175,6 +176,15 @@ impl StoreAccess {
         chunk: ChunkIndex,
     ) -> Result<Vec<ShardEntry>, ShardError> {
         self.call_read("list", self.store.list_chunk(placement_group, evidence_id, chunk)).await
+    }
+
+    /// Its duration depends on the size of the evidence, so it does not count for the health.
+    pub(crate) async fn sign_holding(
+        &self,
+        request: &HoldingRequest,
+    ) -> Result<Holding, ShardError> {
+        let signed = timeout(self.shared.deadlines.write, self.store.sign_holding(request)).await;
+        signed.unwrap_or_else(|_| Err(self.io_error("sign", "no response within the deadline")))
     }
 
     pub(crate) async fn quarantine(&self, limit: usize) -> Result<Vec<Quarantined>, ShardError> {

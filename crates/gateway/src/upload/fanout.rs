@@ -7,7 +7,6 @@ use custos_core::{
     ChunkIndex, DiskId, ErasureProfile, ErrorKind, EvidenceId, FailureDomainId, PlacementGroupId,
     Salt, ShardSlot, Timestamp,
     placement::{self, PlacementGroupUnavailable},
-    repair::WrittenSlots,
 };
 use custos_ports::{ShardError, ShardKey, ShardWrite, WritePurpose};
 use tokio::{
@@ -46,7 +45,6 @@ pub(super) struct ChunkTarget {
 pub(super) struct WrittenChunk {
     /// Shards that are not durable on their assigned disks.
     pub(super) missing: u32,
-    pub(super) slots: WrittenSlots,
     /// Disk of each durable shard.
     pub(super) durable: BTreeMap<ShardSlot, DiskId>,
 }
@@ -176,11 +174,7 @@ impl FanOut<'_> {
         self.gateway.metrics().fallback_shards.inc_by(misplaced as u64);
         let missing = self.target.profile.total() - self.durable.len() + misplaced;
         let missing = u32::try_from(missing).expect("at most 14 shards");
-        Ok(WrittenChunk {
-            missing,
-            slots: self.assigned.written(&self.durable),
-            durable: self.durable.clone(),
-        })
+        Ok(WrittenChunk { missing, durable: self.durable.clone() })
     }
 
     fn finish_attempt(&mut self, done: Result<Attempt, JoinError>) -> Result<(), GatewayError> {
@@ -272,9 +266,11 @@ impl FanOut<'_> {
         let mut used: Vec<DiskId> = self.durable.values().copied().collect();
         let others = self.awaited.iter().filter(|(other, _)| **other != slot);
         used.extend(others.map(|(_, awaited)| awaited.store.disk()));
-        // Random, so that the chunks of an upload use different fallback disks.
-        let [a, b, c, d, ..] = self.target.salt.0;
-        let seed = u64::from(u32::from_le_bytes([a, b, c, d])) + u64::from(slot.0);
+        // The disk changes whenever the number of chunks has doubled. That spreads an upload, and
+        // keeps the signatures for its seal few and short.
+        let stage = (u64::from(self.target.chunk.0) + 1).ilog2();
+        let [.., a, b, c, d] = *self.target.evidence_id.as_bytes();
+        let seed = u64::from_le_bytes([a, b, c, d, slot.0, stage as u8, 0, 0]);
         // If too few failure domains seem reachable, a write helps only if it reaches another one.
         let needed_domains = match self.check_reachability() {
             Ok(()) => None,

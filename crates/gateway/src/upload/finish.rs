@@ -1,10 +1,11 @@
 use bytes::Bytes;
 use custos_codec::{EvidenceManifest, ManifestEntry, evidence_hash};
 use custos_core::{
-    Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, Receipt, Salt, SealedParts, ShardSlot,
-    UploadSession,
+    Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, Receipt, RejectionCode, Salt, SealedParts,
+    ShardSlot, UploadSession,
 };
-use custos_ledger::{Command, GetEvidence, RecoverEvidence};
+use custos_ledger::{Command, GetEvidence, RecoverEvidence, holdings::Written};
+use custos_ports::LedgerError;
 use custos_wire::WireError;
 use tracing::{info, warn};
 
@@ -102,16 +103,14 @@ impl Upload {
         let task = self.spawn_write(ChunkIndex::MANIFEST, salt, copies);
         let written = task.await.map_err(GatewayError::internal)??;
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
-        self.written.add(&written.slots);
+        self.holders.extend(written.durable);
         Ok(entry)
     }
 
-    async fn seal(self, parts: SealedParts) -> Result<Receipt, GatewayError> {
+    async fn seal(mut self, parts: SealedParts) -> Result<Receipt, GatewayError> {
         let evidence_id = self.session.evidence_id;
         let (size, blake3) = (parts.size, parts.blake3);
-        let command = Command::Seal { evidence_id, parts, written: self.written.clone() };
-        let done = self.gateway.submit(&self.session.actor, command).await;
-        match done.and_then(|outcome| Ok(Box::<EvidenceRecord>::try_from(outcome)?)) {
+        match self.submit_seal(parts).await {
             Ok(record) => {
                 info!(evidence = %evidence_id, size, log_index = record.seal_index.0, "sealed");
                 self.gateway.metrics().sealed.inc();
@@ -128,6 +127,24 @@ impl Upload {
                 }
                 _ => Err(error),
             },
+        }
+    }
+
+    async fn submit_seal(
+        &mut self,
+        parts: SealedParts,
+    ) -> Result<Box<EvidenceRecord>, GatewayError> {
+        let holdings = self.collect_holdings(&parts).await?;
+        let written = Written { gateway: self.gateway.inner.options.name.clone(), holdings };
+        let command = Command::Seal { evidence_id: self.session.evidence_id, parts, written };
+        match self.gateway.submit(&self.session.actor, command).await {
+            // A node has restarted with a new key since it has signed.
+            Err(GatewayError::Ledger(LedgerError::Rejected(error)))
+                if error.code == RejectionCode::InsufficientDisks =>
+            {
+                Err(GatewayError::new(ErrorKind::Unavailable, error.to_string()))
+            }
+            done => Ok(done?.try_into()?),
         }
     }
 

@@ -5,12 +5,13 @@ mod active;
 mod cleanup;
 mod fanout;
 mod finish;
+mod holdings;
 mod listing;
 mod media;
 mod reachability;
 mod resume;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use custos_codec::{
@@ -18,8 +19,8 @@ use custos_codec::{
     Sha256Midstate,
 };
 use custos_core::{
-    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, ErasureProfile, EvidenceId, Receipt,
-    Salt, ShardSlot, UploadKey, UploadSession, limits, repair::WrittenSlots,
+    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskId, ErasureProfile, EvidenceId,
+    Receipt, Salt, ShardSlot, UploadKey, UploadSession, limits,
 };
 use custos_ledger::{Command, Outcome};
 use custos_wire::WireError;
@@ -70,7 +71,8 @@ pub struct Upload {
     /// BLAKE3 hash of the evidence if the first chunk is the only one.
     root_if_only: Option<Blake3Hash>,
     missing_shards: u32,
-    written: WrittenSlots,
+    /// The disks that have durable shards of each slot.
+    holders: BTreeSet<(ShardSlot, DiskId)>,
     /// The stores can have shards of repeated chunk writes.
     is_resumed: bool,
     fenced: Fenced,
@@ -133,7 +135,7 @@ impl Gateway {
             in_flight: VecDeque::new(),
             root_if_only: None,
             missing_shards: 0,
-            written: WrittenSlots::default(),
+            holders: BTreeSet::new(),
             is_resumed,
             fenced,
         };
@@ -303,7 +305,7 @@ impl Upload {
         let done = self.in_flight.pop_front().expect("was just awaited");
         let written = written??;
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
-        self.written.add(&written.slots);
+        self.holders.extend(written.durable);
         self.durable += done.plain_len as u64;
         let metrics = self.gateway.metrics();
         metrics.upload_bytes.inc_by(done.plain_len as u64);

@@ -33,7 +33,7 @@ impl Upload {
             };
             self.manifest.push((attempt.entry, attempt.progress.cv));
             self.missing_shards = self.missing_shards.saturating_add(attempt.missing(&assigned));
-            self.written.add(&assigned.written(&attempt.shards));
+            self.holders.extend(attempt.shards);
             sha256_after = Some(attempt.progress.sha256_after);
         }
         self.durable = self.manifest.len() as u64 * self.session.chunk_size.bytes() as u64;
@@ -127,21 +127,28 @@ impl Upload {
     /// chunk again. Returns `None` if this fails.
     async fn complete(&self, attempt: Attempt, chunk: ChunkIndex) -> Option<Attempt> {
         let source = ChunkSource::of_upload(&self.session, chunk, attempt.entry);
+        let written = self.complete_chunk(source, attempt.shards.clone()).await;
+        let shards = written.inspect_err(|error| warn!(%error, "cannot complete a chunk")).ok()?;
+        Some(Attempt { shards, ..attempt })
+    }
+
+    /// Rebuilds and writes the shards that are not `durable`. Returns the disk of each durable shard.
+    pub(super) async fn complete_chunk(
+        &self,
+        source: ChunkSource,
+        durable: BTreeMap<ShardSlot, DiskId>,
+    ) -> Result<BTreeMap<ShardSlot, DiskId>, GatewayError> {
         let slots = (0..).map(ShardSlot).take(self.session.profile.total());
-        let missing: Vec<_> = slots.filter(|slot| !attempt.shards.contains_key(slot)).collect();
-        let write = async {
-            let recoded = self.gateway.recode(source, &missing).await?;
-            let target = self.target(chunk, attempt.entry.salt);
-            let durable = attempt.shards.clone();
-            fanout::write_chunk(&self.gateway, target, recoded.shards.clone(), durable).await
-        };
-        let written = write.await.inspect_err(|error| warn!(%error, "cannot complete a chunk"));
-        let shards = written.ok()?.durable;
+        let missing: Vec<_> = slots.filter(|slot| !durable.contains_key(slot)).collect();
+        let recoded = self.gateway.recode(source, &missing).await?;
+        let target = self.target(source.chunk, source.entry.salt);
+        let written =
+            fanout::write_chunk(&self.gateway, target, recoded.shards.clone(), durable).await?;
         info!(
-            evidence = %self.session.evidence_id, %chunk, shards = missing.len(),
+            evidence = %self.session.evidence_id, chunk = %source.chunk, shards = missing.len(),
             "chunk completed from its remaining shards"
         );
-        Some(Attempt { shards, ..attempt })
+        Ok(written.durable)
     }
 }
 

@@ -32,6 +32,8 @@ pub(crate) const CHUNK: usize = 1 << 20;
 
 pub(crate) struct Rig {
     pub(crate) gateway: Gateway,
+    /// Another gateway of the same cluster.
+    pub(crate) second: Gateway,
     pub(crate) stores: Vec<Arc<MemoryShardStore>>,
     pub(crate) cluster: Arc<FollowingCluster>,
     pub(crate) nodes: Arc<Nodes>,
@@ -63,19 +65,21 @@ impl Rig {
         let (is_silent, leaders) = Default::default();
         let group = Arc::new(RaftGroup { ledger: ledger.clone(), is_silent, leaders });
         let metrics = GatewayMetrics::default();
-        let deps = GatewayDeps {
+        let entropy = Arc::new(CountingEntropy::default());
+        let deps = || GatewayDeps {
             ledger: ledger.clone(),
             cluster: cluster.clone(),
             node_admin: nodes.clone(),
             ledger_admin: group.clone(),
             key_ring: Arc::new(PlainKeyRing),
-            entropy: Arc::new(CountingEntropy::default()),
+            entropy: entropy.clone(),
             clock: Arc::new(FixedClock(now)),
             authority: None,
             metrics: metrics.clone(),
         };
-        let gateway = Gateway::new(options, deps);
-        Self { gateway, stores, cluster, nodes, group, ledger, metrics }
+        let second = GatewayOptions { name: "second".to_owned(), ..options.clone() };
+        let (gateway, second) = (Gateway::new(options, deps()), Gateway::new(second, deps()));
+        Self { gateway, second, stores, cluster, nodes, group, ledger, metrics }
     }
 
     pub(crate) fn fail(&self, disks: &[usize], fault: Fault) {

@@ -14,13 +14,14 @@ use custos_core::{
     repair::RepairStatus,
 };
 use custos_ledger::{
-    Command, Envelope, GetRepairCounts, Outcome, Query, QueryResponse, repair::RepairCommand,
+    Command, Envelope, GetRepairCounts, Outcome, Query, QueryResponse, holdings::NodeSignature,
+    repair::RepairCommand,
 };
 use custos_ports::{
     Cluster, DeletionAuthorization, DiskReport, Entropy, Ledger, LedgerError, LedgerExt,
     Quarantined, RemovalReason, ShardEntry, ShardError, ShardKey, ShardPage, ShardRead, ShardStore,
     ShardWrite,
-    fakes::{Fault, MemoryLedger, MemoryShardStore, Random},
+    fakes::{Fault, MemoryLedger, MemoryShardStore, Random, node_key},
 };
 use custos_repair::{Controller, DiskWorker, Observations, OwnStore, RepairDeps, Workers};
 use parking_lot::Mutex;
@@ -398,6 +399,11 @@ impl OwnStore for Link {
             );
         }
         self.remove(keys, MOVED).await
+    }
+
+    async fn sign(&self, statement: Vec<u8>) -> NodeSignature {
+        let map = self.world.ledger.map();
+        node_key(map.disk(disk_id(self.to)).expect("a disk").node_id).sign(statement)
     }
 }
 

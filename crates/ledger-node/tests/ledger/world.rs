@@ -155,6 +155,7 @@ pub(crate) fn register(request: u8, number: u8) -> Envelope {
             labels: Labels { host: name.clone(), ..Labels::default() },
             name,
             run: RunId([1; 16]),
+            signing_key: None,
         },
     )
 }

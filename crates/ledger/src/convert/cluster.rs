@@ -14,7 +14,7 @@ use crate::{
 
 proto_message!(Labels => proto::Labels { zone, rack, host });
 proto_message!(NodeRecord => proto::NodeRecord {
-    node_id, name, endpoint, run,
+    node_id, name, endpoint, run, signing_key,
 } required { labels } renamed { registered_at as registered_at_ms });
 proto_message!(DiskClaim => proto::DiskClaim { disk_id, name, weight, generation, opening });
 proto_message!(LedgerMember => proto::LedgerMember {

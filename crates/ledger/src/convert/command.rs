@@ -73,13 +73,15 @@ impl ProtoField<Stored> for Command {
                 scope: (it.scope != GrantScope::View).then(|| it.scope.name().to_owned()),
                 grant: it.grant.clone(),
             }),
-            Self::RegisterNode { node_id, name, endpoint, labels, run } => {
+            Self::ConfirmReadBack(it) => Stored::ConfirmReadBack(it.to_proto()),
+            Self::RegisterNode { node_id, name, endpoint, labels, run, signing_key } => {
                 Stored::RegisterNode(proto::RegisterNode {
                     node_id: node_id.to_proto(),
                     name: name.clone(),
                     endpoint: endpoint.clone(),
                     labels: Some(labels.to_proto()),
                     run: run.to_proto(),
+                    signing_key: signing_key.to_proto(),
                 })
             }
             Self::RegisterDisks { node_id, disks } => Stored::RegisterDisks(proto::RegisterDisks {
@@ -209,12 +211,14 @@ impl ProtoField<Stored> for Command {
                 },
                 grant: it.grant,
             }),
+            Stored::ConfirmReadBack(it) => Self::ConfirmReadBack(field("confirm_read_back", it)?),
             Stored::RegisterNode(it) => Self::RegisterNode {
                 node_id: field("node_id", it.node_id)?,
                 name: it.name,
                 endpoint: it.endpoint,
                 labels: required("labels", it.labels)?,
                 run: field("run", it.run)?,
+                signing_key: field("signing_key", it.signing_key)?,
             },
             Stored::RegisterDisks(it) => Self::RegisterDisks {
                 node_id: field("node_id", it.node_id)?,

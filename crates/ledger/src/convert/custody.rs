@@ -13,7 +13,7 @@ stored_enum!(CustodyAction => {
     GrantDenied, GrantRevoked, Copied, TakenOut, DispositionProposed, DispositionApproved,
     DispositionCancelled, DispositionExecuted, Destroyed, WatchOpened, SignedIn, SignedOut,
     LinkCreated, LinkRevoked, LegalReviewRecorded, SampleOrdered, SampleDrawn, Reviewed,
-    FindingOpened, FindingAnswered, FindingEscalated, FindingClosed, RecordsExported,
+    FindingOpened, FindingAnswered, FindingEscalated, FindingClosed, RecordsExported, ReadBack,
 });
 
 stored_enum!(ParameterKey => {
@@ -25,7 +25,8 @@ stored_enum!(ParameterKey => {
     MissingShards, Range, Disk, Name, Weight, Node, PreviousNode, Endpoint, Zone, Rack, Host,
     FailureDomain, KeyId, Member, RemovedMember, Source, Chunk, Slot, Time, PreviousTime,
     ComplianceTime, Approvals, Caller, PreviousDisk, BytesPerSecond, DelaySeconds, Link, Recipient,
-    Volume, Major, Opinion, Tag, Since, Selector, Missing, RecorderSignature, RecorderKey,
+    Volume, Major, Opinion, Tag, Since, Selector, Missing, RecorderSignature, RecorderKey, Gateway,
+    ClipLayout, Package,
 });
 
 impl ProtoField<proto::Parameter> for (ParameterKey, String) {

@@ -5,14 +5,15 @@ use custos_wire::{proto_message, proto_oneof, v1};
 use crate::{
     ProveConsistency, ProveInclusion,
     proofs::{
-        Endorsement, EndorsementProof, Endorsements, GetEndorsements, GetHistory, GetReceipt,
-        GetSignedCheckpoint, HistoryLines, ListTileItems, ProofQuery, ProofResponse,
+        ConfirmReadBack, Endorsement, EndorsementProof, Endorsements, GetEndorsements, GetHistory,
+        GetReceipt, GetSignedCheckpoint, HistoryLines, ListTileItems, ProofQuery, ProofResponse,
         SignedCheckpoint, SignedReceipt, TileItems,
     },
     proto::{self, internal},
 };
 
 proto_message!(Endorsement => proto::Endorsement { note, time_stamp });
+proto_message!(ConfirmReadBack => proto::ConfirmReadBack { evidence_id, gateway, log_size, chunks });
 proto_message!(ProveInclusion => internal::ProveInclusion { index, size });
 proto_message!(ProveConsistency => internal::ProveConsistency { old, size });
 
@@ -29,7 +30,7 @@ proto_oneof!(ProofResponse => internal::proof_response::Response {
     SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems,
 });
 proto_message!(SignedCheckpoint => internal::SignedCheckpoint { note, key_sets });
-proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text });
+proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text, gateway, read_back });
 proto_message!(HistoryLines => internal::HistoryLines { text, next });
 proto_message!(Endorsements => v1::GetEndorsementsResponse { endorsements });
 proto_message!(EndorsementProof => v1::Endorsement { signed_note, time_stamp, path });

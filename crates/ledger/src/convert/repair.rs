@@ -1,17 +1,17 @@
 //! State, commands and queries of repair.
 
 use custos_core::repair::{
-    Absence, GroupUsage, IncompleteChunks, MoveId, PlannedMove, RepairCounts, RepairState,
-    SlotMove, WrittenSlots,
+    Absence, GroupUsage, IncompleteChunks, MoveId, PlannedMove, RepairCounts, RepairState, SlotMove,
 };
 use custos_wire::{proto_enum, proto_message, proto_oneof, v1};
 
 use crate::{
     GroupItem, GroupPage, ListGroupItems,
+    holdings::{Holding, HoldingRequest, NodeSignature, Written},
     proto::{self, internal},
     repair::{
         BeginMoves, CancelMoves, DrainDisks, FinishMoves, RemoveNode, RepairCommand, ReportAbsence,
-        ReportSlot, SetMaintenance, SlotCondition, UpdateSettings,
+        ReportCopied, ReportSlot, SetMaintenance, SlotCondition, UpdateSettings,
     },
 };
 
@@ -26,7 +26,13 @@ proto_message!(GroupUsage => proto::GroupUsage { placement_group, chunks, slot_b
 proto_message!(IncompleteChunks => proto::IncompleteChunks {
     placement_group, slots, missing, chunks,
 });
-proto_message!(WrittenSlots => proto::WrittenSlots { disks, missing });
+proto_message!(Written => proto::Written { gateway, holdings });
+proto_message!(Holding => proto::Holding { disk, slot, runs } required { signature });
+proto_message!(NodeSignature => proto::NodeSignature { root, signature, index, size, path });
+proto_message!(HoldingRequest => internal::HoldingRequest {
+    placement_group, evidence_id, slot,
+} required { manifest });
+proto_message!(ReportCopied => proto::ReportCopied {} required { id, signature });
 
 proto_oneof!(RepairCommand => proto::repair_command::Command {
     BeginMoves, ReportCopied, FinishMoves, CancelMoves, ReportSlot, ReportAbsence, DrainDisks,

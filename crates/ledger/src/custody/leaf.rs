@@ -54,6 +54,8 @@ pub enum Subject {
     SampleDrawn(Vec<EvidenceId>),
     /// For [`CustodyAction::Copied`] and [`CustodyAction::TakenOut`], unless the history is too long.
     History(HistorySubject),
+    /// For [`CustodyAction::ReadBack`]: the number of chunks.
+    ReadBack(u32),
 }
 
 /// Commits to all earlier entries about evidence (ADR 25).
@@ -76,6 +78,10 @@ pub struct SealedSubject {
     pub retain_until: Timestamp,
     /// For video and audio that has a unit.
     pub sampling: Option<SamplingUnit>,
+    /// Storage nodes have signed for at least so many shards of each chunk.
+    pub durable_shards: u32,
+    /// So many suffice to read a chunk; 0 without durable shards.
+    pub needed_shards: u32,
 }
 
 /// What decides the chance of evidence to be drawn. It is fixed before any seed exists.
@@ -101,7 +107,7 @@ impl SamplingUnit {
 proto_message!(SamplingUnit => proto::SamplingUnit { org_units, officer, weight });
 proto_message!(HistorySubject => proto::HistorySubject { count, digest });
 proto_message!(SealedSubject => proto::SealedSubject {
-    size, content_commitment, sampling,
+    size, content_commitment, sampling, durable_shards, needed_shards,
 } renamed { retain_until as retain_until_ms });
 
 impl CustodyLeaf {
@@ -128,6 +134,7 @@ impl CustodyLeaf {
             Subject::SampleOrdered(design) => stored.sample_design = Some(design.to_proto()),
             Subject::SampleDrawn(ids) => stored.drawn = ids.to_proto(),
             Subject::History(history) => stored.history = Some(history.to_proto()),
+            Subject::ReadBack(chunks) => stored.read_back_chunks = *chunks,
         }
         stored.encode_to_vec()
     }
@@ -164,6 +171,7 @@ fn leaf_of(stored: proto::CustodyLeaf) -> Result<CustodyLeaf, FieldError> {
             Subject::SampleOrdered(field("sample_design", design)?)
         }
         (A::SampleDrawn, None, None, None, Some(ids)) => Subject::SampleDrawn(field("drawn", ids)?),
+        (A::ReadBack, None, None, None, None) => Subject::ReadBack(stored.read_back_chunks),
         (action, None, None, None, None)
             if !matches!(action, A::Genesis | A::Sealed | A::SampleOrdered | A::SampleDrawn) =>
         {

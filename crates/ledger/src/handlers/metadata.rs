@@ -348,11 +348,13 @@ pub(super) fn create_media_copy(
         blake3: request.blake3,
         medium: request.medium.clone(),
         location: request.location.clone(),
+        package: request.package,
         created: context.attribution(&request.reason),
     };
     let parameters = Parameters::default()
         .with(ParameterKey::Medium, &copy.medium)
         .with(ParameterKey::Location, &copy.location)
+        .with_all(ParameterKey::Package, copy.package)
         .with(ParameterKey::Reason, &request.reason);
     context.save(kv, CustodyAction::CopyRegistered, parameters, Record::MediaCopy(copy))
 }

@@ -24,6 +24,7 @@ mod holds;
 mod ledger_members;
 mod metadata;
 pub(crate) mod moves;
+mod node_signatures;
 mod operation;
 mod permissions;
 mod placement_groups;
@@ -31,6 +32,7 @@ pub(crate) mod policy;
 mod principal;
 pub(crate) mod proving;
 mod publish;
+mod read_back;
 pub(crate) mod reading;
 mod recover;
 mod register_node;
@@ -168,6 +170,7 @@ fn execute<K: Kv>(
         Command::Seal { evidence_id, parts, written } => {
             seal::seal(kv, envelope, clock, *evidence_id, parts, written)
         }
+        Command::ConfirmReadBack(it) => read_back::confirm(kv, envelope, now, it),
         Command::AbortUpload { evidence_id, reason } => {
             uploads::abort(kv, envelope, now, *evidence_id, reason)
         }
@@ -192,13 +195,14 @@ fn execute<K: Kv>(
             }
             Ok(Outcome::ClockAdvanced)
         }
-        Command::RegisterNode { node_id, name, endpoint, labels, run } => {
+        Command::RegisterNode { node_id, name, endpoint, labels, run, signing_key } => {
             let node = NodeRecord {
                 node_id: *node_id,
                 name: name.clone(),
                 endpoint: endpoint.clone(),
                 labels: labels.clone(),
                 run: *run,
+                signing_key: *signing_key,
                 registered_at: now,
             };
             register_node::register_node(kv, envelope, now, node)
@@ -292,6 +296,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
         | Command::Publish(_)
         | Command::RestoreLedger { .. } => None,
         Command::Seal { evidence_id, .. } => Some(("seal", Some(*evidence_id), None)),
+        Command::ConfirmReadBack(it) => Some(("confirm_read_back", Some(it.evidence_id), None)),
         Command::AbortUpload { evidence_id, .. } => {
             Some(("abort_upload", Some(*evidence_id), None))
         }

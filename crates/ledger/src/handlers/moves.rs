@@ -6,17 +6,19 @@ use custos_core::{
     DiskId, Epoch, EvidenceRecord, ParameterKey, Parameters, PlacementGroupId,
     PlacementGroupRecord, Rejection, RejectionCode, Rule, ShardSlot, Timestamp,
     placement::check_destination,
-    repair::{MoveId, PlannedMove, SlotMove, SlotSet, WrittenSlots},
+    repair::{MoveId, PlannedMove, SlotMove, SlotSet},
 };
 
 use super::{
     checks::reject,
+    node_signatures,
     operation::{check_count, check_reason},
     repair::Change,
 };
 use crate::{
     Kv, KvRead,
-    repair::{CancelMoves, REPAIR_ITEMS_MAX, ReportSlot, SlotCondition},
+    holdings::Coverage,
+    repair::{CancelMoves, REPAIR_ITEMS_MAX, ReportCopied, ReportSlot, SlotCondition},
     stored::{
         cluster_map, damage,
         evidence::{self, EvidenceLifecycle},
@@ -59,11 +61,13 @@ pub(super) fn begin(
     Ok(Change::Entered("begin_moves", parameters))
 }
 
-pub(super) fn report_copied(kv: &mut impl Kv, id: MoveId) -> Result<Change, Rejection> {
+pub(super) fn report_copied(kv: &mut impl Kv, report: &ReportCopied) -> Result<Change, Rejection> {
+    let id = report.id;
     let mut group = known_group(kv, id.placement_group)?;
     let Some(found) = group.moves.iter_mut().find(|it| it.id(id.placement_group) == id) else {
         return reject(RejectionCode::InvalidState, Rule::I1, "move", "is not in progress");
     };
+    node_signatures::check_copied(kv, report)?;
     if std::mem::replace(&mut found.copied, true) {
         return Ok(Change::None);
     }
@@ -121,14 +125,18 @@ fn end(
 
 /// Adds evidence that was just sealed. A moving slot is incomplete, because its receiver may have
 /// passed the upload before all chunks were written.
-pub(super) fn add_sealed(kv: &mut impl Kv, record: &EvidenceRecord, written: &WrittenSlots) {
+pub(super) fn add_sealed(kv: &mut impl Kv, record: &EvidenceRecord, coverage: Coverage) {
     group_items::add_sealed(kv, record);
     let Some(group) = cluster_map::placement_group(kv, record.placement_group) else { return };
-    let elsewhere = group.assignments().zip(&written.disks).filter(|((_, disk), at)| disk != *at);
-    let slots: SlotSet =
-        elsewhere.map(|((slot, _), _)| slot).chain(group.moves.iter().map(|it| it.slot)).collect();
+    let moving: SlotSet = group.moves.iter().map(|it| it.slot).collect();
+    let slots = coverage.incomplete.union(moving);
     if !slots.is_empty() {
-        group_items::set_incomplete(kv, record, slots, written.missing.min(group.profile.parity()));
+        group_items::set_incomplete(
+            kv,
+            record,
+            slots,
+            coverage.missing.min(group.profile.parity()),
+        );
     }
 }
 

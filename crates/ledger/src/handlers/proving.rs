@@ -11,7 +11,9 @@ use custos_verify::{
     tiles::TILE_WIDTH,
 };
 
-use super::{checks::reject, context::sealed, history, no_such_evidence, reading::Reader};
+use super::{
+    checks::reject, context::sealed, history, no_such_evidence, read_back, reading::Reader,
+};
 use crate::{
     KvRead, Subject, custody,
     proofs::{
@@ -66,12 +68,20 @@ fn signed_receipt(
         _ => return Err(no_such_evidence(evidence_id)),
     };
     let content = content(kv, seal_index, blake3, sha256)?;
-    let signed = Newest::Signed.load(kv).filter(|(size, _)| seal_index.0 < *size);
+    let read_back = read_back::find(kv, evidence_id, seal_index);
+    let signed =
+        Newest::Signed.load(kv).filter(|(size, _)| read_back.unwrap_or(seal_index).0 < *size);
     let text = signed.map(|(size, note)| {
-        let (entry, key_sets) = (line(kv, seal_index, size, None), signatures::key_sets(kv));
-        format!("{}{content}{entry}{note}{key_sets}", receipt::HEADER)
+        let entries = [seal_index].into_iter().chain(read_back);
+        let entries: String = entries.map(|it| line(kv, it, size, None)).collect();
+        format!("{}{content}{entries}{note}{}", receipt::HEADER, signatures::key_sets(kv))
     });
-    Ok(SignedReceipt { seal_index, text })
+    Ok(SignedReceipt {
+        seal_index,
+        text,
+        gateway: read_back::gateway_of(kv, seal_index),
+        read_back,
+    })
 }
 
 fn content(

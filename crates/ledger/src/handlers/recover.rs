@@ -2,7 +2,7 @@
 //! (ADR 26).
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule, repair::WrittenSlots,
+    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule, ShardSlot,
 };
 use custos_verify::{key_set::recovery_message, note::is_signature};
 use sha2::{Digest, Sha256};
@@ -17,6 +17,7 @@ use super::{
 use crate::{
     Envelope, Kv, Outcome, RecoverEvidence,
     custody::{self, NewEntry},
+    holdings::Coverage,
     stored::{
         clock::Clock,
         data_key,
@@ -51,9 +52,12 @@ pub(super) fn recover(
     check_placement_group(kv, session)?;
     seal::check_parts(parts)?;
     let id = session.evidence_id;
-    match evidence::load(kv, id) {
+    let open = match evidence::load(kv, id) {
         Some(EvidenceLifecycle::Sealed(record)) => return Ok(Outcome::Sealed(record)),
-        Some(EvidenceLifecycle::Open(open)) => check_opener(&open.actor, &session.actor)?,
+        Some(EvidenceLifecycle::Open(open)) => {
+            check_opener(&open.actor, &session.actor)?;
+            *open
+        }
         Some(_) => {
             let reason = "was aborted or destroyed";
             return reject(RejectionCode::InvalidState, Rule::I3, "evidence", reason);
@@ -66,9 +70,9 @@ pub(super) fn recover(
             uploads::add_open(kv, &session.actor);
             group_items::add_upload(kv, session.placement_group, id);
             data_key::save(kv, id, wrapped_key.clone());
-            evidence::save(kv, id, &EvidenceLifecycle::Open(Box::new(session.clone())));
+            session.clone()
         }
-    }
+    };
     let parameters = Parameters::default()
         .with(ParameterKey::Command, "recover_evidence")
         .with(ParameterKey::PreviousTime, session.opened_at);
@@ -79,6 +83,8 @@ pub(super) fn recover(
     let entry_salt = *salt.first_chunk().expect("a digest has 32 bytes");
     let of_uploader = Envelope { actor: session.actor.clone(), entry_salt, ..envelope.clone() };
     // It is unknown where the shards are, so each disk checks its slot.
-    let disks = vec![WrittenSlots::NO_DISK; session.profile.total()];
-    seal::seal(kv, &of_uploader, clock, id, parts, &WrittenSlots { disks, missing: 0 })
+    let incomplete = (0..).map(ShardSlot).take(open.profile.total()).collect();
+    let coverage = Coverage { incomplete, ..Coverage::default() };
+    let stored = seal::Stored { gateway: None, coverage };
+    Ok(seal::complete(kv, &of_uploader, clock, open, parts, stored))
 }

@@ -10,7 +10,7 @@ use crate::{Envelope, Kv, KvRead, NODES_MAX, Outcome, stored::cluster_map};
 
 /// Adds a node to the cluster map, or updates it. Repeating the command changes nothing.
 ///
-/// A new process run alone is not entered in the custody log. It starts a new epoch, so that
+/// A new process run with its key is not entered in the custody log. It starts a new epoch, so that
 /// another process with the same node ID notices it.
 pub(super) fn register_node(
     kv: &mut impl Kv,
@@ -32,7 +32,8 @@ pub(super) fn register_node(
     if before.as_ref() == Some(&after) {
         return Ok(Outcome::MapChanged(cluster_map::epoch(kv)));
     }
-    if before.map(|before| NodeRecord { run: after.run, ..before }).as_ref() != Some(&after) {
+    let (run, signing_key) = (after.run, after.signing_key);
+    if before.map(|before| NodeRecord { run, signing_key, ..before }).as_ref() != Some(&after) {
         let parameters = Parameters::default()
             .with(ParameterKey::Node, after.node_id)
             .with(ParameterKey::Name, &after.name)

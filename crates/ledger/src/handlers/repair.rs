@@ -48,7 +48,7 @@ pub(super) fn execute(
     }
     let change = match command {
         RepairCommand::BeginMoves(it) => moves::begin(kv, now, &it.moves),
-        RepairCommand::ReportCopied(id) => moves::report_copied(kv, *id),
+        RepairCommand::ReportCopied(report) => moves::report_copied(kv, report),
         RepairCommand::FinishMoves(it) => moves::finish(kv, &it.moves),
         RepairCommand::CancelMoves(it) => moves::cancel(kv, it),
         RepairCommand::ReportSlot(it) => moves::report_slot(kv, it),

@@ -47,7 +47,10 @@ pub(super) fn revoke_node(
     enter_change(kv, envelope, clock.time, "revoke_node", parameters);
     if let Some(node) = node {
         // Nobody calls the node until it registers with a new certificate.
-        cluster_map::save_node(kv, &NodeRecord { endpoint: String::new(), ..node });
+        cluster_map::save_node(
+            kv,
+            &NodeRecord { endpoint: String::new(), signing_key: None, ..node },
+        );
     }
     Ok(Outcome::MapChanged(revoke(kv, clock, identity.clone())))
 }

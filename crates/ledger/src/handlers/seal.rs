@@ -1,26 +1,28 @@
 use custos_core::{
     Blake3Hash, CustodyAction, Descriptor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey,
     Parameters, Rejection, RejectionCode, Rule, SealedParts, Sha256Hash, SignatureCheck, Stage,
-    Timestamp,
+    Timestamp, UploadSession,
     limits::EVIDENCE_BYTES_MAX,
     records::{Case, CaseState, Record, RecordsPolicy},
-    repair::WrittenSlots,
 };
 use custos_verify::note::is_signature;
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 
 use super::{
     check_opener,
-    checks::reject,
+    checks::{check_line, reject},
     context::{agency_of, find_case, find_recorder, unassigned},
     metadata::volume_of,
-    moves, no_such_evidence, policy,
+    moves, no_such_evidence, node_signatures,
+    operation::NAME_BYTES_MAX,
+    policy,
     reading::unit_of,
     retention_status, samples,
 };
 use crate::{
     Envelope, Kv, KvRead, Outcome,
     custody::{self, NewEntry, SamplingUnit, SealedSubject, Subject},
+    holdings::{Coverage, Written},
     stored::{
         clock::Clock,
         custody_log,
@@ -49,7 +51,7 @@ pub(super) fn seal(
     clock: &Clock,
     evidence_id: EvidenceId,
     parts: &SealedParts,
-    written: &WrittenSlots,
+    written: &Written,
 ) -> Result<Outcome, Rejection> {
     let lifecycle = evidence::load(kv, evidence_id).ok_or_else(|| no_such_evidence(evidence_id))?;
     check_opener(lifecycle.actor(), &envelope.actor)?;
@@ -72,7 +74,29 @@ pub(super) fn seal(
         }
     };
     check_parts(parts)?;
+    check_line("gateway", &written.gateway, NAME_BYTES_MAX)?;
+    let coverage = node_signatures::check_holdings(kv, &session, parts, &written.holdings)?;
+    let gateway = Some(written.gateway.as_str()).filter(|it| !it.is_empty());
+    Ok(complete(kv, envelope, clock, session, parts, Stored { gateway, coverage }))
+}
 
+/// What is known about the shards of new evidence.
+#[derive(Clone, Copy)]
+pub(super) struct Stored<'a> {
+    pub(super) gateway: Option<&'a str>,
+    pub(super) coverage: Coverage,
+}
+
+/// Seals an open upload after all checks.
+pub(super) fn complete(
+    kv: &mut impl Kv,
+    envelope: &Envelope,
+    clock: &Clock,
+    session: UploadSession,
+    parts: &SealedParts,
+    stored: Stored<'_>,
+) -> Outcome {
+    let evidence_id = session.evidence_id;
     let policy = policy::current(kv);
     // Retention starts at this time, so it must not be too early when the clock is confirmed.
     let sealed_at = clock.latest_time();
@@ -94,7 +118,7 @@ pub(super) fn seal(
         retain_until: retain_until.max(session.retain_until),
     };
     let sampling = assign(kv, &policy, &record);
-    enter(kv, envelope, clock.time, &record, sampling, recorder_key);
+    enter(kv, envelope, clock.time, &record, sampling, recorder_key, stored);
     listing::add(kv, Listing::All, evidence_id);
     if let Some(case) = &record.descriptor.case {
         listing::add(kv, Listing::Case(case), evidence_id);
@@ -102,11 +126,11 @@ pub(super) fn seal(
     if let Some(recording) = &record.descriptor.recording {
         listing::add(kv, Listing::Recording(recording), evidence_id);
     }
-    moves::add_sealed(kv, &record, written);
+    moves::add_sealed(kv, &record, stored.coverage);
     uploads::remove_open(kv, &record.actor);
     let record = Box::new(record);
     evidence::save(kv, evidence_id, &EvidenceLifecycle::Sealed(record.clone()));
-    Ok(Outcome::Sealed(record))
+    Outcome::Sealed(record)
 }
 
 /// Checks the signature of the recorder, and returns its registered key. A wrong signature does not
@@ -212,6 +236,7 @@ fn enter(
     record: &EvidenceRecord,
     sampling: Option<SamplingUnit>,
     recorder_key: Option<String>,
+    Stored { gateway, coverage }: Stored<'_>,
 ) {
     let parts = &record.parts;
     let missing = Some(parts.missing_shards).filter(|count| *count > 0);
@@ -220,7 +245,8 @@ fn enter(
         .with(ParameterKey::Until, record.retain_until)
         .with_all(ParameterKey::MissingShards, missing)
         .with_all(ParameterKey::RecorderSignature, record.recorder_signature)
-        .with_all(ParameterKey::RecorderKey, recorder_key);
+        .with_all(ParameterKey::RecorderKey, recorder_key)
+        .with_all(ParameterKey::Gateway, gateway);
     let entry = NewEntry {
         evidence_id: Some(record.evidence_id),
         descriptor: Some(&record.descriptor),
@@ -232,6 +258,8 @@ fn enter(
             content_commitment: private.content(parts.blake3, parts.sha256).commitment(),
             retain_until: record.retain_until,
             sampling,
+            durable_shards: coverage.shards,
+            needed_shards: coverage.shards.min(record.profile.data() as u32),
         })
     });
     assert_eq!(index, record.seal_index, "the entry is the next one of the log");

@@ -99,8 +99,15 @@ pub(super) fn record(
     request: &ViewRequest,
 ) -> Result<Outcome, Rejection> {
     check_line("purpose", request.purpose.as_deref().unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
-    let access = check(kv, &context.principal, context.now, request)?;
-    let log_index = access.enter(kv, context, request, Parameters::default())?;
+    let mut access = check(kv, &context.principal, context.now, request)?;
+    let mut parameters = Parameters::default();
+    // The copy of a clip is one entry for all of its ranges.
+    let grant = request.grant.as_deref().filter(|_| request.scope != GrantScope::View);
+    if let Some(clip) = grant.and_then(|id| find_grant(kv, id)?.clip) {
+        parameters = parameters.with_all(ParameterKey::ClipLayout, clip.layout_sha256);
+        access.ranges = clip.ranges;
+    }
+    let log_index = access.enter(kv, context, request, parameters)?;
     Ok(Outcome::ViewRecorded(Box::new(access.session(kv, log_index))))
 }
 

@@ -511,6 +511,7 @@ pub(crate) fn extend(evidence: EvidenceId, until: Timestamp) -> ExtendRetention 
 pub(crate) fn copy(evidence: EvidenceId) -> CreateMediaCopy {
     CreateMediaCopy {
         evidence,
+        package: None,
         blake3: parts(1000).blake3,
         medium: "disc 2026-014".to_owned(),
         location: "safe 2".to_owned(),

@@ -7,7 +7,7 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, DamageRecord, DiskClaim, GetClusterMap, ListDamage, ListLedgerMembers, MemoryKv,
-    NewPlacementGroup, Outcome,
+    NewPlacementGroup, Outcome, holdings::NodeKey,
 };
 
 use crate::world::{World, ask, developer, id, policy};
@@ -41,7 +41,12 @@ pub(crate) fn register_node(number: u8) -> Command {
             host: format!("host-{number}"),
         },
         run: RunId([number; 16]),
+        signing_key: Some(node_key(number).public()),
     }
+}
+
+pub(crate) fn node_key(number: u8) -> NodeKey {
+    NodeKey::new(&[number; 32])
 }
 
 /// Disk `number`, opened as `generation`.

@@ -177,6 +177,7 @@ fn i10_the_largest_map_fits_into_one_message() {
         endpoint: text(256),
         labels,
         run,
+        signing_key: None,
         registered_at: Timestamp::from_millis(1 << 42),
     };
     let disk = DiskRecord {

@@ -17,7 +17,7 @@ use custos_core::{
     },
     repair::{
         Absence, Maintenance, MoveId, MoveReason, PlannedMove, RepairSettings, RepairState,
-        SlotMove, WrittenSlots,
+        SlotMove,
     },
 };
 use custos_ledger::{
@@ -32,9 +32,11 @@ use custos_ledger::{
     EvidencePage, ListDamage, ListEntries, ListEvidence, ListGroupItems, NewPlacementGroup,
     Outcome::{self, RecordsChanged, UploadOpen},
     ProveConsistency, ProveInclusion, Query, QueryResponse, ViewRequest,
+    holdings::{Holding, NodeSignature, Written},
+    proofs::ConfirmReadBack,
     repair::{
         BeginMoves, CancelMoves, DrainDisks, FinishMoves, RemoveNode, RepairCommand, ReportAbsence,
-        ReportSlot, SetMaintenance, SlotCondition, UpdateSettings,
+        ReportCopied, ReportSlot, SetMaintenance, SlotCondition, UpdateSettings,
     },
     tokens::*,
 };
@@ -144,14 +146,18 @@ generate_structs! {
     InclusionProof { index, leaf, path, checkpoint }
     ConsistencyProof { old, path, checkpoint }
     ClusterInfo { origin, clock }
-    NodeRecord { node_id, name, endpoint, labels, run, registered_at }
+    NodeRecord { node_id, name, endpoint, labels, run, signing_key, registered_at }
     RevokedNode { identity, revoked_at }
     DiskRecord { disk_id, node_id, name, weight, generation, opening, state }
     PlacementGroupRecord { placement_group_id, profile, level, slots, epoch, moves }
     SlotMove { slot, to, reason, epoch, started_at, copied }
     MoveId { placement_group, slot, to, epoch }
     PlannedMove { placement_group, slot, from, to, reason }
-    WrittenSlots { disks, missing }
+    Written { gateway, holdings }
+    Holding { disk, slot, runs, signature }
+    NodeSignature { root, signature, index, size, path }
+    ReportCopied { id, signature }
+    ConfirmReadBack { evidence_id, gateway, log_size, chunks }
     RepairState { settings, absent, draining, maintenance }
     RepairSettings { paused, bytes_per_second, delay_seconds }
     Absence { disk, since, failed, confirmed }
@@ -263,7 +269,7 @@ impl Generate for Command {
             }
             Seal { evidence_id, parts, written }
             AbortUpload { evidence_id, reason }
-            RegisterNode { node_id, name, endpoint, labels, run }
+            RegisterNode { node_id, name, endpoint, labels, run, signing_key }
             RegisterDisks { node_id, disks }
             RemoveDisk { disk_id, reason }
             ReleaseDisk { disk_id, reason }
@@ -283,6 +289,7 @@ impl Generate for Command {
                 .prop_map(|(feed, from)| Self::RecordWatch { feed, from })
                 .boxed(),
             RepairCommand::generate(source).prop_map(Self::Repair).boxed(),
+            ConfirmReadBack::generate(source).prop_map(Self::ConfirmReadBack).boxed(),
             TokenCommand::generate(source).prop_map(Self::Token).boxed(),
             ViewRequest::generate(source).prop_map(RecordView).boxed(),
             records_commands(source).prop_map(records).boxed(),

@@ -11,6 +11,7 @@ mod encoding;
 mod generators;
 mod golden;
 mod history;
+mod holdings;
 mod holds;
 mod listing;
 mod lists;

@@ -159,6 +159,7 @@ fn evidence() -> Vec<(Actor, Command)> {
     let corrected =
         Descriptor { location: Some("Century Avenue 101".to_owned()), ..segment.clone() };
     let copy = CreateMediaCopy {
+        package: None,
         evidence: id(1),
         blake3: parts(1000).blake3,
         medium: "disc 2026-014".to_owned(),

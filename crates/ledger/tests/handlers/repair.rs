@@ -4,16 +4,20 @@ use custos_core::{
     Actor, DiskId, PlacementGroupId,
     RejectionCode::{self, *},
     ShardSlot,
-    repair::{Absence, MoveId, MoveReason, PlannedMove, WrittenSlots},
+    repair::{Absence, MoveId, MoveReason, PlannedMove},
 };
-use custos_ledger::{Command, DiskClaim, Envelope, GetRepairCounts, ListGroupItems, repair::*};
+use custos_ledger::{
+    Command, DiskClaim, Envelope, GetRepairCounts, ListGroupItems, holdings::copied_statement,
+    repair::*,
+};
 
 use crate::{
     cluster_world::{
-        self, claim, damage, disk_id, list_damage, map, node_id, register_disks, register_node,
-        remove_disk, with_placement_group,
+        self, claim, damage, disk_id, list_damage, map, node_id, node_key, register_disks,
+        register_node, remove_disk, with_placement_group,
     },
-    world::{World, abort, ask, complete, developer, id, parts, records_of, station},
+    holdings::{holding, open, seal_with},
+    world::{World, abort, ask, developer, id, parts, records_of, station},
 };
 
 const GROUP: PlacementGroupId = PlacementGroupId(0);
@@ -69,6 +73,15 @@ fn first_move(world: &World) -> MoveId {
     map(&world.kv).placement_groups[0].moves[0].id(GROUP)
 }
 
+fn copied(id: MoveId) -> RepairCommand {
+    copied_by(id.to.0[0], id, id)
+}
+
+fn copied_by(node: u8, signed: MoveId, id: MoveId) -> RepairCommand {
+    let signature = node_key(node).sign(copied_statement(signed));
+    RepairCommand::ReportCopied(ReportCopied { id, signature })
+}
+
 fn finish(id: MoveId) -> RepairCommand {
     RepairCommand::FinishMoves(FinishMoves { moves: vec![id] })
 }
@@ -98,20 +111,11 @@ fn report(disk: u8, slot: u8, condition: SlotCondition) -> RepairCommand {
     })
 }
 
-fn open(number: u8) -> Command {
-    let mut command = crate::world::open(number, complete());
-    if let Command::OpenUpload { placement_group, .. } = &mut command {
-        *placement_group = GROUP;
-    }
-    command
-}
-
 /// Seals evidence 1 without the shard of slot 5.
 fn seal(world: &mut World) -> Envelope {
     world.execute(&station(), open(1)).expect("opened");
-    let written = WrittenSlots { disks: [1, 2, 3, 4, 5, 0].map(disk_id).into(), missing: 1 };
-    let seal = world
-        .envelope(&station(), Command::Seal { evidence_id: id(1), parts: parts(100), written });
+    let holdings = (0..5).map(|slot| holding(&parts(100), slot + 1, slot, &[0, 1])).collect();
+    let seal = world.envelope(&station(), seal_with(parts(100), holdings));
     world.apply(&seal).expect("sealed");
     seal
 }
@@ -123,7 +127,7 @@ pub(crate) fn every_command() -> (World, Vec<Envelope>) {
     let absent =
         vec![Absence { disk: disk_id(3), since: world.now, failed: true, confirmed: false }];
     let commands = [
-        RepairCommand::ReportCopied(first),
+        copied(first),
         finish(first),
         cancel(first),
         report(7, 0, SlotCondition::Complete),
@@ -163,16 +167,15 @@ fn i8_a_move_is_done_only_after_its_receiver_has_reported_this_copy() {
     done(&mut world, cancel(earlier));
     done(&mut world, begin(&[(0, 7)]));
     let id = first_move(&world);
-    rejected(&mut world, RepairCommand::ReportCopied(earlier), InvalidState);
-    rejected(
-        &mut world,
-        RepairCommand::ReportCopied(MoveId { to: disk_id(8), ..id }),
-        InvalidState,
-    );
-    let by_other = world.execute(&developer(), Command::Repair(RepairCommand::ReportCopied(id)));
+    rejected(&mut world, copied(earlier), InvalidState);
+    rejected(&mut world, copied(MoveId { to: disk_id(8), ..id }), InvalidState);
+    let by_other = world.execute(&developer(), Command::Repair(copied(id)));
     assert_eq!(by_other.expect_err("rejected").code, PermissionDenied);
+    // A member that forwards the report can give it any actor.
+    rejected(&mut world, copied_by(8, id, id), PermissionDenied);
+    rejected(&mut world, copied_by(7, earlier, id), PermissionDenied);
     rejected(&mut world, finish(id), InvalidState);
-    done(&mut world, RepairCommand::ReportCopied(id));
+    done(&mut world, copied(id));
     [1, 7].into_iter().for_each(|node| rejected(&mut world, remove(node), ResourceInUse));
 
     done(&mut world, finish(id));
@@ -268,7 +271,7 @@ fn i9_damage_that_no_repair_would_end_is_not_kept() {
     assert_eq!(list_damage(&world.kv).len(), 1, "that of the assigned disk");
     done(&mut world, begin(&[(0, 9)]));
     let id = first_move(&world);
-    done(&mut world, RepairCommand::ReportCopied(id));
+    done(&mut world, copied(id));
     done(&mut world, finish(id));
     assert_eq!(list_damage(&world.kv), []);
 }

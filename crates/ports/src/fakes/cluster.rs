@@ -8,7 +8,7 @@ use custos_core::{
 };
 use parking_lot::Mutex;
 
-use super::MemoryShardStore;
+use super::{MemoryShardStore, node_key};
 use crate::{Cluster, LedgerError, OfflineStore, ShardStore};
 
 /// A cluster of [`MemoryShardStore`]s with one placement group on the first n disks.
@@ -40,6 +40,7 @@ impl MemoryCluster {
                     endpoint: String::new(),
                     labels: Labels { host: (*host).to_owned(), ..Labels::default() },
                     run: RunId([0; 16]),
+                    signing_key: Some(node_key(node_id).public()),
                     registered_at: Timestamp::from_millis(0),
                 });
             }
@@ -54,6 +55,10 @@ impl MemoryCluster {
                 opening: RunId([0; 16]),
                 state: DiskState::InService,
             });
+        }
+        for disk in &map.disks {
+            let peers = stores.values().map(Arc::downgrade).collect();
+            stores[&disk.disk_id].put_into_service(disk.disk_id, disk.node_id, peers);
         }
         map.placement_groups.push(PlacementGroupRecord {
             placement_group_id: PlacementGroupId(0),

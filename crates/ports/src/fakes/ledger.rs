@@ -47,6 +47,7 @@ impl MemoryLedger {
                 endpoint: node.endpoint.clone(),
                 labels: node.labels.clone(),
                 run: node.run,
+                signing_key: node.signing_key,
             });
             let claims: Vec<DiskClaim> = map
                 .disks_in_service()

@@ -13,4 +13,4 @@ pub use cluster::MemoryCluster;
 pub use ledger::MemoryLedger;
 pub use machine::{CountingEntropy, FixedClock, SetClock};
 pub use random::Random;
-pub use shard_store::{Fault, MemoryShardStore};
+pub use shard_store::{Fault, MemoryShardStore, node_key};

@@ -1,17 +1,20 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
+    sync::{OnceLock, Weak},
 };
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use custos_codec::EvidenceManifest;
 use custos_core::limits::{SHARD_HEADER_BYTES_MAX, SHARD_PAYLOAD_BYTES_MAX};
-use custos_core::{ChunkIndex, DiskKind, EvidenceId, PlacementGroupId};
+use custos_core::{ChunkIndex, DiskId, DiskKind, EvidenceId, NodeId, PlacementGroupId};
+use custos_ledger::holdings::{Holding, HoldingRequest, NodeKey};
 use parking_lot::Mutex;
 
 use crate::{
     DeletionAuthorization, DiskReport, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage,
-    ShardRead, ShardStore, ShardWrite,
+    ShardRead, ShardStore, ShardWrite, held_runs,
 };
 
 /// How a store fails.
@@ -44,6 +47,14 @@ pub struct MemoryShardStore {
     damaged: Mutex<BTreeSet<ShardKey>>,
     /// Payloads of stuck writes, which the queue of a real disk would keep in memory.
     hung: Mutex<Vec<ShardWrite>>,
+    /// Its disk, the key of its node, and the stores in which it looks for manifests.
+    in_service: OnceLock<(DiskId, NodeKey, Vec<Weak<Self>>)>,
+}
+
+/// Returns the key of a node of a [`MemoryCluster`](super::MemoryCluster).
+#[must_use]
+pub fn node_key(node: NodeId) -> NodeKey {
+    NodeKey::new(&[node.0[0]; 32])
 }
 
 impl MemoryShardStore {
@@ -55,7 +66,18 @@ impl MemoryShardStore {
             shards: Mutex::new(BTreeMap::new()),
             damaged: Mutex::new(BTreeSet::new()),
             hung: Mutex::new(Vec::new()),
+            in_service: OnceLock::new(),
         }
+    }
+
+    pub(super) fn put_into_service(&self, disk: DiskId, node: NodeId, peers: Vec<Weak<Self>>) {
+        self.in_service.get_or_init(|| (disk, node_key(node), peers));
+    }
+
+    fn manifest(&self, request: &HoldingRequest) -> Option<EvidenceManifest> {
+        let shards = self.shards.lock();
+        let mut own = shards.values().filter(|it| it.key.evidence_id == request.evidence_id);
+        own.find_map(|it| EvidenceManifest::decode(&it.payload, request.manifest).ok())
     }
 
     pub fn set_fault(&self, fault: Fault) {
@@ -236,6 +258,15 @@ impl ShardStore for MemoryShardStore {
 
     async fn verify(&self, key: &ShardKey) -> Result<(), ShardError> {
         self.read(key, None).await.map(drop)
+    }
+
+    async fn sign_holding(&self, request: &HoldingRequest) -> Result<Holding, ShardError> {
+        let (disk, key, peers) = self.in_service.get().expect("the store is in a cluster");
+        let stored = peers.iter().find_map(|it| it.upgrade()?.manifest(request));
+        let manifest = stored.unwrap_or_else(|| EvidenceManifest::of_root(request.manifest));
+        let runs = held_runs(self, request, &manifest).await?;
+        let signature = key.sign(request.statement(*disk, &runs));
+        Ok(Holding { disk: *disk, slot: request.slot, runs, signature })
     }
 
     async fn quarantine(&self, _limit: usize) -> Result<Vec<Quarantined>, ShardError> {

@@ -188,6 +188,7 @@ fn some_command(random: &mut Random) -> Command {
                     host: format!("host-{node}"),
                 },
                 run: RunId::from_bytes(u128::from(random.next()).to_be_bytes()),
+                signing_key: None,
             }
         }
     }

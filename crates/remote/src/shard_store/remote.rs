@@ -2,6 +2,7 @@ use std::{ops::Range, sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use custos_core::{ChunkIndex, DiskId, EvidenceId, NodeReport, PlacementGroupId};
+use custos_ledger::holdings::{Holding, HoldingRequest};
 use custos_ports::{
     DeletionAuthorization, DiskReport, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage,
     ShardPieces, ShardRead, ShardStore, ShardWrite,
@@ -11,7 +12,7 @@ use custos_wire::{
     ProtoField,
     internal_v1::{
         GetStatusRequest, ListAllRequest, ListQuarantinedItemsRequest, ListRequest, ProveRequest,
-        RemoveRequest, VerifyRequest, shard_service_client::ShardServiceClient,
+        RemoveRequest, SignHoldingRequest, VerifyRequest, shard_service_client::ShardServiceClient,
     },
 };
 use tokio::time::{Instant, timeout_at};
@@ -248,6 +249,20 @@ impl ShardStore for RemoteShardStore {
             let response = session.client.prove(request).await?.into_inner();
             session.check_responder(response.responder)?;
             Ok(ProtoField::from_proto(response.proof)?)
+        })
+        .await
+    }
+
+    async fn sign_holding(&self, asked: &HoldingRequest) -> Result<Holding, ShardError> {
+        // A bucket reads the header of each shard, so this has the time of a write.
+        self.call("sign", Call::Control, self.deadlines.write, |mut session| async move {
+            let target = Some(session.target.to_proto());
+            let request = session.request(SignHoldingRequest { target, request: asked.encode() });
+            let response = session.client.sign_holding(request).await?.into_inner();
+            session.check_responder(response.responder)?;
+            let holding = Holding::decode(&response.holding).ok();
+            let holding = holding.filter(|it| (it.disk, it.slot) == (self.disk, asked.slot));
+            holding.ok_or_else(|| RpcError::UnexpectedResponse("an invalid holding".to_owned()))
         })
         .await
     }

@@ -152,6 +152,8 @@ async fn pending_messages_of_an_ended_call_have_an_unknown_outcome() {
 async fn the_log_lane_is_reopened_after_a_timeout() {
     let world = World::new();
     for (lane, calls) in [(PeerLane::Log, 2), (PeerLane::Control, 3)] {
+        // Otherwise the short time can be over before the call has reached the server.
+        assert_eq!(world.ask(lane, "one", LONG).await.expect("a response"), "one");
         let late = world.ask(lane, "never", SHORT).await;
         assert!(is_unknown(&late), "{late:?}");
         assert_eq!(world.ask(lane, "one", LONG).await.expect("a response"), "one");

@@ -247,6 +247,13 @@ impl ShardService for StorageNode {
         Ok(Response::new(ListAllResponse { responder, items, more: page.more }))
     }
 
+    async fn sign_holding(
+        &self,
+        _: Request<custos_wire::internal_v1::SignHoldingRequest>,
+    ) -> Result<Response<custos_wire::internal_v1::SignHoldingResponse>, Status> {
+        Err(Status::unimplemented("this node has no key"))
+    }
+
     async fn prove(
         &self,
         request: Request<ProveRequest>,
@@ -408,7 +415,11 @@ pub(crate) async fn register_node(
     let labels = Labels { host: name.to_owned(), ..Labels::default() };
     let run = RunId([run; 16]);
     let (name, endpoint) = (name.to_owned(), endpoint.to_owned());
-    submit(ledger, Command::RegisterNode { node_id, name, endpoint, labels, run }).await
+    submit(
+        ledger,
+        Command::RegisterNode { node_id, name, endpoint, labels, run, signing_key: None },
+    )
+    .await
 }
 
 pub(crate) async fn register_disk(

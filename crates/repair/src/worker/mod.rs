@@ -56,6 +56,9 @@ pub trait OwnStore: ShardStore {
     /// # Errors
     /// `Offline`, `Io`.
     async fn remove_moved(&self, keys: &[ShardKey]) -> Result<(), ShardError>;
+
+    /// Signs a statement with the key of the node.
+    async fn sign(&self, statement: Vec<u8>) -> custos_ledger::holdings::NodeSignature;
 }
 
 /// What the workers of one node share.

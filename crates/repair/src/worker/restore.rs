@@ -9,6 +9,8 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, GetShardPolicy, GroupItem, GroupPage, ListDamage, ListGroupItems,
+    holdings::copied_statement,
+    repair::ReportCopied,
     repair::{RepairCommand, ReportSlot, SlotCondition},
 };
 use custos_ports::{LedgerError, LedgerExt, ShardError};
@@ -110,7 +112,9 @@ impl DiskWorker {
         self.report_slot(&group, slot, unreadable, SlotCondition::Unreadable).await?;
         let has_more = cursor.partial.is_some() || items.len() == STEP_ITEMS_MAX;
         if let (Task::Receive(id), false) = (task, has_more) {
-            self.deps().submit_repair(RepairCommand::ReportCopied(id)).await?;
+            let report =
+                ReportCopied { id, signature: self.store.sign(copied_statement(id)).await };
+            self.deps().submit_repair(RepairCommand::ReportCopied(report)).await?;
             info!(disk = self.store.name(), %placement_group, %slot, bytes = cursor.bytes, "slot copied");
         }
         Ok(cursor.progress(has_more))

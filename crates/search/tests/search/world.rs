@@ -32,6 +32,7 @@ pub(crate) struct World {
     pub(crate) random: Rng,
     pub(crate) now: Timestamp,
     dir: TempDir,
+    restarts: u32,
 }
 
 pub(crate) fn actor(name: &str, role: Role) -> Actor {
@@ -65,8 +66,9 @@ impl World {
             .map_or(fastrand::u64(..), |it| it.parse().expect("a number"));
         println!("seed: CUSTOS_TEST_SEED={seed}");
         let (state, dir) = (State::default(), TempDir::new().expect("a directory"));
-        let index = Arc::new(SearchIndex::new(dir.path().join("search"), state.clone()));
-        let mut world = Self { state, index, random: Rng::with_seed(seed), now: minute(0), dir };
+        let index = Arc::new(SearchIndex::new(dir.path().join("search-0"), state.clone()));
+        let mut world =
+            Self { state, index, random: Rng::with_seed(seed), now: minute(0), dir, restarts: 0 };
         let init = Command::InitCluster {
             origin: "custos.test/0".into(),
             policy: RecordsPolicy::standard(),
@@ -91,11 +93,17 @@ impl World {
     }
 
     pub(crate) fn dir(&self) -> PathBuf {
-        self.dir.path().join("search")
+        self.dir.path().join(format!("search-{}", self.restarts))
     }
 
-    /// Drops the index without a commit, as a crash does.
+    /// Drops the index without a commit, as a crash does. Its merges keep running in this process,
+    /// so the directory gets another name.
     pub(crate) fn restart(&mut self) {
+        let old = self.dir();
+        self.restarts += 1;
+        if old.exists() {
+            std::fs::rename(old, self.dir()).expect("renamed");
+        }
         self.index = Arc::new(SearchIndex::new(self.dir(), self.state.clone()));
     }
 

@@ -11,7 +11,7 @@ use custos_core::{
 use custos_ledger::{GetCheckpoint, GetShardPolicy, ShardPolicy};
 use custos_ports::{
     Clock, Cluster, DeletionAuthorization, Ledger, LedgerError, LedgerExt, RemovalReason,
-    ShardError, ShardKey, ShardStore,
+    ShardError, ShardKey, ShardStore, read_manifest,
 };
 use parking_lot::Mutex;
 use tokio::time::timeout;
@@ -197,7 +197,7 @@ impl Authorizer {
 
     /// Reads the manifest of the evidence of `shard`: from this store, else from the disks of the
     /// placement group.
-    async fn manifest(
+    pub(super) async fn manifest(
         &self,
         store: &dyn ShardStore,
         shard: &ShardKey,
@@ -255,13 +255,4 @@ impl Authorizer {
         }
         Ok(())
     }
-}
-
-async fn read_manifest(
-    store: &dyn ShardStore,
-    key: ShardKey,
-    root: ManifestRoot,
-) -> Option<EvidenceManifest> {
-    let len = EvidenceManifest::stored_len(root) as u64;
-    EvidenceManifest::decode(&store.read(&key, Some(0..len)).await.ok()?.payload, root).ok()
 }

@@ -46,7 +46,15 @@ impl MemoryDisk {
         let authorizer =
             Authorizer::new(ledger, Weak::<MemoryCluster>::new(), Arc::new(FixedClock(now)));
         let budget = ByteBudget::new(64 << 20);
-        Arc::new(NodeStore::new(self.clone(), DiskGeneration(1), limits, budget, authorizer))
+        let signer = Arc::new(super::Signer::new(&[1; 32]));
+        Arc::new(NodeStore::new(
+            self.clone(),
+            DiskGeneration(1),
+            limits,
+            budget,
+            authorizer,
+            signer,
+        ))
     }
 
     /// Makes calls of `status` and `close` hang.

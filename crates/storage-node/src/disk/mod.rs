@@ -8,6 +8,7 @@ mod health;
 mod memory_disk;
 mod node_store;
 mod opener;
+mod signer;
 #[cfg(test)]
 mod tests;
 
@@ -21,3 +22,4 @@ pub(crate) use node_store::NodeStore;
 pub(crate) use opener::{
     Expected, OpenDisk, OpenFailure, Opener, Problem, bucket_location, mount_point,
 };
+pub(crate) use signer::Signer;

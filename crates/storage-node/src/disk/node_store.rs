@@ -5,10 +5,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use custos_core::limits::SHARD_PAYLOAD_BYTES_MAX;
-use custos_core::{ChunkIndex, DiskGeneration, DiskId, DiskKind, EvidenceId, PlacementGroupId};
+use custos_core::{
+    ChunkIndex, DiskGeneration, DiskId, DiskKind, EvidenceId, PlacementGroupId, Salt,
+};
+use custos_ledger::holdings::{Holding, HoldingRequest, NodeSignature};
 use custos_ports::{
     DeletionAuthorization, DiskReport, Quarantined, RemovalReason, ShardEntry, ShardError,
-    ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite,
+    ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite, held_runs,
 };
 use custos_repair::OwnStore;
 use parking_lot::{Mutex, RwLock};
@@ -18,7 +21,7 @@ use tokio::time::{Instant, timeout};
 
 use super::byte_budget::{ByteBudget, Reservation};
 use super::health::{Ended, Health, Ticket};
-use super::{Authorizer, Backend, HealthLimits};
+use super::{Authorizer, Backend, HealthLimits, Signer};
 use crate::limits::DISK_READS_IN_FLIGHT_MAX;
 
 /// Initial estimate of the size of a shard.
@@ -41,7 +44,7 @@ pub(crate) struct NodeStore {
     opened: Instant,
     budget: ByteBudget,
     authorizer: Authorizer,
-
+    signer: Arc<Signer>,
     /// Held while the disk is queried, so that a hanging disk is queried only once.
     querying: Arc<tokio::sync::Mutex<()>>,
     last_status: Arc<Mutex<DiskReport>>,
@@ -64,6 +67,7 @@ impl NodeStore {
         limits: HealthLimits,
         budget: ByteBudget,
         authorizer: Authorizer,
+        signer: Arc<Signer>,
     ) -> Self {
         Self {
             name: backend.name().to_owned(),
@@ -78,7 +82,7 @@ impl NodeStore {
             opened: Instant::now(),
             budget,
             authorizer,
-
+            signer,
             querying: Arc::default(),
             last_status: Arc::default(),
             status_time_max: limits.status_time_max,
@@ -306,6 +310,10 @@ impl OwnStore for NodeStore {
         let authorization = DeletionAuthorization { reason: RemovalReason::Moved, ledger_index };
         self.record_outcome(self.in_service()?.remove(keys, authorization).await)
     }
+
+    async fn sign(&self, statement: Vec<u8>) -> NodeSignature {
+        self.signer.sign(statement).await
+    }
 }
 
 #[async_trait]
@@ -362,6 +370,18 @@ impl ShardStore for NodeStore {
     async fn verify(&self, key: &ShardKey) -> Result<(), ShardError> {
         let backend = self.in_service()?;
         self.record_outcome(backend.verify(key).await)
+    }
+
+    async fn sign_holding(&self, request: &HoldingRequest) -> Result<Holding, ShardError> {
+        let HoldingRequest { placement_group, evidence_id, slot, manifest: root } = *request;
+        let (chunk, salt) = (ChunkIndex::MANIFEST, Salt([0; 16]));
+        let key = ShardKey { placement_group, evidence_id, chunk, slot, salt };
+        let manifest = self.authorizer.manifest(self, &key, root).await;
+        let runs = held_runs(self, request, &*manifest.map_err(|it| it.of_store(self))?).await?;
+        // Another node may have taken over the disk meanwhile.
+        self.in_service()?;
+        let signature = self.signer.sign(request.statement(self.disk_id, &runs)).await;
+        Ok(Holding { disk: self.disk_id, slot, runs, signature })
     }
 
     async fn quarantine(&self, limit: usize) -> Result<Vec<Quarantined>, ShardError> {

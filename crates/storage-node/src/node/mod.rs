@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 pub(crate) use serving_disk::ServingDisk;
 pub(crate) use start::start;
 
-use crate::disk::{Authorizer, ByteBudget, Opener};
+use crate::disk::{Authorizer, ByteBudget, Opener, Signer};
 use crate::limits::DISK_STOP_TIMEOUT;
 use crate::node_folder::{Locations, NodeFolder};
 use crate::registrar::Registrar;
@@ -37,6 +37,7 @@ pub(crate) struct Node {
     /// The registration of this process.
     own: OwnNode,
     registrar: Registrar,
+    signer: Arc<Signer>,
     opener: Opener,
     authorizer: Authorizer,
     reporter: DamageReporter,

@@ -10,7 +10,7 @@ use tokio::sync::{Semaphore, watch};
 use super::{Node, OutDisk, Retry, ServingDisk, Slot};
 use crate::disk::{
     Authorizer, Backend, ByteBudget, Expected, NodeStore, OpenDisk, OpenFailure, Opener, Problem,
-    mount_point,
+    Signer, mount_point,
 };
 use crate::duplicate_node;
 use crate::error::address_of;
@@ -49,7 +49,8 @@ pub(crate) async fn start(
     let actor = Actor { name: options.name.clone(), ..Actor::system() };
     let registrar = Registrar::new(deps.ledger.clone(), deps.entropy.clone(), actor.clone());
     let run = RunId(deps.entropy.array());
-    let registered = match register(&registrar, &options, &deps, &mut folder, run).await {
+    let signer = Arc::new(Signer::new(&deps.entropy.array()));
+    let registered = match register(&registrar, &options, &deps, &mut folder, run, &signer).await {
         Ok(registered) => registered,
         Err(error) => {
             close_all(&opened).await;
@@ -62,6 +63,7 @@ pub(crate) async fn start(
         own: OwnNode { node_id: folder.node_id(), run, registered },
         run,
         registrar,
+        signer,
         opener,
         authorizer: Authorizer::new(
             deps.ledger.clone(),
@@ -174,6 +176,7 @@ async fn register(
     deps: &StorageDeps,
     folder: &mut NodeFolder,
     run: RunId,
+    signer: &Signer,
 ) -> Result<Epoch, StartError> {
     let StorageOptions { name, endpoint, .. } = options;
     let rejected = |error| node_rejected(name, error);
@@ -202,7 +205,7 @@ async fn register(
         tracing::warn!(node = name, id = %node_id, "new directory; continuing as the known node");
         folder.adopt(node_id)?;
     }
-    registrar.node(options, node_id, run).await.map_err(rejected)
+    registrar.node(options, node_id, run, signer.public_key()).await.map_err(rejected)
 }
 
 /// If several locations contain the same disk, keeps the one with the highest generation.
@@ -297,6 +300,7 @@ impl Node {
             self.options.health,
             self.budget.clone(),
             self.authorizer.clone(),
+            self.signer.clone(),
         ));
         let scrubber = Scrubber {
             disk_id: store.disk_id(),

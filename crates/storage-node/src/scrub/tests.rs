@@ -103,7 +103,12 @@ async fn ledger_with_damage(keys: &[ShardKey]) -> Arc<MemoryLedger> {
     let (node_id, run) = (NodeId([1; 16]), RunId([1; 16]));
     let labels = Labels { host: "a".to_owned(), ..Labels::default() };
     let (name, endpoint) = ("a".to_owned(), String::new());
-    submit(&ledger, 1, Command::RegisterNode { node_id, name, endpoint, labels, run }).await;
+    submit(
+        &ledger,
+        1,
+        Command::RegisterNode { node_id, name, endpoint, labels, run, signing_key: None },
+    )
+    .await;
     // The records of other disks must not change.
     let ids = [DiskId([6; 16]), DISK, DiskId([8; 16])];
     let claims = ids.map(|disk_id| DiskClaim {

@@ -14,6 +14,7 @@ use custos_core::{
     ChunkIndex, DeletionAuthorization, DiskId, Epoch, EvidenceId, LogIndex, PlacementGroupId,
     ShardKey,
 };
+use custos_ledger::holdings::HoldingRequest;
 use custos_ports::{ShardError, ShardStore, possession_proof};
 use custos_remote::access::{self, Authorized, RejectionLog};
 use custos_remote::convert::ShardResponder;
@@ -208,6 +209,18 @@ impl ShardService for ShardHandler {
         let (shard, _memory) = disk.store.read_reserved(key, None).await.map_err(failed)?;
         let proof = possession_proof(&shard, challenge).to_vec();
         Ok(Response::new(v1::ProveResponse { responder: self.responder(&disk), proof }))
+    }
+
+    async fn sign_holding(
+        &self,
+        request: Request<v1::SignHoldingRequest>,
+    ) -> Reply<v1::SignHoldingResponse> {
+        let v1::SignHoldingRequest { target, request } = request.into_inner();
+        let request =
+            HoldingRequest::decode(&request).map_err(|it| WireError::invalid("request", it))?;
+        let disk = self.resolve_target(target.as_ref(), Some(request.placement_group)).await?;
+        let holding = disk.store.sign_holding(&request).await.map_err(failed)?.encode();
+        Ok(Response::new(v1::SignHoldingResponse { responder: self.responder(&disk), holding }))
     }
 
     async fn remove(&self, request: Request<v1::RemoveRequest>) -> Reply<v1::RemoveResponse> {

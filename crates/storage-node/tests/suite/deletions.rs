@@ -11,11 +11,12 @@ use custos_core::records::{
     OrgUnit, Person, Record, RecordsCommand, UpdateOrgUnit, UpdatePerson,
 };
 use custos_core::{
-    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, ErasureProfile, EvidenceId, EvidenceKind,
-    LogIndex, PlacementGroupId, Role, Salt, SealedParts, Sha256Hash, ShardSlot, ShardWrite,
-    Timestamp, UploadKey,
+    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskGeneration, DiskId, ErasureProfile,
+    EvidenceId, EvidenceKind, Labels, LogIndex, NodeId, PlacementGroupId, Role, RunId, Salt,
+    SealedParts, Sha256Hash, ShardSlot, ShardWrite, Timestamp, UploadKey,
 };
-use custos_ledger::{Command, Outcome, Query, QueryResponse};
+use custos_ledger::holdings::{Holding, HoldingRequest, NodeKey, Written};
+use custos_ledger::{Command, DiskClaim, Outcome, Query, QueryResponse};
 use custos_ports::fakes::MemoryLedger;
 use custos_ports::{
     DeletionAuthorization, Ledger, RemovalReason, ShardError, ShardKey, ShardStore,
@@ -90,9 +91,40 @@ async fn seal_with(
         media: None,
         missing_shards: 0,
     };
-    submit(ledger, &developer(), Command::Seal { evidence_id, parts, written: Default::default() })
-        .await;
+    let written = signed_elsewhere(ledger, evidence_id, &parts).await;
+    submit(ledger, &developer(), Command::Seal { evidence_id, parts, written }).await;
     newest_entry(ledger).await
+}
+
+/// Lets another node sign for all shards, so that a test decides which ones this node has.
+async fn signed_elsewhere(
+    ledger: &MemoryLedger,
+    evidence_id: EvidenceId,
+    parts: &SealedParts,
+) -> Written {
+    let (node_id, run, key) = (NodeId([0xe0; 16]), RunId([0; 16]), NodeKey::new(&[0xe0; 32]));
+    let register = Command::RegisterNode {
+        node_id,
+        name: "elsewhere".to_owned(),
+        endpoint: String::new(),
+        labels: Labels { host: "elsewhere".to_owned(), ..Labels::default() },
+        run,
+        signing_key: Some(key.public()),
+    };
+    submit(ledger, &Actor::system(), register).await;
+    let mut written = Written::default();
+    for slot in (0..3).map(ShardSlot) {
+        let (disk, name, generation) =
+            (DiskId([0xe0 + slot.0; 16]), slot.to_string(), DiskGeneration(1));
+        let disks = vec![DiskClaim { disk_id: disk, name, weight: 1, generation, opening: run }];
+        submit(ledger, &Actor::system(), Command::RegisterDisks { node_id, disks }).await;
+        let (placement_group, manifest) = (PlacementGroupId(0), parts.manifest(ChunkSize::DEFAULT));
+        let request = HoldingRequest { placement_group, evidence_id, slot, manifest };
+        let runs = vec![0, manifest.chunks + 1];
+        let signature = key.sign(request.statement(disk, &runs));
+        written.holdings.push(Holding { disk, slot, runs, signature });
+    }
+    written
 }
 
 async fn execute(

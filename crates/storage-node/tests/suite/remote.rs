@@ -48,6 +48,7 @@ impl Remote {
             endpoint: server.endpoint(),
             labels: Labels { host: "a".to_owned(), ..Labels::default() },
             run: node.run(),
+            signing_key: None,
         })
         .await;
         let channels = Channels::new(authority.node("gateway", &[NodeRole::Gateway]));

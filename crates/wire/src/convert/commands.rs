@@ -186,7 +186,7 @@ proto_message!(CreateRelation => v1::CreateRelationRequest {
 command!(CreateRelation(CreateRelationRequest) -> CreateRelationResponse { relation: Relation });
 
 proto_message!(CreateMediaCopy => v1::CreateMediaCopyRequest {
-    evidence, blake3, medium, location, reason,
+    evidence, blake3, medium, location, package, reason,
 } header { request_id });
 command!(CreateMediaCopy(CreateMediaCopyRequest) -> CreateMediaCopyResponse { media_copy: MediaCopy });
 

@@ -62,7 +62,7 @@ proto_message!(Note => v1::Note {
 } header { revision });
 proto_message!(Relation => v1::Relation { id, evidence, kind, related_evidence } header { revision });
 proto_message!(MediaCopy => v1::MediaCopy {
-    id, evidence, blake3, medium, location,
+    id, evidence, blake3, medium, location, package,
 } required { created } header { revision });
 proto_message!(EvidenceFilter => v1::EvidenceFilter {
     evidence, recording, case, stage, org_unit, recorder, officer, location, kind, from, until,
@@ -71,7 +71,9 @@ proto_message!(Hold => v1::Hold {
     id, reason, text, reference, org_unit, release_requested, released,
 } required { target, placed, review_at } header { revision });
 proto_message!(ExternalParty => v1::ExternalParty { name, contact, relationship });
-proto_message!(Clip => v1::Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges });
+proto_message!(Clip => v1::Clip {
+    start_ms, end_ms, covered_start_ms, covered_end_ms, ranges, layout_sha256,
+});
 proto_message!(Grant => v1::Grant {
     id, holder, external_party, scope, evidence, case, range, purpose, org_unit, state, decided,
     revoked, valid_until, max_uses, uses, clip, requested_until,

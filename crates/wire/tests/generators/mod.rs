@@ -180,7 +180,7 @@ generate_structs! {
         released,
     }
     ByteRange { start, end }
-    Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges }
+    Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges, layout_sha256 }
     ExternalParty { name, contact, relationship }
     Grant {
         id, holder, external_party, scope, evidence, case, range, purpose, org_unit, applied,
@@ -193,7 +193,7 @@ generate_structs! {
     }
     Note { id, evidence, author, text, supersedes, position_ms }
     Relation { id, evidence, kind, related_evidence }
-    MediaCopy { id, evidence, blake3, medium, location, created }
+    MediaCopy { id, evidence, blake3, medium, location, package, created }
     UpdateOrgUnit { org_unit }
     UpdatePerson { person }
     UpdateRecorder { recorder }
@@ -218,7 +218,7 @@ generate_structs! {
     CreateRelation { evidence, kind, related_evidence }
     ClassifyEvidence { evidence, classification, reason }
     ExtendRetention { evidence, until, reason }
-    CreateMediaCopy { evidence, blake3, medium, location, reason }
+    CreateMediaCopy { evidence, blake3, medium, location, package, reason }
     CreateHold { reason, text, reference, target, review_at }
     ReleaseHold { hold, reason }
     CreateGrant { external_party, scope, evidence, case, range, clip, purpose, requested_until }

@@ -29,7 +29,7 @@ const CHINESE: &str = "\
     disposition-proposed=提议销毁 disposition-approved=批准销毁 disposition-cancelled=取消销毁 \
     disposition-executed=执行销毁 link-created=创建链接 link-revoked=撤销链接 \
     legal-review-recorded=法制审核 sample-ordered=发起抽查 sample-drawn=抽取样本 reviewed=评查 \
-    finding-opened=提出问题 finding-answered=答复问题 finding-escalated=问题上报 finding-closed=问题办结 \
+    read-back=回读校验 finding-opened=提出问题 finding-answered=答复问题 finding-escalated=问题上报 finding-closed=问题办结 \
     kind=类别 captured-at=记录开始时间 captured-until=记录结束时间 recorder=记录仪 officers=执法人员 case=案件 \
     stage=环节 location=地点 note=说明 file-name=文件名 media-type=媒体类型 recording=录制编号 sequence=分段序号 \
     notice-at-ms=告知时刻 device-ahead-ms=设备时钟偏差 station-at=采集站时间 classification=密级 source=来源 \
@@ -117,6 +117,7 @@ fn cautions(item: &Item) -> Vec<(&'static str, String)> {
         Caution::RecorderSignature(_) => "记录仪未对该文件作出有效签名。",
         Caution::Changed(_) => "所列信息为上传时的信息，其后有更正、改案或定密，见监管记录。",
         Caution::Recovered => "该证据在系统恢复后重新封存，此前的记录已丢失。",
+        Caution::Clip(_) => "本证据包仅含该记录的片段；所列字节数与哈希值属于完整记录。",
     };
     item.cautions().into_iter().map(|it| (in_chinese(it), it.to_string())).collect()
 }

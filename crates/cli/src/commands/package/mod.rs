@@ -2,6 +2,7 @@
 
 mod archive;
 mod cover;
+pub(super) mod register;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,13 +11,13 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_client::{ClientError, StreamOptions};
+use custos_client::{Client, ClientError, StreamOptions};
 use custos_core::{
     EvidenceId, LogIndex,
     records::{GrantScope, Record},
 };
 use custos_verify::{
-    bag,
+    bag, clip,
     entry::{Entry, action},
     merkle::Hash,
     note::{Checkpoint, Note},
@@ -44,9 +45,14 @@ pub(super) async fn export(session: &Session<'_>, args: &ExportArgs) -> Result<(
     let archive =
         is_archive.then(|| OutputFile::begin(&args.output, Existing::Keep)).transpose()?;
     let mut draft = Draft::begin(&args.output)?;
-    let mut copies = Vec::new();
+    let (mut copies, clip) = (Vec::new(), granted_clip(session, args).await);
     for id in select(session, args).await? {
-        let copied = copy(session, args, id, &mut draft).await;
+        let copied = match &clip {
+            Some((grant, evidence)) if *evidence == id => {
+                copy_clip(session, args, grant, id, &mut draft).await
+            }
+            _ => copy(session, args, id, &mut draft).await,
+        };
         copies.push((id, copied.map_err(|error| error.about_evidence(id))?));
     }
     let signed = session.client.signed_checkpoint().await?;
@@ -92,6 +98,44 @@ async fn select(session: &Session<'_>, args: &ExportArgs) -> Result<BTreeSet<Evi
         return Err(CliError::Argument { argument: "ID", reason });
     }
     Ok(ids)
+}
+
+/// Returns the grant and its evidence if it is for a clip. If the grant cannot be read, the copy
+/// reports why, and the custody log records the attempt.
+async fn granted_clip(session: &Session<'_>, args: &ExportArgs) -> Option<(String, EvidenceId)> {
+    let found = session.client.get::<v1::GetGrantRequest>(args.grant.as_ref()?).await.ok()?;
+    let Record::Grant(grant) = found.record else { return None };
+    grant.clip.and(Some((grant.id, *grant.evidence.first()?)))
+}
+
+/// Downloads a clip, and returns the entry that records the copy. The check of the package verifies it.
+async fn copy_clip(
+    session: &Session<'_>,
+    args: &ExportArgs,
+    grant: &str,
+    id: EvidenceId,
+    draft: &mut Draft,
+) -> Result<LogIndex> {
+    let request = Client::clip_request(grant.to_owned(), args.purpose.clone());
+    let first = session.client.call(request.clone()).await?;
+    draft.write(&format!("data/{id}/{}", clip::LAYOUT), first.layout.as_bytes())?;
+    draft.write(&format!("data/{id}/{}", clip::PROOF), &first.proof)?;
+    let extension = Some(first.extension.as_str()).filter(|it| package::is_extension(it));
+    let mut file = draft.create(&format!("data/{id}/clip.{}", extension.unwrap_or("bin")))?;
+    let transfer = session.console.progress().begin(&id.to_string(), first.size);
+    let mut data = first.data;
+    while !data.is_empty() {
+        file.write(&data)?;
+        transfer.advance_to(file.size);
+        if file.size >= first.size {
+            break;
+        }
+        let request = v1::CopyClipRequest { offset: file.size, ..request.clone() };
+        data = session.client.call(request).await?.data;
+    }
+    draft.finish(file)?;
+    transfer.finish();
+    Ok(LogIndex(first.log_index))
 }
 
 /// Downloads evidence, and returns the entry that records the copy.

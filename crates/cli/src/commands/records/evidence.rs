@@ -67,7 +67,16 @@ pub(super) async fn media_copy(session: &Session<'_>, command: MediaCopyCommand)
             let read = tokio::task::spawn_blocking(move || blake3_of_file(&file)).await;
             let blake3 =
                 read.map_err(|error| CliError::Internal { reason: error.to_string() })??;
-            session.execute(CreateMediaCopy { evidence, blake3, medium, location, reason }).await
+            session
+                .execute(CreateMediaCopy {
+                    evidence,
+                    blake3,
+                    medium,
+                    location,
+                    package: None,
+                    reason,
+                })
+                .await
         }
         MediaCopyCommand::Ls { evidence, records } => {
             // The server does not filter by evidence, so matches can be rare.

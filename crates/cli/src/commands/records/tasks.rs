@@ -41,7 +41,7 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
         (None, Some(_)) => u64::MAX,
         (None, None) => TASK_ITEMS,
     };
-    let Session { client, console } = session;
+    let Session { client, console, .. } = session;
     // One more than is shown, to know whether there are more.
     let page_size = page_size(limit.checked_add(1));
     let mut printer = Printer {

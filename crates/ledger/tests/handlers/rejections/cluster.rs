@@ -25,14 +25,16 @@ const SIX: [u8; 6] = [1, 2, 3, 4, 5, 6];
 
 /// Registers node 1 with some changed fields.
 fn node(change: impl FnOnce(&mut NodeRecord)) -> Command {
-    let Command::RegisterNode { node_id, name, endpoint, labels, run } = register_node(1) else {
+    let Command::RegisterNode { node_id, name, endpoint, labels, run, signing_key } =
+        register_node(1)
+    else {
         unreachable!("register_node returns RegisterNode");
     };
     let registered_at = Timestamp::from_millis(0);
-    let mut node = NodeRecord { node_id, name, endpoint, labels, run, registered_at };
+    let mut node = NodeRecord { node_id, name, endpoint, labels, run, signing_key, registered_at };
     change(&mut node);
-    let NodeRecord { node_id, name, endpoint, labels, run, .. } = node;
-    Command::RegisterNode { node_id, name, endpoint, labels, run }
+    let NodeRecord { node_id, name, endpoint, labels, run, signing_key, .. } = node;
+    Command::RegisterNode { node_id, name, endpoint, labels, run, signing_key }
 }
 
 /// ID of one of more than 256 nodes, disks or ledger members.

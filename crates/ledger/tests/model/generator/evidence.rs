@@ -215,6 +215,7 @@ impl Generator {
         let (evidence, org_unit) = self.item(model)?;
         let actor = self.able(model, Permission::Copy, org_unit.as_deref());
         let command = CreateMediaCopy {
+            package: None,
             evidence,
             blake3: blake3_of(evidence),
             medium: "disc 2026-014".to_owned(),

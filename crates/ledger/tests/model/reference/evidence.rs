@@ -234,6 +234,7 @@ impl Model {
         it: &CreateMediaCopy,
     ) -> MediaCopy {
         let copy = MediaCopy {
+            package: it.package,
             id: format!("X{}", self.copies.len() + 1),
             evidence: it.evidence,
             blake3: it.blake3,

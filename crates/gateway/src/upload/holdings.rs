@@ -1,0 +1,132 @@
+//! Collects the signatures of storage nodes that the ledger needs for a seal (ADR 27).
+
+use std::collections::BTreeMap;
+
+use custos_codec::{EvidenceManifest, ManifestEntry};
+use custos_core::{
+    ChunkIndex, ErrorKind, ManifestRoot, SealedParts, ShardSlot, UploadSession,
+    limits::COMMAND_BYTES_MAX, placement::may_acknowledge,
+};
+use custos_ledger::holdings::{Coverage, HOLDINGS_MAX, Holding, HoldingRequest};
+use futures::{StreamExt, stream::FuturesUnordered};
+use tokio::time::{Instant, timeout_at};
+use tracing::warn;
+
+use super::Upload;
+use crate::{
+    GatewayError, assigned_disks::AssignedDisks, error::join_failures, playback::ChunkSource,
+    stores::Operation,
+};
+
+/// The rest of the command is for the parts of the seal.
+const HOLDINGS_BYTES_MAX: usize = COMMAND_BYTES_MAX - (8 << 10);
+
+impl Upload {
+    /// Returns holdings that suffice for the seal. If too many disks have failed since they
+    /// acknowledged their shards, these are rebuilt on other disks first.
+    pub(super) async fn collect_holdings(
+        &mut self,
+        parts: &SealedParts,
+    ) -> Result<Vec<Holding>, GatewayError> {
+        let UploadSession { placement_group, evidence_id, profile, chunk_size, .. } = self.session;
+        let assigned = self.gateway.assigned_disks(placement_group, profile).await?;
+        let (holdings, shortage) = self.ask(&assigned, parts.manifest(chunk_size)).await;
+        let Some(shortage) = shortage else { return Ok(holdings) };
+        warn!(evidence = %evidence_id, shortage, "replacing shards before the seal");
+        if let Err(error) = self.replace_unsigned(&assigned, parts, &holdings).await {
+            return Err(GatewayError::new(ErrorKind::Unavailable, format!("{shortage}; {error}")));
+        }
+        match self.ask(&assigned, parts.manifest(chunk_size)).await {
+            (holdings, None) => Ok(holdings),
+            (_, Some(shortage)) => Err(GatewayError::new(ErrorKind::Unavailable, shortage)),
+        }
+    }
+
+    /// Asks each disk that has acknowledged a shard. As for a write, it waits for a suspect or late
+    /// one only if the evidence needs it. Also returns why the holdings do not suffice, if so.
+    async fn ask(
+        &self,
+        assigned: &AssignedDisks,
+        manifest: ManifestRoot,
+    ) -> (Vec<Holding>, Option<String>) {
+        let UploadSession { placement_group, evidence_id, .. } = self.session;
+        let mut holders = Vec::from_iter(self.holders.iter().copied());
+        holders.sort_by_key(|(slot, disk)| assigned.disk(*slot) != *disk);
+        let late = Instant::now() + self.gateway.inner.options.write_in_time;
+        let (mut requests, mut healthy) = (FuturesUnordered::new(), 0);
+        for (slot, disk) in holders.into_iter().take(HOLDINGS_MAX) {
+            let store = self.gateway.store(disk);
+            let is_healthy = store.is_healthy(Operation::Write);
+            healthy += usize::from(is_healthy);
+            let request = HoldingRequest { placement_group, evidence_id, slot, manifest };
+            requests.push(async move { (is_healthy, store.sign_holding(&request).await) });
+        }
+
+        let (mut holdings, mut failures) = (Vec::new(), Vec::new());
+        loop {
+            let mut shortage = None;
+            if healthy == 0 || Instant::now() >= late {
+                fit(&mut holdings);
+                let found =
+                    Coverage::of(assigned.map(), assigned.placement_group(), manifest, &holdings);
+                let Err(why) = found else { return (holdings, None) };
+                shortage = Some(format!("{why} ({})", join_failures(&failures)));
+            }
+            let next = match (healthy, &shortage) {
+                (1.., Some(_)) => requests.next().await,
+                _ => timeout_at(late, requests.next()).await.ok().flatten(),
+            };
+            match next {
+                Some((is_healthy, result)) => {
+                    healthy -= usize::from(is_healthy);
+                    result.map_or_else(|it| failures.push(it), |it| holdings.push(it));
+                }
+                None if shortage.is_some() => return (holdings, shortage),
+                None => {}
+            }
+        }
+    }
+
+    /// Completes each chunk that has too few signed shards.
+    async fn replace_unsigned(
+        &mut self,
+        assigned: &AssignedDisks,
+        parts: &SealedParts,
+        holdings: &[Holding],
+    ) -> Result<(), GatewayError> {
+        let (root, profile) = (parts.manifest(self.session.chunk_size), self.session.profile);
+        let chunks = self.manifest.iter().zip(0..).map(|((entry, _), index)| {
+            (ChunkIndex(index), *entry, self.session.chunk_size.chunk_len(index, parts.size))
+        });
+        let manifest = EvidenceManifest::of_root(root).entry(ChunkIndex::MANIFEST);
+        let manifest =
+            manifest.map(|it| (ChunkIndex::MANIFEST, it, EvidenceManifest::stored_len(root)));
+        let all: Vec<(ChunkIndex, ManifestEntry, usize)> = chunks.chain(manifest).collect();
+        for ((chunk, entry, plain_len), position) in all.into_iter().zip(0..) {
+            let signed = holdings.iter().filter(|it| it.has(position));
+            let durable: BTreeMap<ShardSlot, _> = signed.map(|it| (it.slot, it.disk)).collect();
+            let domains: Vec<_> = durable.values().map(|disk| assigned.domain(*disk)).collect();
+            if !may_acknowledge(profile, &domains) {
+                let source = ChunkSource {
+                    plain_len,
+                    ..ChunkSource::of_upload(&self.session, chunk, entry)
+                };
+                let completed = self.complete_chunk(source, durable).await?;
+                self.holders.extend(completed);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Drops the longest holdings until the rest fits into a command. They are those of fallback disks
+/// with scattered chunks, or of a node that wants to prevent the seal.
+fn fit(holdings: &mut Vec<Holding>) {
+    holdings.sort_by_cached_key(|it| it.encode().len());
+    let mut bytes = 0;
+    holdings.retain(|it| {
+        // With the tag and the length of its field.
+        bytes += it.encode().len() + 4;
+        bytes <= HOLDINGS_BYTES_MAX
+    });
+}
