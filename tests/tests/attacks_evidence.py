@@ -329,7 +329,7 @@ def gateway_seals_what_it_has_not_stored():
     expect_logged(evidence, "seal")
     check(seal(), "OK")
     confirm = dict(evidence_id=evidence.bytes, gateway="a third", log_size=query(evidence=evidence.bytes).evidence.record.seal_index + 1, chunks=1)
-    check(code(*submit, submission(owner, confirm_read_back=confirm)), "FAILED_PRECONDITION", "received the upload itself")
+    check(code(*submit, submission(owner, confirm_read_back=confirm)), "FAILED_PRECONDITION", "has taken part in the upload")
 
 
 def stolen_station():

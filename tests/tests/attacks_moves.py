@@ -1,5 +1,7 @@
 """Attacks on slot moves. Repair is paused, so the receiving node has copied nothing."""
 
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
 from attacks_evidence import *
 
 evidence = sealed_evidence()[0]
@@ -16,6 +18,23 @@ def node_of(disk_id):
     found = current()
     node_id = next(disk.node_id for disk in found.disks if disk.disk_id == disk_id)
     return next(node.name for node in found.nodes if node.node_id == node_id)
+
+
+def copied(move, key):
+    statement = b"copied\n" + move["to"] + struct.pack(">QQQ", move["placement_group"], move["slot"], move["epoch"])
+    root = hashlib.sha256(b"\0" + statement).digest()
+    return dict(id=move, signature=dict(root=root, signature=key.sign(b"custos storage node v1\n" + root), size=1))
+
+
+def own_key(name):
+    """Root on a storage node registers a key for it."""
+    node, key = next(it for it in current().nodes if it.name == name), Ed25519PrivateKey.generate()
+    fields = {it: getattr(node, it) for it in ("node_id", "name", "endpoint", "labels", "run")}
+    request = submission((name, "system"), register_node=dict(fields, signing_key=key.public_key().public_bytes_raw()))
+    for who in "gateway", "ledger":
+        check(code(to("ledger", who), LEDGER + "Submit", request), "PERMISSION_DENIED")
+    check(code(to("ledger", name), LEDGER + "Submit", request), "OK")
+    return key
 
 
 def planned(slot, disk):
@@ -48,9 +67,11 @@ def false_copy():
     move, receiver = begin()
     check(repair("gateway", finish_moves=dict(moves=[move])), "FAILED_PRECONDITION", "is not copied")
     check(repair("gateway", begin_moves=planned(1, move["to"])), "FAILED_PRECONDITION", "has a slot")
+    check(repair(receiver, report_copied=copied(move, Ed25519PrivateKey.generate())), "PERMISSION_DENIED", "signature")
+    report = copied(move, own_key(receiver))
     for who in ("gateway", "ledger", node_of(slots[0])):
-        check(repair(who, receiver, report_copied=move), "PERMISSION_DENIED")
-    check(repair(receiver, report_copied=move), "OK")
+        check(repair(who, receiver, report_copied=report), "PERMISSION_DENIED")
+    check(repair(receiver, report_copied=report), "OK")
     for name in command.Envelope().repair.DESCRIPTOR.fields_by_name:
         envelope = command.Envelope()
         check(repair(receiver, **{name: sample(getattr(envelope.repair, name))}), "PERMISSION_DENIED")
@@ -68,6 +89,6 @@ def early_deletion():
     while group().slots[0] == old:  # The honest gateways can cancel the move first.
         move, receiver = begin()
         expect_old_copy_kept(old, receiver)
-        check(repair(receiver, report_copied=move), "OK")
+        check(repair(receiver, report_copied=copied(move, own_key(receiver))), "OK")
         check(repair("gateway", finish_moves=dict(moves=[move])), "OK")
     expect_old_copy_kept(old, receiver)

@@ -79,7 +79,7 @@ def key_file(condition):
 
 def put(name, size, *options):
     Path(name).write_bytes(os.urandom(size))
-    described = "--case", "C-1", "--stage", "investigation", "--location", "南门 <b>", "--officer", "110421"
+    described = "--case", "C-1", "--stage", "investigation", "--location", "南门 <b>\u202e", "--officer", "110421"
     return result("put", name, *described, *options, who="zhao.min")
 
 
@@ -189,6 +189,7 @@ def receipts():
     assert "read back" in custos(*check, "clip.mp4", "--require-read-back", code=5).stderr
     read_back = "receipt", "get", item, "--read-back"
     assert "ask another one" in custos(*read_back, FIRST, who="zhao.min", code=3).stderr
+    assert "https://" in custos(*read_back, "gateway-2", code=2).stderr
     assert "only the uploader" in custos(*read_back, SECOND, code=3).stderr
     Path("receipt").write_text(custos(*read_back, SECOND, who="zhao.min").stdout)
     assert facts(result(*check, "clip.mp4", "--require-read-back")) == (3, 1)
@@ -214,7 +215,7 @@ def packages(item, trusted):
     theirs = second.verify("package", Path("keys").read_text())
     assert theirs["items"] == [{name: ours["items"][0][name] for name in theirs["items"][0]}], (ours, theirs)
     assert Path(f"package/data/{item}/content.mp4").read_bytes() == Path("clip.mp4").read_bytes()
-    assert "南门 &#60;b&#62;" in Path("package/cover.html").read_text()
+    assert "南门 &#60;b&#62;" in (cover := Path("package/cover.html").read_text()) and "\u202e" not in cover
     bagit.Bag("package").validate()
     response = next(Path("package/data/earlier").glob("*.tsr"))
     run("openssl", "ts", "-verify", "-data", response.with_suffix(".checkpoint"), "-in", response, "-CAfile", "authority.pem")
@@ -362,7 +363,7 @@ def package_register(item):
         register(package, medium, location)
     older, newer = listed("ls", item)
     assert (older["medium"], newer["medium"], newer["location"], newer["evidence"]) == ("disc 2", "disc 1", "safe", [item])
-    assert newer["package"] == hashlib.sha256(Path("package/manifest-sha256.txt").read_bytes()).hexdigest()
+    assert newer["package"] == hashlib.sha256(Path("package/tagmanifest-sha256.txt").read_bytes()).hexdigest()
     assert listed("missing") == []
 
 

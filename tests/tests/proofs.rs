@@ -1,9 +1,9 @@
 //! Receipts and packages verify without the cluster, with our verifiers and with those of others.
 //! `proofs.py` takes over the processes of a cluster and plays all parties.
 
-use std::{path::Path, process::Command};
+use std::{path::Path, process::Command, time::Duration};
 
-use custos_tests::{Agency, LedgerGroup, Scratch, free_address, program, tool_dir};
+use custos_tests::{Agency, LedgerGroup, Scratch, free_address, program, tool_dir, wait_until};
 use serde_json::json;
 
 fn repository() -> &'static Path {
@@ -43,6 +43,50 @@ fn i7_r21_r22_outsiders_verify_receipts_packages_and_the_log_also_after_a_restor
         .current_dir(scratch.folder("outside"))
         .status();
     assert!(status.expect("python starts").success());
+}
+
+/// Member 0 has two copies of its directory. It commits one entry with member 1, and another one
+/// with member 2.
+#[test]
+fn i4_i8_a_leader_that_gives_the_other_members_different_logs_gets_only_one_of_them_signed() {
+    let scratch = Scratch::new("proofs-split");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    let (cli, limit) = (group.cli.clone(), Duration::from_secs(90));
+    let succeeds = |args: &[&str]| cli.run(args).exit_code == Some(0);
+    let add_unit =
+        |id| wait_until("a commit", limit, || succeeds(&["unit", "add", id, "--title", id]));
+    wait_until("three keys", limit, || {
+        String::from_utf8_lossy(&cli.run(["log", "keys"]).stdout).matches("\nkey ").count() == 3
+    });
+    (0..3).for_each(|it| group.wait_until_current(it));
+    (0..3).for_each(|it| group.member(it).kill9());
+    let (data, copy) = (group.members[0].config.data_dir(), scratch.path().join("copy"));
+    custos_tests::copy_dir(&data, &copy);
+
+    let start = |group: &LedgerGroup, members: [usize; 2]| {
+        members.map(|it| group.members[it].config.prepare().spawn()).map(|it| it.expect_ready())
+    };
+    let first = start(&group, [0, 1]);
+    add_unit("first");
+    wait_until("a checkpoint", limit, || succeeds(&["log", "checkpoint"]));
+    drop(first);
+    std::fs::remove_dir_all(&data).and_then(|()| std::fs::rename(&copy, &data)).expect("moved");
+    let _second = start(&group, [0, 2]);
+    add_unit("second");
+
+    // At another port, so that the gateway does not get the first version from it.
+    group.members[1].config.listen = free_address();
+    let honest = group.members[1].config.prepare().spawn().expect_ready();
+    // Member 0 has the honest program, so the test needs the refusal of member 2.
+    let is_refused = || {
+        let run = cli.run(["log", "checkpoint"]);
+        assert_ne!(run.exit_code, Some(0), "a second version was signed");
+        let refusals = |it: &str| it.matches("that the log of this member does not have").count();
+        run.stderr.split("no signed checkpoint").any(|it| refusals(it) == 2)
+    };
+    wait_until("both refusals", limit, is_refused);
+    drop(honest);
+    wait_until("both refusals without the other member", limit, is_refused);
 }
 
 #[test]

@@ -1,9 +1,15 @@
 use std::{path::Path, sync::Arc, time::Instant};
 
 use anyhow::{Context, Result, bail};
-use custos_core::Timestamp;
-use custos_ledger::Outcome;
-use custos_ports::{Clock, Ledger};
+use custos_core::{
+    Actor, ChunkSize, DiskId, Epoch, EvidenceId, NodeRecord, PlacementGroupId, RunId, ShardSlot,
+    Timestamp,
+};
+use custos_ledger::{
+    Command, Envelope, GetClusterMap, Outcome,
+    holdings::{Holding, HoldingRequest, NodeKey},
+};
+use custos_ports::{Clock, Ledger, LedgerExt};
 use custos_raftstore::{Options, RaftStore, RaftStoreHandle};
 use tokio::task::JoinSet;
 
@@ -17,8 +23,12 @@ use crate::{
 pub(crate) const FILLERS: usize = 512;
 
 /// The ledger of a single member, opened in this process.
+#[derive(Clone)]
 pub(crate) struct LocalLedger {
     pub(crate) handle: RaftStoreHandle,
+    /// The disks of placement group 0, if a server has used the directory.
+    disks: Arc<[DiskId]>,
+    key: Arc<NodeKey>,
 }
 
 /// A clock that starts at the time of the first commands.
@@ -48,7 +58,51 @@ impl LocalLedger {
             ..Options::new(dir, clock)
         };
         let handle = RaftStore::open(options).await.context("cannot open the ledger")?;
-        Ok(Self { handle })
+        let (key, mut disks) = (Arc::new(NodeKey::new(&Content::random()?.array())), Vec::new());
+        // The generated evidence has no shards, so this takes the place of the only storage node. That
+        // node registers a new key at its next start.
+        if let Ok(Some(map)) = handle.read(GetClusterMap { newer_than: Epoch(0) }).await
+            && let ([node], [group, ..]) = (&map.nodes[..], &map.placement_groups[..])
+        {
+            let NodeRecord { node_id, name, endpoint, labels, .. } = node.clone();
+            let (run, signing_key) = (RunId([0; 16]), Some(key.public()));
+            let command =
+                Command::RegisterNode { node_id, name, endpoint, labels, run, signing_key };
+            let envelope = Commands::new(0, Content::random()?).envelope(command);
+            handle.submit(Envelope { actor: Actor::system(), ..envelope }).await?;
+            disks.clone_from(&group.slots);
+        }
+        Ok(Self { handle, disks: disks.into(), key })
+    }
+
+    /// Seals an upload that `commands` has opened.
+    pub(crate) async fn seal(
+        &self,
+        commands: &mut Commands,
+        evidence_id: EvidenceId,
+    ) -> Result<Outcome> {
+        let mut envelope = commands.seal(evidence_id);
+        if let (Command::Seal { parts, written, .. }, [_, ..]) =
+            (&mut envelope.command, &*self.disks)
+        {
+            let (placement_group, manifest) =
+                (PlacementGroupId(0), parts.manifest(ChunkSize::DEFAULT));
+            let (slots, runs) =
+                ((0..).map(ShardSlot).zip(self.disks.iter()), [0, manifest.chunks + 1]);
+            let statement = |(slot, disk): (_, &DiskId)| {
+                HoldingRequest { placement_group, evidence_id, slot, manifest }
+                    .statement(*disk, &runs)
+            };
+            let signatures = self.key.sign_batch(&Vec::from_iter(slots.clone().map(statement)));
+            let holding = |((slot, disk), signature): ((_, &DiskId), _)| Holding {
+                disk: *disk,
+                slot,
+                runs: runs.into(),
+                signature,
+            };
+            written.holdings = slots.zip(signatures).map(holding).collect();
+        }
+        Ok(self.handle.submit(envelope).await?)
     }
 
     /// Opens and seals this number of uploads.
@@ -85,22 +139,23 @@ impl LocalLedger {
 
 /// Sends commands to the ledger without a network.
 pub(super) struct LocalWorker {
-    handle: RaftStoreHandle,
+    ledger: LocalLedger,
     commands: Commands,
 }
 
 impl LocalWorker {
     pub(super) fn new(ledger: &LocalLedger, number: usize) -> Result<Self> {
         let commands = Commands::new(number, Content::random()?);
-        Ok(Self { handle: ledger.handle.clone(), commands })
+        Ok(Self { ledger: ledger.clone(), commands })
     }
 
     async fn commit_pair(&mut self) -> Result<()> {
-        let Outcome::UploadOpen { session, .. } = self.handle.submit(self.commands.open()).await?
+        let Outcome::UploadOpen { session, .. } =
+            self.ledger.handle.submit(self.commands.open()).await?
         else {
             bail!("the upload was not opened")
         };
-        match self.handle.submit(self.commands.seal(session.evidence_id)).await? {
+        match self.ledger.seal(&mut self.commands, session.evidence_id).await? {
             Outcome::Sealed(_) => Ok(()),
             other => bail!("the upload was not sealed: {other:?}"),
         }

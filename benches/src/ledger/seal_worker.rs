@@ -104,10 +104,12 @@ impl Commands {
             chunk_size: ChunkSize::DEFAULT,
             placement_group: PlacementGroupId(0),
             wrapped_key: self.random.array::<WRAPPED_KEY_BYTES>().to_vec(),
+            gateway: String::new(),
         };
         self.envelope(command)
     }
 
+    /// It has no signatures of storage nodes, so it is valid only without placement groups.
     pub(crate) fn seal(&mut self, evidence_id: EvidenceId) -> Envelope {
         let parts = SealedParts {
             size: 64 << 20,

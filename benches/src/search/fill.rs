@@ -63,7 +63,7 @@ pub(super) async fn fill(dir: &Path, model: &Model) -> Result<()> {
                 Commands::new(items[0].station.unwrap_or_default(), Content::random()?);
             for item in items {
                 ledger.handle.submit(commands.open_with(item.id, model.descriptor(item))).await?;
-                ledger.handle.submit(commands.seal(item.id)).await?;
+                ledger.seal(&mut commands, item.id).await?;
             }
             Ok(())
         })

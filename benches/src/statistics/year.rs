@@ -217,7 +217,7 @@ impl Day<'_> {
         let id = EvidenceId::from_parts(self.now, std::array::from_fn(|_| r.u8(..)));
         let mut commands = Commands::new(station, Content::random()?);
         self.ledger.handle.submit(commands.open_with(id, descriptor)).await?;
-        self.ledger.handle.submit(commands.seal(id)).await?;
+        self.ledger.seal(&mut commands, id).await?;
         Ok(id)
     }
 

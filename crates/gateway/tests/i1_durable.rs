@@ -167,3 +167,16 @@ async fn i1_shards_that_are_lost_before_the_seal_are_replaced_or_prevent_it() {
         rig.check(&sealed.expect("sealed with fallback disks"), &bytes).await;
     }
 }
+
+#[tokio::test]
+async fn i8_a_node_that_accepts_shards_but_does_not_sign_for_them_prevents_no_seal() {
+    for fault in [Fault::SignsFalsely, Fault::SignsNothing] {
+        // Each shard of 2+1 is needed. Host 0 has the disks 0, 3, 6 and so on.
+        let (rig, bytes) = (Rig::with_hosts(ErasureProfile::P2_1, 18, 3), footage(3 * CHUNK + 1));
+        let own: Vec<_> = (0..18).step_by(3).collect();
+        rig.fail(&own, fault);
+        let receipt = rig.put(1, &bytes).await.unwrap_or_else(|it| panic!("{fault:?}: {it}"));
+        rig.fail(&own, Fault::Offline);
+        rig.check(&receipt, &bytes).await;
+    }
+}

@@ -8,6 +8,7 @@ use custos_core::{
     PlacementGroupId, Salt, SealedParts, Sha256Hash, ShardKey, ShardSlot, ShardWrite, Timestamp,
     UploadKey, WritePurpose,
 };
+use custos_gateway::upload::OpenUpload;
 use custos_ledger::{
     Command, Envelope, ReadAs,
     holdings::{HoldingRequest, Written},
@@ -40,6 +41,7 @@ async fn seal(rig: &Rig, received: &[u8], stored: &[u8], spoils_parity: bool) ->
         chunk_size: ChunkSize::MIN,
         placement_group,
         wrapped_key: [evidence_id.as_bytes().as_slice(), key.expose()].concat(),
+        gateway: String::new(),
     };
     submit(0xf1, open).await;
 
@@ -80,7 +82,7 @@ async fn seal(rig: &Rig, received: &[u8], stored: &[u8], spoils_parity: bool) ->
 }
 
 #[tokio::test]
-async fn i8_other_content_and_false_parity_get_no_confirmation() {
+async fn i8_other_content_and_false_parity_get_no_receipt() {
     let (received, other) = (footage(200_000), vec![0; 200_000]);
     for (stored, spoils_parity, expected) in [
         (&received, false, Ok(())),
@@ -90,7 +92,11 @@ async fn i8_other_content_and_false_parity_get_no_confirmation() {
         let rig = Rig::new(PROFILE);
         let id = seal(&rig, &received, stored, spoils_parity).await;
         assert_eq!(rig.second.read_back(&officer(), id).await.map_err(|it| it.kind()), expected);
-        assert_eq!(is_read_back(&rig, id).await, expected.is_ok());
+        let receipt = rig
+            .ledger
+            .read(ReadAs { reader: officer(), query: GetReceipt { evidence_id: id } })
+            .await;
+        assert_eq!(receipt.ok().map(|it| it.read_back.is_some()), expected.ok().map(|()| true));
     }
 }
 
@@ -103,5 +109,18 @@ async fn i8_only_another_gateway_reads_back() {
         assert!(!is_read_back(&rig, id).await);
         rig.second.read_back(&officer(), id).await.expect("read back");
         assert_eq!(is_read_back(&rig, id).await, size > 0);
+    }
+}
+
+#[tokio::test]
+async fn i8_a_gateway_that_has_begun_an_upload_does_not_read_it_back() {
+    let (rig, bytes) = (Rig::new(PROFILE), footage(3 * CHUNK));
+    let descriptor = Descriptor::of_kind(EvidenceKind::Video);
+    let open = OpenUpload { upload_key: UploadKey([1; 32]), descriptor, profile: None };
+    drop(rig.second.open_upload(&officer(), open).await.expect("opened"));
+    let id = rig.put(1, &bytes).await.expect("sealed").evidence_id;
+    for gateway in [&rig.gateway, &rig.second] {
+        let error = gateway.read_back(&officer(), id).await.expect_err("it had the key");
+        assert!(error.to_string().contains("has taken part"), "{error}");
     }
 }

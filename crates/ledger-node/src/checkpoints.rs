@@ -1,9 +1,9 @@
 //! Collects the signatures of the members over checkpoints and key sets, and commits them
 //! (ADR 25). Any member does this when a caller needs a checkpoint, so an idle log costs nothing.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use custos_core::Actor;
+use custos_core::{Actor, ErrorKind};
 use custos_ledger::{
     Command, Envelope,
     proofs::{LogState, Publication, checkpoint_at},
@@ -11,7 +11,11 @@ use custos_ledger::{
 use custos_ports::{Entropy, Ledger, LedgerError, LedgerState, RaftPeer};
 use custos_raftstore::RaftStoreHandle;
 use custos_remote::RaftTransport;
-use custos_verify::{key_set::KeySet, note::Note};
+use custos_verify::{
+    key_set::KeySet,
+    note::{Checkpoint, Note},
+    text::base64_hash,
+};
 use custos_wire::internal_v1::SignRequest;
 use futures::{FutureExt, StreamExt, future::join_all, stream::FuturesUnordered};
 use parking_lot::Mutex;
@@ -25,8 +29,10 @@ use crate::signer::{SOLE_MEMBER_NAME, Signer, size_in};
 
 /// Interval at which the key set is compared with the members.
 const KEYS_INTERVAL: Duration = Duration::from_secs(1);
-/// Longest wait of a caller for a checkpoint.
-const PUBLISH_TIME_MAX: Duration = Duration::from_secs(5);
+/// Longest wait of a caller for a checkpoint. A gateway waits 5 s, and must learn the reason.
+const PUBLISH_TIME_MAX: Duration = Duration::from_secs(4);
+/// Longest wait for another member to say what it has signed.
+const COMPARE_TIME_MAX: Duration = Duration::from_secs(1);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// A key set is reported if it cannot be changed for so many intervals.
 const FAILURES_BEFORE_WARNING: u32 = 30;
@@ -39,24 +45,40 @@ struct Shared {
     store: RaftStoreHandle,
     signer: Mutex<Signer>,
     public_key: [u8; 32],
-    /// Own name and connections; `None` without a Raft group.
-    group: Option<(String, RaftTransport)>,
+    group: Option<Group>,
     entropy: Arc<dyn Entropy>,
     /// Callers that wait for it share the next checkpoint.
     publishing: tokio::sync::Mutex<()>,
+}
+
+/// The Raft group of a member.
+pub struct Group {
+    /// Name of this member.
+    pub name: String,
+    /// Connections to the others.
+    pub transport: RaftTransport,
+    /// Their endpoints in the configuration, which a leader cannot change.
+    pub configured: Vec<String>,
 }
 
 fn unavailable(reason: impl ToString) -> LedgerError {
     LedgerError::Unavailable { reason: reason.to_string() }
 }
 
+/// Returns `None` for a checkpoint of another log.
+fn parse_checkpoint(text: &str, origin: &str) -> Option<Checkpoint> {
+    let root = base64_hash(text.lines().nth(2)?).ok()?;
+    let checkpoint = Checkpoint { origin: origin.to_owned(), size: size_in(text)?, root };
+    (checkpoint.to_string() == text).then_some(checkpoint)
+}
+
 impl Checkpoints {
-    /// `group` is the name of this member and its connections, if it has a Raft group.
+    /// `group` is `None` for a ledger without Raft.
     #[must_use]
     pub fn new(
         store: RaftStoreHandle,
         signer: Signer,
-        group: Option<(String, RaftTransport)>,
+        group: Option<Group>,
         entropy: Arc<dyn Entropy>,
     ) -> Self {
         let (public_key, signer, publishing) = (signer.public_key(), signer.into(), ().into());
@@ -108,7 +130,10 @@ impl Checkpoints {
             }
         };
         let published = timeout(PUBLISH_TIME_MAX, attempts).await;
-        published.map_err(|_| unavailable(format!("no signed checkpoint: {failure}")))
+        published.map_err(|_| {
+            warn!(failure, "no signed checkpoint");
+            unavailable(format!("no signed checkpoint: {failure}"))
+        })
     }
 
     async fn try_publish(&self, wanted: u64) -> Result<(), LedgerError> {
@@ -158,7 +183,7 @@ impl Checkpoints {
         let others = self.other_voters()?;
         let mut responses: FuturesUnordered<_> =
             others.iter().map(|peer| self.ask(peer, &keys.origin, text).boxed()).collect();
-        responses.push(self.sign(text.to_owned()).boxed());
+        responses.push(self.sign(text.to_owned(), None).boxed());
         let (mut note, mut missing, mut failures) =
             (format!("{text}\n"), keys.keys.clone(), vec![]);
         while let Some(response) = responses.next().await {
@@ -185,7 +210,8 @@ impl Checkpoints {
     }
 
     async fn ask(&self, peer: &RaftPeer, origin: &str, text: &str) -> Result<String, LedgerError> {
-        let (_, transport) = self.0.group.as_ref().expect("only a group has other members");
+        let Group { transport, .. } =
+            self.0.group.as_ref().expect("only a group has other members");
         let (origin, text) = (origin.to_owned(), text.to_owned());
         let request = SignRequest { origin, public_key: self.0.public_key.to_vec(), text };
         transport.sign(&peer.endpoint, request).await.map_err(unavailable)
@@ -207,17 +233,63 @@ impl Checkpoints {
         if size_in(&text).is_none_or(|size| size > state.size) {
             self.0.store.wait_until_current().await?;
         }
-        self.sign(text).await
+        self.sign(text, Some(name)).await
     }
 
-    async fn sign(&self, text: String) -> Result<String, LedgerError> {
+    /// Notes what the member `name` has signed, and returns what this one has signed.
+    pub(crate) fn compare(&self, name: &str, checkpoint: &str) -> Result<String, LedgerError> {
+        let origin = self.state()?.origin;
+        let mut signer = self.0.signer.lock();
+        let Some(theirs) = parse_checkpoint(checkpoint, &origin) else { return Ok(String::new()) };
+        signer.hear(name, theirs);
+        Ok(signer.signed(&origin).map(|it| it.to_string()).unwrap_or_default())
+    }
+
+    /// Compares what it has signed with all members that respond, except the one that has asked for
+    /// the signature. Two majorities of three can share only a member that lies.
+    async fn compare_with_others(&self, asker: Option<&str>) -> Result<(), LedgerError> {
+        let Shared { store, signer, group, .. } = &*self.0;
+        let origin = self.state()?.origin;
+        let (Some(group), Some(own)) = (group, signer.lock().signed(&origin)) else {
+            return Ok(());
+        };
+        let others = self.other_voters()?.into_iter().filter(|it| Some(it.name.as_str()) != asker);
+        // The leader controls the addresses of the voters, so the asker can be among the configured ones.
+        let endpoints: BTreeSet<_> =
+            others.map(|it| it.endpoint).chain(group.configured.clone()).collect();
+        let compare = |it| group.transport.compare_signed(it, own.to_string(), COMPARE_TIME_MAX);
+        let responses = join_all(endpoints.iter().map(String::as_str).map(compare)).await;
+        for (endpoint, response) in endpoints.iter().zip(responses) {
+            match response.map(|it| parse_checkpoint(&it, &origin)) {
+                Ok(Some(theirs)) => signer.lock().hear(endpoint, theirs),
+                // A leader can separate the others with invented revocations.
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                    return Err(unavailable(error));
+                }
+                Ok(None) | Err(_) => {}
+            }
+        }
+        let (heard, size) = (signer.lock().heard(), self.state()?.size);
+        if heard.iter().any(|(_, it)| it.size > size) {
+            store.wait_until_current().await?;
+        }
+        store.with_snapshot(|kv| signer.lock().check_heard(&kv, heard))?.map_err(unavailable)
+    }
+
+    async fn sign(&self, text: String, asker: Option<&str>) -> Result<String, LedgerError> {
+        let is_checkpoint = size_in(&text).is_some();
         let (shared, voters) = (self.0.clone(), self.voter_names()?);
         let sign = move || {
             // The lock is first, so that the snapshot has everything that was signed before.
             let mut signer = shared.signer.lock();
             shared.store.with_snapshot(|kv| signer.sign(&kv, &voters, &text))
         };
-        spawn_blocking(sign).await.map_err(unavailable)??.map_err(unavailable)
+        let line = spawn_blocking(sign).await.map_err(unavailable)??.map_err(unavailable)?;
+        if is_checkpoint {
+            // After the own checkpoint is recorded, so that of two members at least one sees both.
+            self.compare_with_others(asker).await?;
+        }
+        Ok(line)
     }
 
     fn voters(&self) -> Result<Vec<RaftPeer>, LedgerError> {
@@ -228,7 +300,7 @@ impl Checkpoints {
     }
 
     fn other_voters(&self) -> Result<Vec<RaftPeer>, LedgerError> {
-        let Some((own, _)) = &self.0.group else { return Ok(Vec::new()) };
+        let Some(Group { name: own, .. }) = &self.0.group else { return Ok(Vec::new()) };
         let mut voters = self.voters()?;
         voters.retain(|peer| peer.name != *own && !peer.endpoint.is_empty());
         Ok(voters)

@@ -19,7 +19,7 @@ mod signer;
 
 pub use backup_key::{BackupKey, BackupSignature};
 pub use bootstrap::Bootstrap;
-pub use checkpoints::Checkpoints;
+pub use checkpoints::{Checkpoints, Group};
 pub use endorser::{Endorser, Witness};
 pub use indexed_ledger::IndexedLedger;
 pub use raft_admin::RaftAdmin;

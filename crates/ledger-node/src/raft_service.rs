@@ -17,8 +17,8 @@ use custos_remote::{
 use custos_wire::{
     WireError,
     internal_v1::{
-        CallRequest, CallResponse, ExchangeRequest, ExchangeResponse, JoinRequest, JoinResponse,
-        JoinedMember, SignRequest, SignResponse,
+        CallRequest, CallResponse, CompareSignedRequest, CompareSignedResponse, ExchangeRequest,
+        ExchangeResponse, JoinRequest, JoinResponse, JoinedMember, SignRequest, SignResponse,
         raft_service_server::{RaftService, RaftServiceServer},
     },
 };
@@ -193,6 +193,18 @@ impl RaftService for RaftHandler {
     ) -> Result<Response<Self::ExchangeStream>, Status> {
         let sender = Sender::of(&request)?.into();
         Ok(Response::new(responses(self.store()?, sender, request.into_inner()).boxed()))
+    }
+
+    async fn compare_signed(
+        &self,
+        request: Request<CompareSignedRequest>,
+    ) -> Result<Response<CompareSignedResponse>, Status> {
+        let node = node_of(request.extensions(), &[NodeRole::Ledger])?;
+        let checkpoints = self.checkpoints.read().clone().ok_or_else(starting)?;
+        check_not_revoked(request.extensions(), &checkpoints.store().revocations())?;
+        let checkpoint = checkpoints.compare(&node.name, &request.get_ref().checkpoint);
+        let checkpoint = checkpoint.map_err(|error| ledger_error_to_status(&error))?;
+        Ok(Response::new(CompareSignedResponse { checkpoint }))
     }
 
     async fn sign(&self, request: Request<SignRequest>) -> Result<Response<SignResponse>, Status> {

@@ -54,7 +54,7 @@ impl LedgerHandler {
     }
 
     /// Checks that the caller may submit a command. A node is the actor of what it reports itself,
-    /// and a gateway cannot seal or read back in the name of another.
+    /// and a gateway cannot upload or read back in the name of another.
     /// The commands of a storage node must be about that node.
     async fn check_submitter(
         &self,
@@ -70,6 +70,7 @@ impl LedgerHandler {
             envelope.actor = Actor { name: node.name.clone(), ..Actor::system() };
         }
         match &mut envelope.command {
+            Command::OpenUpload { gateway, .. } => gateway.clone_from(&node.name),
             Command::Seal { written, .. } => written.gateway.clone_from(&node.name),
             Command::ConfirmReadBack(read) => read.gateway.clone_from(&node.name),
             _ => {}

@@ -17,7 +17,7 @@ use custos_ledger::{
 use custos_verify::{
     key_set::KeySet,
     merkle::{self, Hash},
-    note::{KeyType, SigningKey, VerifierKey},
+    note::{Checkpoint, KeyType, SigningKey, VerifierKey},
 };
 use data_encoding::HEXLOWER;
 use tracing::warn;
@@ -27,7 +27,7 @@ use zeroize::Zeroizing;
 pub const SOLE_MEMBER_NAME: &str = "ledger";
 const KEY_FILE: &str = "signing-key";
 const SIGNED_FILE: &str = "signed-checkpoint";
-/// Most remembered keys of other members, which have distinct certificates.
+/// Most remembered keys or checkpoints of other members, which have distinct certificates.
 const INTRODUCED_MAX: usize = 64;
 /// Most changes of the key of one member until a restart. Each change makes a key set, and their
 /// number is limited.
@@ -44,6 +44,8 @@ pub struct Signer {
     /// Keys that members have presented themselves, and how often they have changed them, by the
     /// names in their certificates.
     introduced: BTreeMap<String, ([u8; 32], u32)>,
+    /// What other members say that they have signed, until it is found in the own log.
+    heard: BTreeMap<String, Checkpoint>,
 }
 
 /// Why a member does not sign.
@@ -55,6 +57,8 @@ pub enum NotSigned {
     NotAMember,
     #[error("the log of this member does not continue the {0} entries that it has signed")]
     Contradicts(u64),
+    #[error("{0} has signed a checkpoint of {1} entries that the log of this member does not have")]
+    OtherLog(String, u64),
     #[error("cannot record the signature: {0}")]
     Io(#[from] io::Error),
 }
@@ -89,6 +93,7 @@ impl Signer {
         let (key, name) = (SigningKey::new(&seed), name.to_owned());
         Ok(Self {
             introduced: BTreeMap::from([(name.clone(), (key.public(), 0))]),
+            heard: BTreeMap::new(),
             signed_file: OpenOptions::new().write(true).open(signed_path)?,
             key,
             name,
@@ -116,6 +121,47 @@ impl Signer {
                 warn!(member = name, "a member changes its key often; ignoring further changes");
             }
         }
+    }
+
+    /// Returns the largest checkpoint that it has signed, if any. `origin` is that of its log.
+    #[must_use]
+    pub fn signed(&self, origin: &str) -> Option<Checkpoint> {
+        let (size, root) = self.signed;
+        (size > 0).then(|| Checkpoint { origin: origin.to_owned(), size, root })
+    }
+
+    /// Notes what another member has signed of the same log.
+    pub fn hear(&mut self, member: &str, signed: Checkpoint) {
+        if self.heard.len() < INTRODUCED_MAX || self.heard.contains_key(member) {
+            self.heard.insert(member.to_owned(), signed);
+        }
+    }
+
+    /// Returns the checkpoints of others that it has not found in its log yet.
+    #[must_use]
+    pub fn heard(&self) -> Vec<(String, Checkpoint)> {
+        self.heard.clone().into_iter().collect()
+    }
+
+    /// Checks that the log has the checkpoints from [`heard`](Self::heard). Otherwise no signature
+    /// may leave this member: a leader that lies could have given it another log than the others.
+    ///
+    /// # Errors
+    /// It lacks one.
+    pub fn check_heard(
+        &mut self,
+        kv: &impl KvRead,
+        heard: Vec<(String, Checkpoint)>,
+    ) -> Result<(), NotSigned> {
+        for (member, signed) in heard {
+            if checkpoint_at(kv, signed.size)
+                .is_none_or(|own| own.origin == signed.origin && own != signed)
+            {
+                return Err(NotSigned::OtherLog(member, signed.size));
+            }
+            self.heard.retain(|_, it| *it != signed);
+        }
+        Ok(())
     }
 
     /// Returns the key set that should follow the current one: a key for each of these voters. A

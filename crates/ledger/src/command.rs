@@ -93,6 +93,8 @@ pub enum Command {
         placement_group: PlacementGroupId,
         /// Data key, encrypted with the key-encryption key: 1 to [`WRAPPED_KEY_BYTES_MAX`] bytes.
         wrapped_key: Vec<u8>,
+        /// The gateway that gets the data key. The ledger takes it from the certificate of a caller.
+        gateway: String,
     },
     /// Seals an open upload. Sealing again with the same parts returns the same record.
     Seal {

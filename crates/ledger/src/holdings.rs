@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
-    ChunkIndex, ClusterMap, DiskId, EvidenceId, ManifestRoot, PlacementGroupId,
+    ChunkIndex, ClusterMap, DiskId, DiskState, EvidenceId, ManifestRoot, PlacementGroupId,
     PlacementGroupRecord, ShardSlot,
     placement::may_acknowledge,
     repair::{MoveId, SlotSet},
@@ -80,7 +80,7 @@ pub struct NodeKey(SigningKey);
 
 /// Verifies the signatures of one command, and the root of each batch only once.
 #[derive(Default)]
-pub(crate) struct Verifier(BTreeSet<([u8; 32], Hash)>);
+pub struct Verifier(BTreeSet<([u8; 32], Hash)>);
 
 /// What holdings show together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -147,6 +147,20 @@ impl HoldingRequest {
 }
 
 impl Holding {
+    /// Returns whether the node of the disk has signed it with the key in `map`. `request` is for
+    /// any slot.
+    #[must_use]
+    pub fn is_signed(
+        &self,
+        map: &ClusterMap,
+        request: HoldingRequest,
+        verifier: &mut Verifier,
+    ) -> bool {
+        let statement =
+            HoldingRequest { slot: self.slot, ..request }.statement(self.disk, &self.runs);
+        verifier.accepts(map, self.disk, &statement, &self.signature)
+    }
+
     /// Returns whether the disk has the chunk at a position.
     #[must_use]
     pub fn has(&self, position: u32) -> bool {
@@ -231,7 +245,15 @@ impl NodeKey {
 }
 
 impl Verifier {
-    pub(crate) fn accepts(&mut self, key: [u8; 32], statement: &[u8], by: &NodeSignature) -> bool {
+    pub(crate) fn accepts(
+        &mut self,
+        map: &ClusterMap,
+        disk: DiskId,
+        statement: &[u8],
+        by: &NodeSignature,
+    ) -> bool {
+        let disk = map.disk(disk).filter(|it| it.state == DiskState::InService);
+        let Some(key) = disk.and_then(|it| map.node(it.node_id)?.signing_key) else { return false };
         let NodeSignature { root, signature, index, size, path } = by;
         merkle::verify_inclusion(statement, *index, *size, path, root).is_ok()
             && (self.0.contains(&(key, *root))

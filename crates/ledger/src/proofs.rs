@@ -1,7 +1,7 @@
 //! Signatures over the custody log, and the proofs that lead to them (ADR 25).
 //! `docs/formats/proof.md` has the formats of all texts.
 
-use custos_core::{EvidenceId, LogIndex};
+use custos_core::{EvidenceId, LogIndex, Rejection, RejectionCode, Rule};
 use custos_verify::{
     key_set::{KeySet, Restored},
     merkle::{self, Hash},
@@ -178,13 +178,13 @@ pub struct SignedReceipt {
     pub seal_index: LogIndex,
     /// `None` if no signed checkpoint has that entry and `read_back` yet.
     pub text: Option<String>,
-    /// The gateway that has received the upload.
-    pub gateway: Option<String>,
+    /// The gateways that have taken part in the upload; empty if they are unknown.
+    pub writers: Vec<String>,
     /// The entry with which another gateway has confirmed the content.
     pub read_back: Option<LogIndex>,
 }
 
-/// A gateway has read chunks of evidence that another one has received, and found the sealed bytes.
+/// A gateway has read chunks of evidence that others have received, and compared them with the seal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConfirmReadBack {
     /// Evidence ID.
@@ -193,8 +193,23 @@ pub struct ConfirmReadBack {
     pub gateway: String,
     /// Size of the checkpoint whose hash has chosen the chunks.
     pub log_size: u64,
-    /// Their number.
+    /// Their number, or 0 if one was wrong.
     pub chunks: u32,
+}
+
+/// Checks that a gateway may read evidence back, given [`SignedReceipt::writers`].
+///
+/// # Errors
+/// It may have written shards of it.
+pub fn check_reader(writers: &[String], gateway: &str) -> Result<(), Rejection> {
+    let reason = match writers {
+        [] => "it is unknown which gateways have taken part in the upload".to_owned(),
+        _ if writers.iter().any(|it| it == gateway) => format!(
+            "{gateway} has taken part in the upload; ask another one, or upload the file again"
+        ),
+        _ => return Ok(()),
+    };
+    Err(Rejection::new(RejectionCode::SameGateway, Rule::I8, "gateway", reason))
 }
 
 /// Requests a part of the history to which a copy commits. The reader must have made that copy.

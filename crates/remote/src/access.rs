@@ -14,7 +14,7 @@ pub use crate::authorized::{Authorized, RejectionLog, record_rejection};
 use crate::{identity::rejected, node_of};
 
 /// The internal calls, and the roles that may make them.
-pub const CALLS: [(&str, &[NodeRole]); 23] = [
+pub const CALLS: [(&str, &[NodeRole]); 24] = [
     ("/custos.internal.v1.LedgerService/Submit", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/Query", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/ListMembers", &[Gateway]),
@@ -25,6 +25,7 @@ pub const CALLS: [(&str, &[NodeRole]); 23] = [
     ("/custos.internal.v1.RaftService/Exchange", &[Ledger]),
     ("/custos.internal.v1.RaftService/Join", &[Ledger]),
     ("/custos.internal.v1.RaftService/Sign", &[Ledger]),
+    ("/custos.internal.v1.RaftService/CompareSigned", &[Ledger]),
     ("/custos.internal.v1.ShardService/Write", &[Gateway]),
     // `check_shard_reader` limits storage nodes to their placement groups.
     ("/custos.internal.v1.ShardService/Read", &[Gateway, Storage]),

@@ -7,7 +7,7 @@ use custos_ports::{PeerFault, PeerLane, PeerTransport, RaftPeer};
 use custos_wire::{
     WireError,
     internal_v1::{
-        CallRequest, JoinRequest, JoinResponse, JoinedMember, SignRequest,
+        CallRequest, CompareSignedRequest, JoinRequest, JoinResponse, JoinedMember, SignRequest,
         raft_service_client::RaftServiceClient,
     },
 };
@@ -103,6 +103,24 @@ impl RaftTransport {
         });
         let members = members.collect();
         Ok(JoinReply::Joined(Joined { origin, id: LedgerMemberId(id), members, backup_key }))
+    }
+
+    /// Tells the member at the endpoint `member` what this one has signed, and returns its answer.
+    ///
+    /// # Errors
+    /// If the member does not respond within `limit`, or rejects the call.
+    pub async fn compare_signed(
+        &self,
+        member: &str,
+        checkpoint: String,
+        limit: Duration,
+    ) -> Result<String, PeerError> {
+        let peer = self.channels.peer(member)?;
+        let response = peer.call(Call::Control(Instant::now() + limit), |channel| async move {
+            let request = CompareSignedRequest { checkpoint };
+            Ok(client(channel).compare_signed(request).await?.into_inner().checkpoint)
+        });
+        response.await.map_err(|error| peer.error(error))
     }
 
     /// Asks the member at the endpoint `member` for a signature line.

@@ -222,7 +222,7 @@ impl RemoteLedger {
         F: Future<Output = Result<T, RpcError>> + Send,
     {
         let deadline = Instant::now() + deadlines.all;
-        let mut maybe_executed = None;
+        let (mut maybe_executed, mut reasons) = (None, Vec::new());
         let mut pauses = LEDGER_PAUSES.build();
         loop {
             let (mut unavailable, mut foreign, mut rebuilding) = (Vec::new(), 0, None);
@@ -273,12 +273,18 @@ impl RemoteLedger {
             if let Some(rejection) = rebuilding {
                 return Err(rejection.into());
             }
+            // The last attempt often has too little time to learn a reason.
+            if !unavailable.is_empty() {
+                reasons = unavailable;
+            }
             let pause = pauses.next().map(|pause| jitter::spread(&*self.entropy, pause));
             let next = pause.map(|pause| Instant::now() + pause).filter(|next| *next < deadline);
             let Some(next) = next else {
                 return Err(match maybe_executed {
-                    Some(reason) => LedgerError::Unknown { reason },
-                    None => LedgerError::Unavailable { reason: unavailable.join("; ") },
+                    Some(reason) => {
+                        LedgerError::Unknown { reason: [vec![reason], reasons].concat().join("; ") }
+                    }
+                    None => LedgerError::Unavailable { reason: reasons.join("; ") },
                 });
             };
             sleep_until(next).await;

@@ -124,9 +124,13 @@ impl Member {
         RaftOptions { introduced, ..RaftOptions::new(origin, name, endpoint, transport, beginning) }
     }
 
-    /// Returns the name of this member and its connections to the others.
-    pub(crate) fn group(&self) -> (String, RaftTransport) {
-        (self.config.name.clone(), self.transport.clone())
+    pub(crate) fn group(&self) -> custos_ledger_node::Group {
+        let (name, transport) = (self.config.name.clone(), self.transport.clone());
+        custos_ledger_node::Group {
+            name,
+            transport,
+            configured: self.config.other_members().cloned().collect(),
+        }
     }
 
     /// Records this process in the ledger as member `own`.

@@ -267,7 +267,7 @@ impl Wiring<'_> {
         let local = RaftAdmin::new(ledger.clone(), key);
         let admin = Arc::new(LocalRaftAdmin(local.clone()));
         let group = member.as_ref().map(raft_start::Member::group);
-        let name = group.as_ref().map_or(SOLE_MEMBER_NAME, |(name, _)| name);
+        let name = group.as_ref().map_or(SOLE_MEMBER_NAME, |it| &it.name);
         let recovery = self.recovery_key.as_ref().map(|it| it.signing.clone());
         let signer = Signer::open(&dir, name, recovery, entropy.array());
         let signer = signer.map_err(ServerError::file("open the signing key in", &dir))?;

@@ -125,7 +125,7 @@ pub(crate) struct Bag<'a> {
     pub(crate) files: &'a dyn Files,
     /// The files that no check has used yet.
     pub(crate) unused: BTreeMap<String, Hashes>,
-    /// SHA-256 of [`MANIFEST`].
+    /// SHA-256 of [`TAG_MANIFEST`].
     pub(crate) manifest: Hash,
 }
 
@@ -141,8 +141,8 @@ impl<'a> Bag<'a> {
             let earlier = bag.unused.insert(path.clone(), hashes);
             ensure(earlier.is_none(), format_args!("{path}: occurs twice"))?;
         }
+        bag.manifest = bag.unused.get(TAG_MANIFEST).map(|it| it.sha256).unwrap_or_default();
         bag.check_manifest(TAG_MANIFEST, |path| !path.starts_with("data/"))?;
-        bag.manifest = bag.unused.get(MANIFEST).map(|it| it.sha256).unwrap_or_default();
         bag.check_manifest(MANIFEST, |path| path.starts_with("data/"))?;
         let declaration = bag.read(DECLARATION.0, DECLARATION.1.len())?;
         ensure(declaration == DECLARATION.1.as_bytes(), "bagit.txt: was changed")?;

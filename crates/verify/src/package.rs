@@ -95,6 +95,10 @@ fn content_files(bag: &Bag<'_>) -> Result<Vec<(String, String)>> {
     };
     let found: Vec<_> = bag.unused.keys().filter_map(content).collect();
     ensure((1..=ITEMS_MAX).contains(&found.len()), "does not have 1 to 1,000 content files")?;
+    let twice = found.windows(2).find(|pair| pair[0].0 == pair[1].0);
+    twice.map_or(Ok(()), |it| {
+        Err(Invalid(format!("{}: is a second content file or clip", it[1].1)))
+    })?;
     Ok(found)
 }
 

@@ -25,7 +25,7 @@ pub struct Report {
     pub signatures: usize,
     /// Their keys.
     pub trust: Trust,
-    /// For a package: the SHA-256 of the manifest of its data, which identifies it.
+    /// For a package: the SHA-256 of its tag manifest, which identifies it.
     pub package: Option<Hash>,
     /// The evidence.
     pub items: Vec<Item>,

@@ -54,7 +54,13 @@ fn i7_with_new_manifests_a_change_is_detected_or_changes_no_claim() {
             2 if start < end => bytes.extend_from_within(start..end),
             _ => drop(change_one_byte(bytes, &mut random)),
         }
+        let is_cut = golden.0[path].starts_with(bytes) && path.ends_with("history.txt");
         if let Ok(report) = package.with_new_manifests().verify(&trusted) {
+            // A history that ends with an earlier copy is reported as that.
+            let last = |it: &Report| it.items[0].history.map(|it| it.last_index);
+            if is_cut && last(&report) < last(&genuine) {
+                continue;
+            }
             // Skipped key sets, unneeded signatures, and the unsigned parts of a time-stamp.
             assert!(path.contains("earlier/") || !path[5..].contains('/'), "{path}");
             let claims = |it: &Report| {

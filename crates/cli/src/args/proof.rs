@@ -34,12 +34,13 @@ read_back_chunks, clip, cautions, proven, not_proven).";
 
 const RECEIPT_HELP: &str = "\
 Examples:
-  custos put clip.mp4 --receipt clip.receipt
-  custos receipt verify clip.receipt --keys custos.keys --content clip.mp4 && rm clip.mp4
+  custos put clip.mp4 --receipt clip.receipt --read-back https://gateway-2.example:7400
+  custos receipt verify clip.receipt --keys custos.keys --content clip.mp4 \\
+      --require-read-back && rm clip.mp4
 
 A receipt proves that storage nodes have signed for the shards. That these have the right
 content is confirmed only if a second gateway has read them back: use --read-back URL with
-`put` or `receipt get`, and --require-read-back here.
+`put` or `receipt get`. Omit both options if the cluster has only one gateway.
 
 Needs no configuration and no network. The exit code is 0 if the receipt verifies, and 5 if
 it does not. JSON: as for `custos verify`.";
@@ -55,7 +56,7 @@ Examples:
 item (rules R12, R20). Repeat it with the same --medium to record a later check or a new
 location. Clips are not copies, so they are not registered.
 
-JSON of `register` and `ls`: package (SHA-256 of manifest-sha256.txt), medium, location,
+JSON of `register` and `ls`: package (SHA-256 of tagmanifest-sha256.txt), medium, location,
 checked_at, checked_by, evidence. `missing` prints what `custos find` does.";
 
 const AUDIT_HELP: &str = "\
@@ -186,7 +187,7 @@ pub(crate) enum ReceiptCommand {
         #[arg(value_name = "ID")]
         evidence_id: EvidenceId,
         /// First let another gateway at this address read some chunks back; only for the uploader
-        #[arg(long, value_name = "URL")]
+        #[arg(long, value_name = "URL", value_parser = gateway_url)]
         read_back: Option<String>,
     },
     /// Verify a receipt, without a server
@@ -272,6 +273,14 @@ fn witness_key(text: &str) -> Result<VerifierKey, String> {
 fn key_name(text: &str) -> Result<String, &'static str> {
     let is_valid = note::is_name(text) && text.len() <= 128;
     is_valid.then(|| text.to_owned()).ok_or("must have 1 to 128 bytes without spaces or `+`")
+}
+
+pub(super) fn gateway_url(text: &str) -> Result<String, &'static str> {
+    let address =
+        text.strip_prefix("https://").and_then(|it| it.trim_end_matches('/').rsplit_once(':'));
+    let is_valid =
+        address.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
+    is_valid.then(|| text.to_owned()).ok_or("must be the address of a gateway: https://HOST:PORT")
 }
 
 fn url(text: &str) -> Result<String, &'static str> {

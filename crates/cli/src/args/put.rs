@@ -64,7 +64,7 @@ pub(crate) struct PutArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) receipt: Option<PathBuf>,
     /// Before the receipt is written, let another gateway at this address read some chunks back
-    #[arg(long, value_name = "URL", requires = "receipt")]
+    #[arg(long, value_name = "URL", requires = "receipt", value_parser = super::proof::gateway_url)]
     pub(crate) read_back: Option<String>,
     /// Retry for this long without progress
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = amounts::time_span)]

@@ -43,7 +43,8 @@ impl<'a> Session<'a> {
         let config = ClientConfig { endpoint: endpoint.to_owned(), ..self.config.clone() };
         let (text, item) =
             Client::read_back(&config, id).await.map_err(|error| CliError::About {
-                subject: format!("evidence {id} was NOT read back; keep the original"),
+                subject: format!("evidence {id} was NOT read back at {endpoint}; keep the original, and see `custos \
+                 receipt get --help`"),
                 source: Box::new(error.into()),
             })?;
         item.require_read_back()?;

@@ -2,25 +2,27 @@
 
 use std::collections::BTreeSet;
 
-use custos_core::{Actor, EvidenceId, Rejection, RejectionCode, Rule, records::GrantScope};
+use custos_core::{
+    Actor, ErrorKind, EvidenceId, Rejection, RejectionCode, Rule, records::GrantScope,
+};
 use custos_ledger::{
     Command, GetCheckpoint, GetEvidence, ViewRequest,
-    proofs::{ConfirmReadBack, GetReceipt},
+    proofs::{ConfirmReadBack, GetReceipt, check_reader},
 };
 use sha2::{Digest, Sha256};
+use tracing::error;
 
-use super::content::Content;
 use crate::{Gateway, GatewayError};
 
 /// Most chunks that are read back.
 const CHUNKS_MAX: u32 = 4;
 
 impl Gateway {
-    /// Reads and verifies some chunks, and enters this in the custody log. Does nothing if that was
-    /// done before, or the evidence is empty.
+    /// Reads and verifies some chunks, and enters the result in the custody log. It does not rely on
+    /// an earlier confirmation. Empty evidence has nothing to read.
     ///
     /// # Errors
-    /// The actor is not the uploader, this gateway has received the upload, or a chunk is wrong.
+    /// The actor is not the uploader, this gateway has taken part in the upload, or a chunk is wrong.
     pub async fn read_back(
         &self,
         actor: &Actor,
@@ -28,7 +30,7 @@ impl Gateway {
     ) -> Result<(), GatewayError> {
         let receipt = self.read_as(actor, GetReceipt { evidence_id }).await?;
         let record = self.read(GetEvidence(evidence_id)).await?;
-        if receipt.read_back.is_some() || record.as_ref().is_some_and(|it| it.parts.size == 0) {
+        if record.as_ref().is_some_and(|it| it.parts.size == 0) {
             return Ok(());
         }
         // The ledger checks the same, but only after it has recorded a view.
@@ -39,25 +41,33 @@ impl Gateway {
                 Rejection::new(RejectionCode::NotOwner, Rule::R26, "read_back", reason).into()
             );
         }
-        if receipt.gateway.is_none_or(|sealer| sealer == gateway) {
-            let reason = format!("{gateway} may have received the upload itself; ask another one");
-            return Err(
-                Rejection::new(RejectionCode::SameGateway, Rule::I8, "gateway", reason).into()
-            );
-        }
+        check_reader(&receipt.writers, &gateway)?;
 
         let (purpose, scope) = (Some("read back after the upload".to_owned()), GrantScope::View);
         let view = ViewRequest { evidence_id, start: 0, end: None, purpose, scope, grant: None };
-        let content: Content = self.for_client(actor).open_view(actor, view).await?.content.clone();
+        let opened =
+            self.for_client(actor).open_view(actor, view).await.map(|it| it.content.clone());
         // It has the entry of this view with its salt, so the other gateway cannot foresee its hash.
         let checkpoint = self.read(GetCheckpoint).await?;
-        let chunks = choose(&checkpoint.root, content.record().manifest_root().chunks);
-        for chunk in &chunks {
-            content.check_chunk(*chunk).await?;
-        }
-        let (log_size, chunks) = (checkpoint.size, chunks.len() as u32);
-        let confirmation = ConfirmReadBack { evidence_id, gateway, log_size, chunks };
-        self.submit(actor, Command::ConfirmReadBack(confirmation)).await.map(drop)
+        let checked = async {
+            let content = opened?;
+            let chunks = choose(&checkpoint.root, content.record().manifest_root().chunks);
+            for chunk in &chunks {
+                content.check_chunk(*chunk).await?;
+            }
+            Ok::<_, GatewayError>(chunks.len() as u32)
+        };
+        let (chunks, result) = match checked.await {
+            Ok(chunks) => (chunks, Ok(())),
+            Err(failure) if failure.kind() == ErrorKind::Integrity => {
+                error!(evidence = %evidence_id, writers = ?receipt.writers, %failure, "read-back failed");
+                (0, Err(failure))
+            }
+            Err(failure) => return Err(failure),
+        };
+        let confirmation =
+            ConfirmReadBack { evidence_id, gateway, log_size: checkpoint.size, chunks };
+        result.and(self.submit(actor, Command::ConfirmReadBack(confirmation)).await.map(drop))
     }
 }
 

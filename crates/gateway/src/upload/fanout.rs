@@ -55,12 +55,13 @@ pub(super) struct WrittenChunk {
 /// continue in the background.
 ///
 /// If an assigned disk fails or is suspect, its shard goes to a fallback disk immediately. A
-/// suspect disk is written to only as a probe, or if the chunk needs it.
+/// suspect disk is written to only as a probe, or if the chunk needs it; an `excluded` one never.
 pub(super) async fn write_chunk(
     gateway: &Gateway,
     target: ChunkTarget,
     shards: Vec<EncodedShard>,
     durable: BTreeMap<ShardSlot, DiskId>,
+    excluded: BTreeSet<DiskId>,
 ) -> Result<WrittenChunk, GatewayError> {
     let assigned = gateway.assigned_disks(target.placement_group, target.profile).await?;
     let mut fan_out = FanOut {
@@ -71,7 +72,7 @@ pub(super) async fn write_chunk(
         shards,
         attempts: JoinSet::new(),
         awaited: BTreeMap::new(),
-        tried: BTreeSet::new(),
+        tried: excluded,
         fallbacks: BTreeMap::new(),
         durable,
         failures: Vec::new(),
@@ -109,7 +110,7 @@ struct FanOut<'a> {
     shards: Vec<EncodedShard>,
     attempts: JoinSet<Attempt>,
     awaited: BTreeMap<ShardSlot, Awaited>,
-    /// Disks that were written to, with any outcome.
+    /// Disks that are excluded or were written to, with any outcome.
     tried: BTreeSet<DiskId>,
     /// Number of fallback disks that were tried for each slot.
     fallbacks: BTreeMap<ShardSlot, usize>,
@@ -129,11 +130,12 @@ impl FanOut<'_> {
         let mut avoided = Vec::new();
         for slot in self.open_slots() {
             let store = self.gateway.store(self.assigned.disk(slot));
-            if store.is_healthy(Operation::Write) {
+            let is_excluded = self.tried.contains(&store.disk());
+            if !is_excluded && store.is_healthy(Operation::Write) {
                 self.start_write(slot, &store, in_time);
                 continue;
             }
-            if store.take_probe() {
+            if !is_excluded && store.take_probe() {
                 self.start_write(slot, &store, in_time / PROBE_TIME_PART);
             }
             avoided.push(slot);

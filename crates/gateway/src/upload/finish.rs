@@ -134,17 +134,24 @@ impl Upload {
         &mut self,
         parts: SealedParts,
     ) -> Result<Box<EvidenceRecord>, GatewayError> {
-        let holdings = self.collect_holdings(&parts).await?;
-        let written = Written { gateway: self.gateway.inner.options.name.clone(), holdings };
-        let command = Command::Seal { evidence_id: self.session.evidence_id, parts, written };
-        match self.gateway.submit(&self.session.actor, command).await {
-            // A node has restarted with a new key since it has signed.
-            Err(GatewayError::Ledger(LedgerError::Rejected(error)))
-                if error.code == RejectionCode::InsufficientDisks =>
-            {
-                Err(GatewayError::new(ErrorKind::Unavailable, error.to_string()))
+        let mut verifies = false;
+        loop {
+            let holdings = self.collect_holdings(&parts, verifies).await?;
+            let written = Written { gateway: self.gateway.inner.options.name.clone(), holdings };
+            let (evidence_id, parts) = (self.session.evidence_id, parts.clone());
+            let command = Command::Seal { evidence_id, parts, written };
+            match self.gateway.submit(&self.session.actor, command).await {
+                // A node has signed falsely, or has restarted with a new key since.
+                Err(GatewayError::Ledger(LedgerError::Rejected(error)))
+                    if error.code == RejectionCode::InsufficientDisks =>
+                {
+                    if std::mem::replace(&mut verifies, true) {
+                        return Err(GatewayError::new(ErrorKind::Unavailable, error.to_string()));
+                    }
+                    self.gateway.inner.deps.cluster.refresh().await?;
+                }
+                done => return Ok(done?.try_into()?),
             }
-            done => Ok(done?.try_into()?),
         }
     }
 

@@ -1,13 +1,13 @@
 //! Collects the signatures of storage nodes that the ledger needs for a seal (ADR 27).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use custos_codec::{EvidenceManifest, ManifestEntry};
 use custos_core::{
-    ChunkIndex, ErrorKind, ManifestRoot, SealedParts, ShardSlot, UploadSession,
+    ChunkIndex, DiskId, ErrorKind, ManifestRoot, SealedParts, ShardSlot, UploadSession,
     limits::COMMAND_BYTES_MAX, placement::may_acknowledge,
 };
-use custos_ledger::holdings::{Coverage, HOLDINGS_MAX, Holding, HoldingRequest};
+use custos_ledger::holdings::{Coverage, HOLDINGS_MAX, Holding, HoldingRequest, Verifier};
 use futures::{StreamExt, stream::FuturesUnordered};
 use tokio::time::{Instant, timeout_at};
 use tracing::warn;
@@ -20,26 +20,46 @@ use crate::{
 
 /// The rest of the command is for the parts of the seal.
 const HOLDINGS_BYTES_MAX: usize = COMMAND_BYTES_MAX - (8 << 10);
+/// How often shards are replaced for one seal.
+const REPLACEMENTS_MAX: usize = 3;
 
 impl Upload {
-    /// Returns holdings that suffice for the seal. If too many disks have failed since they
-    /// acknowledged their shards, these are rebuilt on other disks first.
+    /// Returns holdings that suffice for the seal. If too many disks do not sign for the shards that
+    /// they have acknowledged, these are rebuilt on other disks first. The ledger verifies the
+    /// signatures, so that this is needed only if `verifies`, after it has rejected some.
     pub(super) async fn collect_holdings(
         &mut self,
         parts: &SealedParts,
+        verifies: bool,
     ) -> Result<Vec<Holding>, GatewayError> {
         let UploadSession { placement_group, evidence_id, profile, chunk_size, .. } = self.session;
         let assigned = self.gateway.assigned_disks(placement_group, profile).await?;
-        let (holdings, shortage) = self.ask(&assigned, parts.manifest(chunk_size)).await;
-        let Some(shortage) = shortage else { return Ok(holdings) };
-        warn!(evidence = %evidence_id, shortage, "replacing shards before the seal");
-        if let Err(error) = self.replace_unsigned(&assigned, parts, &holdings).await {
-            return Err(GatewayError::new(ErrorKind::Unavailable, format!("{shortage}; {error}")));
+        let (mut rounds, mut excluded) = (0..REPLACEMENTS_MAX, BTreeSet::new());
+        loop {
+            let (holdings, shortage) =
+                self.ask(&assigned, parts.manifest(chunk_size), verifies).await;
+            let Some(shortage) = shortage else { return Ok(holdings) };
+            let unavailable = |message| GatewayError::new(ErrorKind::Unavailable, message);
+            rounds.next().ok_or_else(|| unavailable(shortage.clone()))?;
+            warn!(evidence = %evidence_id, shortage, "replacing shards before the seal");
+            excluded.extend(self.silent_disks(&assigned, &holdings));
+            let replaced = self.replace_unsigned(&assigned, parts, &holdings, &excluded).await;
+            replaced.map_err(|error| unavailable(format!("{shortage}; {error}")))?;
         }
-        match self.ask(&assigned, parts.manifest(chunk_size)).await {
-            (holdings, None) => Ok(holdings),
-            (_, Some(shortage)) => Err(GatewayError::new(ErrorKind::Unavailable, shortage)),
-        }
+    }
+
+    /// Returns the disks that have acknowledged shards and signed for none, and all disks of a node
+    /// that has only such disks.
+    fn silent_disks(&self, assigned: &AssignedDisks, holdings: &[Holding]) -> Vec<DiskId> {
+        let node_of = |disk| assigned.map().disk(disk).map(|it| it.node_id);
+        let signed: BTreeSet<_> =
+            holdings.iter().filter(|it| !it.runs.is_empty()).map(|it| it.disk).collect();
+        let silent: BTreeSet<_> =
+            self.holders.iter().map(|it| it.1).filter(|it| !signed.contains(it)).collect();
+        let mut nodes: BTreeSet<_> = silent.iter().filter_map(|it| node_of(*it)).collect();
+        nodes.retain(|node| !signed.iter().any(|it| node_of(*it) == Some(*node)));
+        let of_nodes = assigned.map().disks.iter().filter(|it| nodes.contains(&it.node_id));
+        of_nodes.map(|it| it.disk_id).chain(silent).collect()
     }
 
     /// Asks each disk that has acknowledged a shard. As for a write, it waits for a suspect or late
@@ -48,6 +68,7 @@ impl Upload {
         &self,
         assigned: &AssignedDisks,
         manifest: ManifestRoot,
+        verifies: bool,
     ) -> (Vec<Holding>, Option<String>) {
         let UploadSession { placement_group, evidence_id, .. } = self.session;
         let mut holders = Vec::from_iter(self.holders.iter().copied());
@@ -59,7 +80,16 @@ impl Upload {
             let is_healthy = store.is_healthy(Operation::Write);
             healthy += usize::from(is_healthy);
             let request = HoldingRequest { placement_group, evidence_id, slot, manifest };
-            requests.push(async move { (is_healthy, store.sign_holding(&request).await) });
+            requests.push(async move {
+                let holding = store.sign_holding(&request).await.and_then(|it| {
+                    let is_valid = !verifies
+                        || it.is_signed(assigned.map(), request, &mut Verifier::default());
+                    is_valid
+                        .then_some(it)
+                        .ok_or_else(|| store.io_error("sign", "the signature is invalid"))
+                });
+                (is_healthy, holding)
+            });
         }
 
         let (mut holdings, mut failures) = (Vec::new(), Vec::new());
@@ -93,6 +123,7 @@ impl Upload {
         assigned: &AssignedDisks,
         parts: &SealedParts,
         holdings: &[Holding],
+        excluded: &BTreeSet<DiskId>,
     ) -> Result<(), GatewayError> {
         let (root, profile) = (parts.manifest(self.session.chunk_size), self.session.profile);
         let chunks = self.manifest.iter().zip(0..).map(|((entry, _), index)| {
@@ -111,7 +142,7 @@ impl Upload {
                     plain_len,
                     ..ChunkSource::of_upload(&self.session, chunk, entry)
                 };
-                let completed = self.complete_chunk(source, durable).await?;
+                let completed = self.complete_chunk(source, durable, excluded.clone()).await?;
                 self.holders.extend(completed);
             }
         }

@@ -111,6 +111,7 @@ impl Gateway {
             chunk_size: self.inner.options.chunk_size,
             placement_group,
             wrapped_key: deps.key_ring.wrap(&data_key, evidence_id),
+            gateway: self.inner.options.name.clone(),
         };
         let (session, wrapped_key) = match self.submit(actor, command).await? {
             Outcome::UploadOpen { session, wrapped_key } => (*session, wrapped_key),
@@ -277,8 +278,9 @@ impl Upload {
         let target = self.target(chunk, salt);
         let span = info_span!("write_chunk", evidence = %target.evidence_id, %chunk);
 
-        let write =
-            async move { fanout::write_chunk(&gateway, target, shards, BTreeMap::new()).await };
+        let write = async move {
+            fanout::write_chunk(&gateway, target, shards, BTreeMap::new(), BTreeSet::new()).await
+        };
         tokio::spawn(write.instrument(span))
     }
 

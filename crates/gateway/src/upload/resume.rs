@@ -127,7 +127,7 @@ impl Upload {
     /// chunk again. Returns `None` if this fails.
     async fn complete(&self, attempt: Attempt, chunk: ChunkIndex) -> Option<Attempt> {
         let source = ChunkSource::of_upload(&self.session, chunk, attempt.entry);
-        let written = self.complete_chunk(source, attempt.shards.clone()).await;
+        let written = self.complete_chunk(source, attempt.shards.clone(), BTreeSet::new()).await;
         let shards = written.inspect_err(|error| warn!(%error, "cannot complete a chunk")).ok()?;
         Some(Attempt { shards, ..attempt })
     }
@@ -137,13 +137,15 @@ impl Upload {
         &self,
         source: ChunkSource,
         durable: BTreeMap<ShardSlot, DiskId>,
+        excluded: BTreeSet<DiskId>,
     ) -> Result<BTreeMap<ShardSlot, DiskId>, GatewayError> {
         let slots = (0..).map(ShardSlot).take(self.session.profile.total());
         let missing: Vec<_> = slots.filter(|slot| !durable.contains_key(slot)).collect();
         let recoded = self.gateway.recode(source, &missing).await?;
         let target = self.target(source.chunk, source.entry.salt);
         let written =
-            fanout::write_chunk(&self.gateway, target, recoded.shards.clone(), durable).await?;
+            fanout::write_chunk(&self.gateway, target, recoded.shards.clone(), durable, excluded)
+                .await?;
         info!(
             evidence = %self.session.evidence_id, chunk = %source.chunk, shards = missing.len(),
             "chunk completed from its remaining shards"

@@ -64,8 +64,8 @@ enum Fault {
 }
 
 /// Proposes checkpoints of a log and of its forks. Member `c` can get a fork. The others get one only
-/// if `leader_splits`. Returns whether two checkpoints with a quorum contradict each other.
-fn is_split(seed: u64, fault: Fault, leader_splits: bool) -> bool {
+/// if `leader_splits`, and can compare their signatures if `is_connected`. Returns whether two checkpoints with a quorum contradict each other.
+fn is_split(seed: u64, fault: Fault, leader_splits: bool, is_connected: bool) -> bool {
     let (dirs, mut signers, start, keys) = group();
     let mut random = fastrand::Rng::with_seed(seed);
     let (mut states, mut held, mut committed) = (vec![start], [0; 3], 0);
@@ -90,7 +90,17 @@ fn is_split(seed: u64, fault: Fault, leader_splits: bool) -> bool {
                 }
                 signers[member] = open(dirs[member].path(), member);
             }
-            let signed = signers[member].sign(&states[held[member]], &voters(&NAMES), &text);
+            let kv = &states[held[member]];
+            let signed = signers[member].sign(kv, &voters(&NAMES), &text).and_then(|line| {
+                for (from, to) in
+                    [(0, 1), (1, 0)].into_iter().filter(|_| is_connected && member < 2)
+                {
+                    let signed = signers[from].signed("log");
+                    signed.into_iter().for_each(|it| signers[to].hear(NAMES[from], it));
+                }
+                let heard = signers[member].heard();
+                signers[member].check_heard(kv, heard).map(|()| line)
+            });
             lines += &match (member, fault) {
                 (2, Fault::Lies) => SigningKey::new(&[2; 32]).sign("log/c", &text),
                 _ => signed.unwrap_or_default(),
@@ -114,15 +124,17 @@ fn i4_i8_one_fault_gives_no_quorum_for_a_checkpoint_that_contradicts_an_earlier_
         [(Fault::Forgets, false), (Fault::Lies, false), (Fault::None, true)]
     {
         for seed in 0..25 {
-            assert!(!is_split(seed, fault, leader_splits), "seed {seed}, {fault:?}");
+            assert!(!is_split(seed, fault, leader_splits, false), "seed {seed}, {fault:?}");
         }
     }
 }
 
-/// Two majorities of three share only the liar. Only a witness detects this (`docs/security.md`).
+/// Two majorities of three share only the liar. If the others cannot reach each other either, only
+/// a witness detects the split (`docs/security.md`).
 #[test]
-fn a_liar_that_also_gives_the_other_members_different_logs_splits_the_log() {
-    assert!((0..25).any(|seed| is_split(seed, Fault::Lies, true)));
+fn i8_a_liar_that_gives_the_other_members_different_logs_fails_unless_they_are_separated() {
+    assert!((0..25).all(|seed| !is_split(seed, Fault::Lies, true, true)));
+    assert!((0..25).any(|seed| is_split(seed, Fault::Lies, true, false)));
 }
 
 #[test]

@@ -42,6 +42,7 @@ impl ProtoField<Stored> for Command {
                 chunk_size,
                 placement_group,
                 wrapped_key,
+                gateway,
             } => {
                 let layout = Layout {
                     profile: *profile,
@@ -54,6 +55,7 @@ impl ProtoField<Stored> for Command {
                     descriptor: Some(descriptor.to_proto()),
                     layout: Some(layout.to_proto()),
                     wrapped_key: wrapped_key.clone(),
+                    gateway: gateway.clone(),
                 })
             }
             Self::Seal { evidence_id, parts, written } => Stored::Seal(proto::Seal {
@@ -187,6 +189,7 @@ impl ProtoField<Stored> for Command {
                     chunk_size,
                     placement_group,
                     wrapped_key: it.wrapped_key,
+                    gateway: it.gateway,
                 }
             }
             Stored::Seal(it) => Self::Seal {

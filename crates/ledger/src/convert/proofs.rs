@@ -30,7 +30,7 @@ proto_oneof!(ProofResponse => internal::proof_response::Response {
     SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems,
 });
 proto_message!(SignedCheckpoint => internal::SignedCheckpoint { note, key_sets });
-proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text, gateway, read_back });
+proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text, writers, read_back });
 proto_message!(HistoryLines => internal::HistoryLines { text, next });
 proto_message!(Endorsements => v1::GetEndorsementsResponse { endorsements });
 proto_message!(EndorsementProof => v1::Endorsement { signed_note, time_stamp, path });

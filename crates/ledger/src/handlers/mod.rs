@@ -149,6 +149,7 @@ fn execute<K: Kv>(
             chunk_size,
             placement_group,
             wrapped_key,
+            gateway,
         } => {
             let session = UploadSession {
                 evidence_id: *evidence_id,
@@ -161,9 +162,15 @@ fn execute<K: Kv>(
                 // The policy determines it when the upload is opened.
                 retain_until: now,
             };
-            let requested = RequestedUpload { upload_key: *upload_key, wrapped_key, session };
+            let requested =
+                RequestedUpload { upload_key: *upload_key, wrapped_key, gateway, session };
             match uploads::find(kv, &requested)? {
-                Some(found) => Ok(found),
+                Some(found) => {
+                    if let Outcome::UploadOpen { session, .. } = &found {
+                        read_back::add_writer(kv, envelope, now, session.evidence_id, gateway);
+                    }
+                    Ok(found)
+                }
                 None => uploads::open(kv, &CommandContext::new(kv, envelope, clock)?, requested),
             }
         }

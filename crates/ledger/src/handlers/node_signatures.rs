@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
-    ClusterMap, DiskId, DiskState, Rejection, RejectionCode, Rule, SealedParts, UploadSession,
+    ClusterMap, DiskId, Rejection, RejectionCode, Rule, SealedParts, ShardSlot, UploadSession,
 };
 
 use super::checks::reject;
@@ -33,12 +33,9 @@ pub(super) fn check_holdings(
     };
     let map = map_of(kv, holdings.iter().map(|it| it.disk));
     let (manifest, mut verifier) = (parts.manifest(chunk_size), Verifier::default());
-    let is_signed = |Holding { disk, slot, runs, signature }: &&Holding| {
-        let request = HoldingRequest { placement_group, evidence_id, slot: *slot, manifest };
-        let statement = request.statement(*disk, runs);
-        key_of(&map, *disk).is_some_and(|key| verifier.accepts(key, &statement, signature))
-    };
-    let signed: Vec<_> = holdings.iter().filter(is_signed).cloned().collect();
+    let request = HoldingRequest { placement_group, evidence_id, slot: ShardSlot(0), manifest };
+    let signed = holdings.iter().filter(|it| it.is_signed(&map, request, &mut verifier));
+    let signed: Vec<_> = signed.cloned().collect();
     Coverage::of(&map, &group, manifest, &signed).or_else(|why| {
         reject(RejectionCode::InsufficientDisks, Rule::I1, "holdings", why.to_string())
     })
@@ -46,25 +43,20 @@ pub(super) fn check_holdings(
 
 pub(super) fn check_copied(kv: &impl KvRead, report: &ReportCopied) -> Result<(), Rejection> {
     let ReportCopied { id, signature } = report;
-    let key = key_of(&map_of(kv, [id.to]), id.to);
-    if key.is_some_and(|key| Verifier::default().accepts(key, &copied_statement(*id), signature)) {
+    if Verifier::default().accepts(&map_of(kv, [id.to]), id.to, &copied_statement(*id), signature) {
         return Ok(());
     }
     let reason = format!("is not that of the node of disk {}", id.to);
     reject(RejectionCode::PermissionDenied, Rule::I8, "signature", reason)
 }
 
-/// Returns a map with those of the disks that are in service, and their nodes.
+/// Returns a map with only these disks and their nodes.
 fn map_of(kv: &impl KvRead, disks: impl IntoIterator<Item = DiskId>) -> ClusterMap {
     let found = BTreeSet::from_iter(disks).into_iter().filter_map(|id| cluster_map::disk(kv, id));
-    let disks: Vec<_> = found.filter(|disk| disk.state == DiskState::InService).collect();
+    let disks: Vec<_> = found.collect();
     let mut nodes = BTreeMap::new();
     for disk in &disks {
         nodes.entry(disk.node_id).or_insert_with(|| cluster_map::node(kv, disk.node_id));
     }
     ClusterMap { nodes: nodes.into_values().flatten().collect(), disks, ..ClusterMap::default() }
-}
-
-fn key_of(map: &ClusterMap, disk: DiskId) -> Option<[u8; 32]> {
-    map.node(map.disk(disk)?.node_id)?.signing_key
 }

@@ -68,7 +68,12 @@ fn signed_receipt(
         _ => return Err(no_such_evidence(evidence_id)),
     };
     let content = content(kv, seal_index, blake3, sha256)?;
-    let read_back = read_back::find(kv, evidence_id, seal_index);
+    let found = read_back::Findings::of(kv, evidence_id);
+    if let Some(index) = found.failed {
+        let reason = format!("was not read back as it was sealed (entry {index}); upload it again");
+        return reject(RejectionCode::HashMismatch, Rule::R6, "evidence", reason);
+    }
+    let read_back = found.confirmed;
     let signed =
         Newest::Signed.load(kv).filter(|(size, _)| read_back.unwrap_or(seal_index).0 < *size);
     let text = signed.map(|(size, note)| {
@@ -76,12 +81,7 @@ fn signed_receipt(
         let entries: String = entries.map(|it| line(kv, it, size, None)).collect();
         format!("{}{content}{entries}{note}{}", receipt::HEADER, signatures::key_sets(kv))
     });
-    Ok(SignedReceipt {
-        seal_index,
-        text,
-        gateway: read_back::gateway_of(kv, seal_index),
-        read_back,
-    })
+    Ok(SignedReceipt { seal_index, text, writers: found.writers(), read_back })
 }
 
 fn content(

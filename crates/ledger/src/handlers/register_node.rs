@@ -33,7 +33,9 @@ pub(super) fn register_node(
         return Ok(Outcome::MapChanged(cluster_map::epoch(kv)));
     }
     let (run, signing_key) = (after.run, after.signing_key);
-    if before.map(|before| NodeRecord { run, signing_key, ..before }).as_ref() != Some(&after) {
+    let restarted =
+        before.filter(|it| it.run != run).map(|it| NodeRecord { run, signing_key, ..it });
+    if restarted.as_ref() != Some(&after) {
         let parameters = Parameters::default()
             .with(ParameterKey::Node, after.node_id)
             .with(ParameterKey::Name, &after.name)

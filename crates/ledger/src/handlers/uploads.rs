@@ -29,6 +29,7 @@ use crate::{
 pub(super) struct RequestedUpload<'a> {
     pub(super) upload_key: UploadKey,
     pub(super) wrapped_key: &'a [u8],
+    pub(super) gateway: &'a str,
     pub(super) session: UploadSession,
 }
 
@@ -36,10 +37,11 @@ pub(super) struct RequestedUpload<'a> {
 /// the permission to open uploads, so that no recording is lost.
 pub(super) fn find(
     kv: &impl KvRead,
-    RequestedUpload { upload_key, wrapped_key, session: requested }: &RequestedUpload<'_>,
+    RequestedUpload { upload_key, wrapped_key, gateway, session: requested }: &RequestedUpload<'_>,
 ) -> Result<Option<Outcome>, Rejection> {
     requested.descriptor.check()?;
     check_wrapped_key(wrapped_key)?;
+    check_line("gateway", gateway, super::operation::NAME_BYTES_MAX)?;
     let Some(id) = uploads::evidence_of(kv, *upload_key) else { return Ok(None) };
     let lifecycle = evidence::load(kv, id).expect("the evidence of an upload key is stored");
     check_opener(lifecycle.actor(), &requested.actor)?;
@@ -92,7 +94,7 @@ fn check_same_descriptor(current: &Descriptor, given: &Descriptor) -> Result<(),
 pub(super) fn open(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
-    RequestedUpload { upload_key, wrapped_key, session: requested }: RequestedUpload<'_>,
+    RequestedUpload { upload_key, wrapped_key, gateway, session: requested }: RequestedUpload<'_>,
 ) -> Result<Outcome, Rejection> {
     let descriptor = &requested.descriptor;
     check_permission(kv, context, descriptor)?;
@@ -115,7 +117,8 @@ pub(super) fn open(
     let parameters = Parameters::default()
         .with(ParameterKey::Kind, descriptor.kind)
         .with(ParameterKey::Profile, requested.profile)
-        .with(ParameterKey::PlacementGroup, requested.placement_group);
+        .with(ParameterKey::PlacementGroup, requested.placement_group)
+        .with_all(ParameterKey::Gateway, Some(gateway).filter(|it| !it.is_empty()));
     let entry =
         NewEntry::new(context.envelope, context.now, CustodyAction::UploadOpened, parameters);
     let (evidence_id, descriptor) = (Some(evidence_id), Some(descriptor));

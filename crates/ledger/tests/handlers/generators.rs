@@ -265,7 +265,7 @@ impl Generate for Command {
             InitCluster { origin, policy }
             OpenUpload {
                 upload_key, evidence_id, descriptor, profile, chunk_size, placement_group,
-                wrapped_key,
+                wrapped_key, gateway,
             }
             Seal { evidence_id, parts, written }
             AbortUpload { evidence_id, reason }

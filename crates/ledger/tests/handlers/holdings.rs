@@ -153,7 +153,15 @@ fn i8_signatures_of_revoked_nodes_earlier_processes_and_released_disks_do_not_co
 
 #[test]
 fn i8_only_another_gateway_confirms_a_read_back_and_only_once() {
-    let mut world = world();
+    let (mut world, mut resume) = (world(), open(1));
+    if let Command::OpenUpload { gateway, .. } = &mut resume {
+        *gateway = "resumed".to_owned();
+    }
+    let size = world.checkpoint().size;
+    for _ in 0..2 {
+        world.execute(&station(), resume.clone()).expect("resumed");
+        assert_eq!(world.checkpoint().size, size + 1);
+    }
     seal(&mut world, 6, vec![]).expect("sealed");
     let log_size = world.checkpoint().size;
     let valid =
@@ -161,7 +169,7 @@ fn i8_only_another_gateway_confirms_a_read_back_and_only_once() {
     for (actor, confirmation, code) in [
         (station(), ConfirmReadBack { gateway: "first".into(), ..valid.clone() }, SameGateway),
         (station(), ConfirmReadBack { chunks: 4, ..valid.clone() }, OutOfRange),
-        (station(), ConfirmReadBack { chunks: 0, ..valid.clone() }, OutOfRange),
+        (station(), ConfirmReadBack { gateway: "resumed".into(), ..valid.clone() }, SameGateway),
         (station(), ConfirmReadBack { log_size: log_size - 1, ..valid.clone() }, OutOfRange),
         (station(), ConfirmReadBack { log_size: u64::MAX, ..valid.clone() }, OutOfRange),
         (station(), ConfirmReadBack { evidence_id: id(2), ..valid.clone() }, NotFound),
@@ -176,4 +184,12 @@ fn i8_only_another_gateway_confirms_a_read_back_and_only_once() {
         assert_eq!(world.checkpoint().size, size + 1);
     }
     assert_eq!(last_leaf(&world).subject, Subject::ReadBack(3));
+    for chunks in [0, 0, 3] {
+        let confirmation = Command::ConfirmReadBack(ConfirmReadBack { chunks, ..valid.clone() });
+        world.execute(&station(), confirmation).expect("accepted");
+        assert_eq!(
+            (world.checkpoint().size, last_leaf(&world).subject),
+            (size + 2, Subject::ReadBack(0))
+        );
+    }
 }

@@ -220,6 +220,7 @@ pub(crate) fn open(number: u8, descriptor: Descriptor) -> Command {
         chunk_size: ChunkSize::DEFAULT,
         placement_group: PlacementGroupId(3),
         wrapped_key: WRAPPED_KEY.to_vec(),
+        gateway: String::new(),
     }
 }
 

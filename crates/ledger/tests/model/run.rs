@@ -417,6 +417,7 @@ fn command(request: &Request, expected_revision: Option<u32>) -> Command {
                 chunk_size: ChunkSize::DEFAULT,
                 placement_group: PlacementGroupId(1),
                 wrapped_key: vec![0x5a; 60],
+                gateway: String::new(),
             }
         }
         Request::Seal(id) => {

@@ -36,6 +36,10 @@ pub enum Fault {
     CutsShort,
     /// The listing of an evidence item repeats its first shard forever.
     ListsForever,
+    /// It signs with an unregistered key.
+    SignsFalsely,
+    /// It signs that it has no shards.
+    SignsNothing,
 }
 
 /// A shard store in memory that fails on demand.
@@ -206,7 +210,7 @@ impl ShardStore for MemoryShardStore {
                 let other = self.shards.lock().values().find(|other| other.key != *key).cloned();
                 header = other.map_or_else(Bytes::new, |other| other.header);
             }
-            Fault::None | Fault::ListsForever | Fault::Offline | Fault::Full | Fault::Stuck => {}
+            _ => {}
         }
         Ok(ShardRead { header, payload })
     }
@@ -264,7 +268,9 @@ impl ShardStore for MemoryShardStore {
         let (disk, key, peers) = self.in_service.get().expect("the store is in a cluster");
         let stored = peers.iter().find_map(|it| it.upgrade()?.manifest(request));
         let manifest = stored.unwrap_or_else(|| EvidenceManifest::of_root(request.manifest));
-        let runs = held_runs(self, request, &manifest).await?;
+        let (mut runs, fault) = (held_runs(self, request, &manifest).await?, *self.fault.lock());
+        runs.retain(|_| fault != Fault::SignsNothing);
+        let key = if fault == Fault::SignsFalsely { &NodeKey::new(&[0; 32]) } else { key };
         let signature = key.sign(request.statement(*disk, &runs));
         Ok(Holding { disk: *disk, slot: request.slot, runs, signature })
     }

@@ -16,8 +16,8 @@ use custos_remote::{
     fakes::{TestAuthority, TestServer},
 };
 use custos_wire::internal_v1::{
-    CallRequest, CallResponse, ExchangeRequest, ExchangeResponse, JoinRequest, JoinResponse,
-    SignRequest, SignResponse,
+    CallRequest, CallResponse, CompareSignedRequest, CompareSignedResponse, ExchangeRequest,
+    ExchangeResponse, JoinRequest, JoinResponse, SignRequest, SignResponse,
     raft_service_server::{RaftService, RaftServiceServer},
 };
 use tokio::sync::mpsc;
@@ -68,6 +68,13 @@ impl RaftService for Member {
             }
         });
         Ok(Response::new(ReceiverStream::new(stream)))
+    }
+
+    async fn compare_signed(
+        &self,
+        _: Request<CompareSignedRequest>,
+    ) -> Result<Response<CompareSignedResponse>, Status> {
+        Err(Status::unimplemented("not tested"))
     }
 
     async fn sign(&self, _request: Request<SignRequest>) -> Result<Response<SignResponse>, Status> {

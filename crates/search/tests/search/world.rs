@@ -211,6 +211,7 @@ impl World {
                 chunk_size: ChunkSize::DEFAULT,
                 placement_group: PlacementGroupId(0),
                 wrapped_key: vec![1],
+                gateway: String::new(),
             },
         )?;
         let mut parts = SealedParts {

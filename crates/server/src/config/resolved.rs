@@ -125,7 +125,8 @@ pub(crate) struct RaftConfig {
     /// Address at which the other members reach `listen`. Cannot change later.
     #[serde(default)]
     pub(crate) endpoint: String,
-    /// Endpoints of the members, sorted. Only a process without data uses them.
+    /// Endpoints of the members, sorted. A process without data joins them, and a member compares its
+    /// signatures with them.
     #[serde(default)]
     pub(crate) members: Vec<String>,
 }

@@ -29,6 +29,11 @@ pub(crate) trait Backend: ShardStore {
         false
     }
 
+    /// The part of a tiered disk that has new shards.
+    fn directory(&self) -> Option<&dyn ShardStore> {
+        None
+    }
+
     /// The stored generation.
     fn generation(&self) -> DiskGeneration;
 

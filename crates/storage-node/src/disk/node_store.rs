@@ -377,7 +377,15 @@ impl ShardStore for NodeStore {
         let (chunk, salt) = (ChunkIndex::MANIFEST, Salt([0; 16]));
         let key = ShardKey { placement_group, evidence_id, chunk, slot, salt };
         let manifest = self.authorizer.manifest(self, &key, root).await;
-        let runs = held_runs(self, request, &*manifest.map_err(|it| it.of_store(self))?).await?;
+        let manifest = manifest.map_err(|it| it.of_store(self))?;
+        let runs = match self.in_service()?.directory() {
+            None => held_runs(self, request, &manifest).await?,
+            // Uploads must not depend on the bucket behind a directory.
+            Some(directory) => match held_runs(directory, request, &manifest).await? {
+                runs if runs == [0, root.chunks.saturating_add(root.is_stored().into())] => runs,
+                runs => held_runs(self, request, &manifest).await.unwrap_or(runs),
+            },
+        };
         // Another node may have taken over the disk meanwhile.
         self.in_service()?;
         let signature = self.signer.sign(request.statement(self.disk_id, &runs)).await;

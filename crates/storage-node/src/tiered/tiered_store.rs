@@ -264,6 +264,10 @@ impl Backend for TieredStore {
         DiskKind::Tiered
     }
 
+    fn directory(&self) -> Option<&dyn ShardStore> {
+        Some(&*self.hot)
+    }
+
     fn generation(&self) -> DiskGeneration {
         self.hot.generation()
     }

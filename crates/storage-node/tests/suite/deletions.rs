@@ -58,6 +58,7 @@ async fn open_upload(ledger: &MemoryLedger, evidence_id: EvidenceId) {
         chunk_size: ChunkSize::DEFAULT,
         placement_group: PlacementGroupId(0),
         wrapped_key: vec![0x5a; 60],
+        gateway: String::new(),
     };
     submit(ledger, &developer(), open).await;
 }

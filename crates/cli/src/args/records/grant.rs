@@ -26,7 +26,7 @@ const HELP: &str = help!(
 pub(crate) enum GrantCommand {
     /// Apply for a grant, for yourself or an external party (rule R27)
     #[command(after_help = HELP)]
-    Apply(GrantApplyArgs),
+    Apply(Box<GrantApplyArgs>),
     /// Approve an application of another person
     #[command(after_help = HELP)]
     Approve {

@@ -13,7 +13,7 @@ use custos_verify::{
 };
 use data_encoding::HEXLOWER;
 
-use crate::commands::verify::details;
+use crate::{commands::verify::details, printable};
 
 /// Most entries of one history on the cover sheet.
 const ROWS_MAX: usize = 500;
@@ -68,7 +68,7 @@ impl Histories {
             time: format_time(leaf.time_ms),
             action: label(&names::action(leaf.action)),
             actor: entry.private.as_ref().map(|it| it.actor.clone()),
-            details: note.and_then(Result::ok).unwrap_or_else(|| details(entry)),
+            details: printable::lines(&note.and_then(Result::ok).unwrap_or_else(|| details(entry))),
         });
     }
 }
@@ -82,7 +82,7 @@ struct Sheet<'a> {
     seal_index: u64,
     time_stamp: Option<String>,
     uploaded_by: &'a str,
-    described: Vec<(String, &'a str)>,
+    described: Vec<(String, String)>,
     cautions: Vec<(&'static str, String)>,
     entries: u64,
     rows: &'a [Row],
@@ -103,7 +103,9 @@ impl<'a> Sheet<'a> {
             seal_index: item.seal_index,
             time_stamp: item.time_stamp.map(|it| format_time(it.time_ms)),
             uploaded_by: &private.actor,
-            described: described.map(|(name, value)| (label(name), value.as_str())).collect(),
+            described: described
+                .map(|(name, value)| (label(name), printable::lines(value)))
+                .collect(),
             cautions: cautions(item),
             entries: item.history.map_or(0, |it| it.entries),
             rows: &histories.0[&item.evidence_id],

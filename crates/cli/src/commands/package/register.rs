@@ -109,8 +109,8 @@ async fn register(session: &Session<'_>, args: RegisterArgs) -> Result<()> {
         let copy = CreateMediaCopy {
             evidence,
             blake3: Blake3Hash(item.content.blake3),
-            medium: medium.clone(),
-            location: location.clone(),
+            medium: medium.trim().to_owned(),
+            location: location.trim().to_owned(),
             package: report.package.map(Sha256Hash),
             reason: reason.clone(),
         };

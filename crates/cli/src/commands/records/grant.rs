@@ -13,7 +13,7 @@ use crate::{
 
 pub(super) async fn run(session: &Session<'_>, command: GrantCommand) -> Result<()> {
     match command {
-        GrantCommand::Apply(args) => apply(session, args).await,
+        GrantCommand::Apply(args) => apply(session, *args).await,
         GrantCommand::Approve { grant, until, uses } => {
             let (grant, reason) = (grant.id, grant.reason);
             let max_uses = uses.unwrap_or(0);
