@@ -510,7 +510,7 @@ def cautions(item, seal, resealed, changes):
         yield (f"The {CHANGES[action]} was changed after the seal: {len(indexes)} time(s), last in entry "
                f"{indexes[-1]}. The seal has that of the upload.")
     if resealed:
-        yield "The evidence was sealed again after a restore. Its earlier entries are lost."
+        yield "Recovered after a restore. Earlier entries are lost; only a gateway vouches for its origin."
 
 def report_item(item, seal, report, resealed=False, changes=None):
     """Adds an item to the report. Its cautions stand next to it, and again among the warnings."""

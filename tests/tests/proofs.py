@@ -472,7 +472,7 @@ def restores():
     assert len(report["items"]) == 4 and verdicts("restored") is None
     for item, name in late.items():
         assert Path(f"restored/data/{item}/content.mp4").read_bytes() == Path(name).read_bytes()
-    assert "restored from a backup" in cautions("restored", "sealed again after a restore")
+    assert "restored from a backup" in cautions("restored", "recovered after a restore")
     until("the witness", lambda: http_call(f"{WITNESS}/checkpoint")[1].startswith(report["origin"] + "\n"))
 
     # The cluster keeps its name, so its backups and disks are still its own after a second restore.

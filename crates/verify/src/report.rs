@@ -112,9 +112,10 @@ impl fmt::Display for Caution<'_> {
                 "The description is that of the upload. Later entries that change it, the case or \
                  the classification: {count}. See the history."
             ),
-            Self::Recovered => {
-                f.write_str("It was sealed again after a restore. Its earlier entries are lost.")
-            }
+            Self::Recovered => f.write_str(
+                "It was recovered after a restore. Its earlier entries are lost, so its uploader \
+                 and description are only the word of a gateway.",
+            ),
             Self::Clip(Layout { time_ms, .. }) => {
                 let [start, end] = [time_ms.start, time_ms.end]
                     .map(|ms| format!("{}:{:02}.{:03}", ms / 60_000, ms / 1000 % 60, ms % 1000));

@@ -11,7 +11,7 @@ use crate::{
     Envelope, Kv, KvRead, Outcome, Subject,
     custody::{self, NewEntry},
     proofs::ConfirmReadBack,
-    stored::custody_log,
+    stored::{custody_log, signatures},
 };
 
 /// Upload and read-back must be among so many first entries about the evidence.
@@ -22,8 +22,8 @@ const ENTRIES_MAX: usize = 256;
 pub(super) struct Findings {
     /// The gateways that have had the data key before the seal, or have sealed.
     writers: Vec<String>,
-    /// The entry of the seal names a gateway. That of recovered evidence does not.
-    is_sealer_known: bool,
+    /// Not for recovered evidence, nor for an upload from before a restore.
+    are_writers_known: bool,
     /// The first confirmation.
     pub(super) confirmed: Option<LogIndex>,
     /// The entry that reports a wrong chunk.
@@ -35,6 +35,9 @@ impl Findings {
     pub(super) fn of(kv: &impl KvRead, id: EvidenceId) -> Self {
         let indexes = custody_log::indexes_of(kv, id, LogIndex(0), ENTRIES_MAX);
         let mut found = Self { is_full: indexes.len() == ENTRIES_MAX, ..Self::default() };
+        // A restore loses the entries of the gateways that have resumed the upload since the backup.
+        let backup_size = signatures::origin(kv).1.map_or(0, |restored| restored.from.size);
+        let is_complete = indexes.first().is_some_and(|first| first.0 >= backup_size);
         for index in indexes {
             let leaf = custody::leaf_at(kv, index);
             match (leaf.action, leaf.subject) {
@@ -42,7 +45,8 @@ impl Findings {
                 (_, Subject::ReadBack(_)) => found.confirmed = Some(index),
                 (action @ (CustodyAction::UploadOpened | CustodyAction::Sealed), _) => {
                     let gateway = gateway_in(kv, index);
-                    found.is_sealer_known = action == CustodyAction::Sealed && gateway.is_some();
+                    found.are_writers_known =
+                        is_complete && action == CustodyAction::Sealed && gateway.is_some();
                     found.writers.extend(gateway);
                 }
                 _ => {}
@@ -53,7 +57,7 @@ impl Findings {
 
     /// Returns no gateway if they are not all known.
     pub(super) fn writers(self) -> Vec<String> {
-        if self.is_sealer_known { self.writers } else { Vec::new() }
+        if self.are_writers_known { self.writers } else { Vec::new() }
     }
 }
 

@@ -193,3 +193,15 @@ fn i8_only_another_gateway_confirms_a_read_back_and_only_once() {
         );
     }
 }
+
+#[test]
+fn i8_nobody_confirms_an_upload_that_was_open_during_a_restore() {
+    let mut world = world();
+    world.execute(&developer(), crate::cluster_world::restore(9)).expect("restored");
+    seal(&mut world, 6, vec![]).expect("sealed");
+    let log_size = world.checkpoint().size;
+    let read =
+        ConfirmReadBack { evidence_id: id(1), gateway: "second".into(), log_size, chunks: 3 };
+    let rejection = world.execute(&station(), Command::ConfirmReadBack(read));
+    assert_eq!(rejection.expect_err("it may have resumed the upload").code, SameGateway);
+}

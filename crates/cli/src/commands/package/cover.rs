@@ -118,7 +118,9 @@ fn cautions(item: &Item) -> Vec<(&'static str, String)> {
     let in_chinese = |caution| match caution {
         Caution::RecorderSignature(_) => "记录仪未对该文件作出有效签名。",
         Caution::Changed(_) => "所列信息为上传时的信息，其后有更正、改案或定密，见监管记录。",
-        Caution::Recovered => "该证据在系统恢复后重新封存，此前的记录已丢失。",
+        Caution::Recovered => {
+            "该证据系系统恢复后找回，此前的记录已丢失；上传人及所列信息仅为网关所述。"
+        }
         Caution::Clip(_) => "本证据包仅含该记录的片段；所列字节数与哈希值属于完整记录。",
     };
     item.cautions().into_iter().map(|it| (in_chinese(it), it.to_string())).collect()
