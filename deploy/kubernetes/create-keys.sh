@@ -38,9 +38,9 @@ apply() {
     kubectl -n "$namespace" create "$@" --dry-run=client -o yaml |
         kubectl apply --server-side --field-manager=custos-keys -f -
 }
-issue() { # node|client NAME OPTION...
-    [ -e "$dir/$2.pem" ] || custosd certificate "$@" --dir "$dir" >/dev/null
-    names="$names $2"
+issue() { # NAME OPTION...
+    [ -e "$dir/$1.pem" ] || custos ca issue "$@" --dir "$dir" >/dev/null
+    names="$names $1"
 }
 store() { # SECRET OPTION...; with the certificates since the last call
     for name in $names; do
@@ -51,22 +51,22 @@ store() { # SECRET OPTION...; with the certificates since the last call
 }
 issue_pods() { # ROLE COUNT
     for number in $(seq 0 $(($2 - 1))); do
-        issue node "custos-$1-$number" --role "$1" --host "custos-$1-$number.custos-$1.$namespace.svc"
+        issue "custos-$1-$number" --role "$1" --host "custos-$1-$number.custos-$1.$namespace.svc"
     done
     store "custos-$1-certificates"
 }
 
-[ -e "$dir/ca.pem" ] || custosd certificate authority --dir "$dir"
+[ -e "$dir/ca.pem" ] || custos ca init --dir "$dir"
 [ -e "$dir/gateway-key" ] || custosd key new "$dir/gateway-key"
 [ -e "$dir/backup-key" ] || custosd key new "$dir/backup-key" --kind backup
 [ -e "$dir/setup.pem" ] ||
-    custosd certificate client setup --dir "$dir" --role developer --endpoint https://localhost:7400
+    custos ca issue setup --dir "$dir" --role administrator --endpoint https://localhost:7400
 
 names=
 kubectl get namespace "$namespace" >/dev/null 2>&1 || kubectl create namespace "$namespace" --save-config
 apply secret generic custos-gateway-key --from-file="$dir/gateway-key"
 apply secret generic custos-backup-key --from-file="$dir/backup-key"
-issue client backup --role administrator --endpoint "https://custos.$namespace.svc:7400"
+issue backup --role backup --endpoint "https://custos.$namespace.svc:7400"
 store custos-backup-client --from-file="$dir/backup.toml"
 if [ "$overlay" = production ]; then
     apply secret tls custos-authority --cert="$dir/ca.pem" --key="$dir/ca.key.pem"
@@ -80,6 +80,6 @@ else
         rm "$dir/custos-gateway.pem"
         echo "to use the new names, run: kubectl -n $namespace rollout restart deployment custos-gateway"
     fi
-    issue node custos-gateway --role gateway --host "custos.$namespace.svc,localhost${GATEWAY_HOSTS:+,$GATEWAY_HOSTS}"
+    issue custos-gateway --role gateway --host "custos.$namespace.svc,localhost${GATEWAY_HOSTS:+,$GATEWAY_HOSTS}"
     store custos-gateway-certificates
 fi

@@ -495,7 +495,7 @@ def show_time(milliseconds):
 def show_text(data):
     return repr(data[:256].decode(errors="replace")) + ("..." if len(data) > 256 else "")
 
-def cautions(item, seal, resealed, changes):
+def cautions(item, seal, resealed, changes, read_back):
     """Yields what needs attention in a valid item. `changes` has the indexes of later entries by their action."""
     if item["clip"]:
         yield ("This is a clip, only a part of the recording: from {start_ms} ms to {end_ms} ms. {sealed_bytes} of "
@@ -511,10 +511,12 @@ def cautions(item, seal, resealed, changes):
                f"{indexes[-1]}. The seal has that of the upload.")
     if resealed:
         yield "Recovered after a restore. Earlier entries are lost; only a gateway vouches for its origin."
+    if read_back and not item["read_back_chunks"]:
+        yield "A read-back has FAILED: a gateway has reported that the stored shards do not have the sealed content."
 
-def report_item(item, seal, report, resealed=False, changes=None):
+def report_item(item, seal, report, resealed=False, changes=None, read_back=None):
     """Adds an item to the report. Its cautions stand next to it, and again among the warnings."""
-    sentences = list(cautions(item, seal, resealed, changes or {}))
+    sentences = list(cautions(item, seal, resealed, changes or {}, read_back))
     report.items.append(item)
     report.details += ["", f"Evidence {seal.evidence}", *(f"  ATTENTION: {sentence}" for sentence in sentences)]
     report.details += describe(item, seal)
@@ -628,7 +630,7 @@ def check_item(bag, evidence, content_names, checkpoint, report):
                     require(seal is None, "the evidence is sealed twice")
                     seal = entry
                     resealed = previous and previous[:3] == (seal.index - 1, CLUSTER_CHANGED, evidence)
-                read_back = read_back or (entry if action == READ_BACK else None)
+                read_back = entry if action == READ_BACK else read_back
                 if action == NOTED and entry.body:
                     name, digest = f"data/{evidence}/notes/{entry.index}.txt", entry.body.get(5, bytes)
                     require(name in bag.unread and len(digest) == 32, f"{name} or its SHA-256 is missing")
@@ -652,7 +654,7 @@ def check_item(bag, evidence, content_names, checkpoint, report):
             require(blake3_digest(file) == content[1], "the content does not have the sealed BLAKE3")
             require(file.digest() == content[2], "the content does not have the sealed SHA-256")
     with within(f"data/{evidence}/history.txt"):
-        report_item(item, seal, report, resealed, changes)
+        report_item(item, seal, report, resealed, changes, read_back)
     report.details += [f"  copied: entry {last.index}, at {copied_at}",
                        f"  read back by another gateway: {item['read_back_chunks']} chunk(s)",
                        f"  history: {count} entries, {withheld} private parts withheld, {len(notes)} notes (not shown)"]

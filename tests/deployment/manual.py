@@ -73,7 +73,8 @@ class Client:
     """Uploads files and checks them later."""
 
     def __init__(self, endpoint, retry_for):
-        sh(f"custosd certificate client tester --dir keys --role developer --endpoint {endpoint}")
+        sh(f"custos ca issue tester --dir keys --role station --endpoint {endpoint}")
+        sh("custos station add tester --unit city; custos key add keys/tester.pem; custos --config keys/liu.yang.toml approve --all --yes")
         self.retry_for, self.files = retry_for, {}
 
     def run(self, *arguments):

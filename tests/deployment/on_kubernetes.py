@@ -41,7 +41,7 @@ def expect_isolation():
             connection.settimeout(0.3)
             assert connection.connect_ex((f"custos-{pod}.custos.svc", port)) != 0, (pod, port)
     assert "use the directory of this cluster" in sh("deploy/kubernetes/create-keys.sh trial other", code=3)
-    sh("custosd certificate authority --dir other; cp keys/*-key other")
+    sh("custos ca init --dir other; cp keys/*-key other")
     assert "another authority" in sh("deploy/kubernetes/create-keys.sh trial other", code=3)
 
 
@@ -52,6 +52,8 @@ def first_starts(count=20):
     for number in range(count):
         sh("kubectl delete statefulset,deployment,job,pvc --all --cascade=foreground")
         sh("kubectl apply -k deploy/kubernetes/trial; ready")
+        setup = "custos --config keys/setup.toml"
+        sh(f"{setup} unit add city --title City; {setup} station add tester --unit city; {setup} key add keys/tester.pem")
         origins.add(expect_whole(client, 3)["origin"])
         assert sh(f"kubectl logs {SERVERS} --tail -1").count("cluster initialized") == 1
         client.check([client.put()])

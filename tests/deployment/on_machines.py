@@ -76,7 +76,7 @@ def main():
     with client.load():
         page.run("Add a disk", "Retire a disk", "Add a node")
         assert "gateway-key" not in sh("ssh store-4 find /etc/custos")
-        sh("custosd certificate authority --dir other; custosd certificate node store-4 --dir other --role storage")
+        sh("custos ca init --dir other; custos ca issue store-4 --dir other --role storage")
         assert "another authority" in sh("deploy/install.sh store-4 deploy/cluster/storage.toml other", code=3)
         page.run("Retire a node", "Renew a certificate")
         wait_for("the renewal", lambda: "certificates reloaded" in sh("ssh custos-2 journalctl -u custosd"))
@@ -108,7 +108,7 @@ try:
     main()
     say("done")
 except BaseException:
-    subprocess.run("custos --config keys/setup.toml cluster status", shell=True)
+    subprocess.run("custos --config keys/wang.fei.toml cluster status", shell=True)
     for host in HOSTS:
         subprocess.run(["ssh", host, "journalctl -u custosd -n 30"])
     raise

@@ -145,10 +145,8 @@ fn faults_of_disks_and_certificates(
     disks: &[SmallDisk],
 ) {
     let cli = cluster.cli(0);
-    let mut renew = Command::new(program("custosd"));
-    renew.args(
-        "certificate node s0 --role storage --host 127.0.0.1 --days 3 --renew --dir".split(' '),
-    );
+    let mut renew = Command::new(program("custos"));
+    renew.args("ca renew s0 --days 3 --dir".split(' '));
     assert!(renew.arg(scratch.folder("cluster/tls")).status().expect("starts").success());
     fs::write(&cluster.config(Member::Storage(1)).tls.certificate, "").expect("emptied");
     let fillers = [&disks[2], &disks[6]].map(|disk| disk.fill_to(87));

@@ -2,10 +2,14 @@
 
 use std::{
     fs,
+    panic::{self, AssertUnwindSafe},
+    path::Path,
+    sync::atomic::{AtomicBool, Ordering},
+    thread,
     time::{Duration, Instant},
 };
 
-use custos_tests::{Authority, Content, Daemon, LedgerGroup, Scratch, wait_until};
+use custos_tests::{Authority, Content, Daemon, LedgerGroup, Scratch, put_args, wait_until};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -62,4 +66,50 @@ fn i8_renewed_certificates_are_used_in_both_directions_and_invalid_ones_are_not(
     authority.issue("developer", "developer");
     install("developer");
     put(2);
+}
+
+#[test]
+fn the_authority_and_all_certificates_change_under_load_without_a_failed_request() {
+    let scratch = Scratch::new("rotation");
+    let group = LedgerGroup::start(&scratch, 3);
+    let (all, tls, next) = (daemons(&group), scratch.folder("group/tls"), scratch.folder("next"));
+    let ca = |args: &[&str], dir: &Path| {
+        let dir = ["--dir", dir.to_str().expect("UTF-8")];
+        group.cli.run([&["ca"], args, &dir].concat()).expect_exit(0);
+    };
+    let trust = |pem: Vec<u8>| {
+        fs::write(next.join("trusted"), pem).expect("written");
+        fs::rename(next.join("trusted"), tls.join("ca.pem")).expect("moved");
+    };
+    ca(&["init"], &next);
+    let [old, new] = [&tls, &next].map(|it| fs::read(it.join("ca.pem")).expect("read"));
+    let rotate = || {
+        change(&all, "certificates reloaded", || trust([old, new.clone()].concat()));
+        fs::rename(next.join("ca.key.pem"), tls.join("ca.key.pem")).expect("moved");
+        change(&all, "certificates reloaded", || {
+            for name in ["developer", "ledger-0", "ledger-1", "ledger-2", "gateway"] {
+                ca(&["renew", name], &tls);
+            }
+        });
+        change(&all, "certificates reloaded", || trust(new));
+    };
+    let cli = &group.cli;
+    let round = |seed| {
+        let file = scratch.source_file("clip.bin", Content { seed, size: 300_000 });
+        let options = ["--retry-for=0s", "--connect-for=0s"];
+        let receipt = cli.run(put_args(&file.path, &options)).expect_receipt_of(&file);
+        cli.expect_same(&file.path, &receipt.evidence_id);
+    };
+    let is_done = AtomicBool::new(false);
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            let rounds = (1..).take_while(|_| !is_done.load(Ordering::Relaxed)).map(round).count();
+            println!("{rounds} uploads and downloads during the rotation");
+        });
+        // The load must also end after a failure.
+        let rotated = panic::catch_unwind(AssertUnwindSafe(rotate));
+        is_done.store(true, Ordering::Relaxed);
+        rotated.expect("rotated");
+    });
+    round(0);
 }

@@ -193,6 +193,7 @@ def receipts():
     assert "only the uploader" in custos(*read_back, SECOND, code=3).stderr
     Path("receipt").write_text(custos(*read_back, SECOND, who="zhao.min").stdout)
     assert facts(result(*check, "clip.mp4", "--require-read-back")) == (3, 1)
+    assert result("show", item)["read_back"] == "confirmed"
     assert facts(second.verify("receipt", Path("keys").read_text())) == (3, 1)
     return item
 

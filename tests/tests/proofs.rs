@@ -85,6 +85,7 @@ fn i4_i8_a_leader_that_gives_the_other_members_different_logs_gets_only_one_of_t
         run.stderr.split("no signed checkpoint").any(|it| refusals(it) == 2)
     };
     wait_until("both refusals", limit, is_refused);
+    assert!(cli.run_json(&["cluster", "status"]).to_string().contains("log-not-signed"));
     drop(honest);
     wait_until("both refusals without the other member", limit, is_refused);
 }

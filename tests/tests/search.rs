@@ -93,7 +93,7 @@ fn r15_r24_people_find_evidence_and_its_faults_and_watch_it() {
             == 5
     });
     developer.run_json(&["person", "set", "li.na", "--active=false"]);
-    watching.wait().expect_exit(3).expect_message(&["inactive"]);
+    watching.wait().expect_exit(3).expect_message(&["was revoked"]);
 }
 
 #[test]

@@ -71,6 +71,7 @@ impl LedgerGroup {
             "data_dir": dir.join("data"),
             "listen": "127.0.0.1:0",
             "cluster_name": "custos.bench",
+            "development": true,
             "raft": { "name": name, "listen": self.raft[number], "members": join },
             "tls": {
                 "ca": self.tls_dir.join(CA_FILE),

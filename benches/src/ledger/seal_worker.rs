@@ -126,6 +126,7 @@ impl Commands {
 
     pub(crate) fn envelope(&mut self, command: Command) -> Envelope {
         Envelope {
+            signature: None,
             request_id: self.random.array(),
             actor: self.actor.clone(),
             entry_salt: self.random.array(),
@@ -176,7 +177,8 @@ mod tests {
         let now = Timestamp::from_millis(BEGIN_MS);
         let mut begin = stations[0].open();
         begin.actor = Actor::system();
-        begin.command = Command::InitCluster { origin: "custos.bench/1".to_owned(), policy };
+        begin.command =
+            Command::InitCluster { origin: "custos.bench/1".to_owned(), policy, production: false };
         assert_eq!(apply(&mut kv, &begin, now), Ok(Outcome::Initialised));
         for number in 0..10 {
             let commands = &mut stations[number % 2];

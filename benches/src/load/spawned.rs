@@ -1,14 +1,15 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime},
 };
 
 use anyhow::{Context, Result, ensure};
+use custos_authority::{AuthorityError, Directory, Subject};
 use custos_client::{Client, ClientConfig};
-use custos_core::ErasureProfile;
+use custos_core::{ErasureProfile, Role, Timestamp};
 use serde_json::{Value, json};
-use tokio::{process::Command, time::sleep};
+use tokio::time::sleep;
 
 use super::servers::{ANY_ROLE, Server};
 use crate::{custosd, ready_child::ReadyChild};
@@ -49,8 +50,8 @@ impl Spawned {
     /// Starts a ledger, a storage node for each shard of the profile, and a gateway.
     pub(super) async fn start_processes(&mut self) -> Result<ClientConfig> {
         let (profile, nodes) = (self.profile.to_string(), self.profile.total());
-        self.certificate(&["authority"]).await?;
-        let settings = json!({ "profile": profile, "expect_nodes": nodes });
+        self.with_authority(|ca| ca.init())?;
+        let settings = json!({ "profile": profile, "expect_nodes": nodes, "development": true });
         let ledger = [self.run("ledger", "ledger", settings).await?];
         for number in 0..nodes {
             let name = format!("storage-{number}");
@@ -63,7 +64,8 @@ impl Spawned {
         }
         let settings = json!({ "ledger": ledger, "profile": profile, "key_file": "gateway-key" });
         let gateway = self.run("gateway", "gateway", settings).await?;
-        self.certificate(&["client", "client", "--role=developer", "--endpoint", &gateway]).await?;
+        self.with_authority(|ca| ca.issue("client", Subject::Client(Role::Developer), 7))?;
+        self.with_authority(|ca| ca.configure("client", &gateway))?;
         let config = ClientConfig::load(&self.dir.join("keys/client.toml"))?;
         wait_for_placement_groups(&Client::connect(&config)?).await?;
         Ok(config)
@@ -71,7 +73,9 @@ impl Spawned {
 
     /// Starts a process with one role and these additional settings. Returns its URL.
     async fn run(&mut self, role: &'static str, name: &str, mut settings: Value) -> Result<String> {
-        self.certificate(&["node", name, "--role", role, "--host=127.0.0.1"]).await?;
+        let node =
+            Subject::Node { roles: vec![role.parse()?], hosts: vec!["127.0.0.1".to_owned()] };
+        self.with_authority(|ca| ca.issue(name, node, 7))?;
         settings["roles"] = json!([role]);
         settings["data_dir"] = json!(name);
         settings["listen"] = json!(ANY_PORT);
@@ -93,16 +97,14 @@ impl Spawned {
         Ok(url)
     }
 
-    /// Runs `custosd certificate`.
-    async fn certificate(&self, args: &[&str]) -> Result<()> {
-        let mut command = Command::new(&self.program);
-        command.arg("certificate").args(args).arg("--dir").arg(self.dir.join("keys"));
-        let output = command.kill_on_drop(true).output().await;
-        let output = output.with_context(|| format!("{}", self.program.display()))?;
-        let message = String::from_utf8_lossy(&output.stderr);
-        let (kind, status) = (args[0], output.status);
-        ensure!(status.success(), "custosd certificate {kind}: {status} {}", message.trim());
-        Ok(())
+    #[allow(clippy::disallowed_methods, reason = "an authority dates its certificates")]
+    fn with_authority<T>(
+        &self,
+        act: impl FnOnce(Directory<'_>) -> Result<T, AuthorityError>,
+    ) -> Result<T> {
+        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?.as_millis();
+        let now = Timestamp::from_millis(now.try_into()?);
+        Ok(act(Directory { path: &self.dir.join("keys"), now })?)
     }
 
     pub(super) fn servers(&self) -> Result<Vec<Server>> {

@@ -26,7 +26,8 @@ impl Store {
     fn new() -> Self {
         let mut store = Self { kv: MemoryKv::new(), commands: 0 };
         let policy = RecordsPolicy::standard();
-        let begin = Command::InitCluster { origin: "custos.test/1".to_owned(), policy };
+        let begin =
+            Command::InitCluster { origin: "custos.test/1".to_owned(), policy, production: false };
         assert_eq!(store.command(Actor::system(), begin), Outcome::Initialised);
         store
     }
@@ -40,7 +41,8 @@ impl Store {
     fn command(&mut self, actor: Actor, command: Command) -> Outcome {
         self.commands += 1;
         let number = u128::from(self.commands).to_be_bytes();
-        let envelope = Envelope { request_id: number, actor, entry_salt: number, command };
+        let envelope =
+            Envelope { signature: None, request_id: number, actor, entry_salt: number, command };
         let at = 1_772_352_000_000 + i64::try_from(self.commands).expect("few") * 1_000;
         let done = apply(&mut self.kv, &envelope, Timestamp::from_millis(at));
         done.unwrap_or_else(|rejection| panic!("{rejection}: {envelope:?}"))

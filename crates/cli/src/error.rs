@@ -42,6 +42,8 @@ pub(crate) enum CliError {
     NoDiskReachable,
     #[error(transparent)]
     Output(#[from] OutputError),
+    #[error(transparent)]
+    Authority(#[from] custos_authority::AuthorityError),
     #[error("standard output was closed")]
     StdoutClosed,
     /// Standard output was closed before the last byte of evidence.
@@ -96,6 +98,7 @@ impl CliError {
             // As when the ledger rejects the values of a policy.
             Self::PolicyFile { .. } | Self::RejectedLines { .. } => ErrorKind::FailedPrecondition,
             Self::Output(error) => error.kind(),
+            Self::Authority(error) => error.kind(),
             Self::NoEntries { .. }
             | Self::OnlyRejections { .. }
             | Self::Name { source: NameError::Nothing { .. }, .. } => ErrorKind::NotFound,

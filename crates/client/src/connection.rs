@@ -1,4 +1,4 @@
-use std::{io, time::Duration};
+use std::{io, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use custos_core::{limits, with_causes};
@@ -13,11 +13,11 @@ use custos_wire::{
 use tokio::time::{Instant, sleep, timeout};
 use tonic::{
     ConnectError, Request, Status, client::Grpc, codegen::http::uri::PathAndQuery,
-    transport::Channel,
+    metadata::MetadataMap, transport::Channel,
 };
 use tonic_prost::ProstCodec;
 
-use crate::{ClientConfig, ClientError};
+use crate::{ClientConfig, ClientError, signing::Signer};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default time for which a connection is retried. A gateway restarts within it.
@@ -43,6 +43,7 @@ pub(crate) async fn wait_for_status(next_message: impl Future) {
 #[derive(Debug, Clone)]
 pub struct Client {
     pub(crate) channel: Channel,
+    pub(crate) signer: Arc<Signer>,
     endpoint: String,
     connect_for: Duration,
 }
@@ -62,7 +63,8 @@ impl Client {
             .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
             .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
             .connect_with_connector_lazy(connector);
-        Ok(Self { channel, endpoint: config.endpoint.clone(), connect_for: CONNECT_FOR })
+        let signer = Arc::new(Signer::new(&config.key_pem));
+        Ok(Self { channel, signer, endpoint: config.endpoint.clone(), connect_for: CONNECT_FOR })
     }
 
     /// Sets how long a call retries while no connection can be opened; 10 seconds by default. Uploads
@@ -109,13 +111,22 @@ impl Client {
     /// # Errors
     /// What the server rejects, or a server that does not respond.
     pub async fn call<R: Rpc>(&self, request: R) -> Result<R::Response, ClientError> {
+        self.call_with(request, MetadataMap::new()).await
+    }
+
+    pub(crate) async fn call_with<R: Rpc>(
+        &self,
+        request: R,
+        metadata: MetadataMap,
+    ) -> Result<R::Response, ClientError> {
         self.send(|| async {
             let mut grpc = Grpc::new(self.channel.clone())
                 .max_decoding_message_size(limits::LISTING_MESSAGE_BYTES_MAX);
             grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
             let codec = ProstCodec::<R, R::Response>::default();
-            grpc.unary(Request::new(request.clone()), PathAndQuery::from_static(R::PATH), codec)
-                .await
+            let request =
+                Request::from_parts(metadata.clone(), Default::default(), request.clone());
+            grpc.unary(request, PathAndQuery::from_static(R::PATH), codec).await
         })
         .await
     }

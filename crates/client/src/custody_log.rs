@@ -1,10 +1,12 @@
-use custos_core::{Checkpoint, CustodyEntry, EvidenceId, InclusionProof, LogIndex, RejectionCode};
+use custos_core::{
+    Blake3Hash, Checkpoint, CustodyEntry, EvidenceId, InclusionProof, LogIndex, RejectionCode,
+};
 use custos_verify::{
     key_set::{self, KeySet, Trust},
     merkle, receipt,
     report::Item,
 };
-use custos_wire::{FieldError, ProtoField, v1};
+use custos_wire::{FieldError, ProtoField, statement, v1};
 
 use crate::{Client, ClientConfig, ClientError, pages::Pages};
 
@@ -66,19 +68,21 @@ impl Client {
 
     /// Lets a gateway that has not received the upload read it back, and returns the receipt as
     /// [`receipt`](Self::receipt) does. Tries several connections, because a load balancer can lead
-    /// to any gateway.
+    /// to any gateway. The ledger permits it only if the evidence has the hash `blake3`.
     ///
     /// # Errors
     /// The chunks are wrong, or no other gateway is at that address.
     pub async fn read_back(
         config: &ClientConfig,
         evidence: EvidenceId,
+        blake3: Blake3Hash,
     ) -> Result<(String, Item), ClientError> {
         let request = v1::GetReceiptRequest { evidence: evidence.to_string(), read_back: true };
+        let statement = statement::read_back(evidence, blake3);
         let mut attempts = 1..READ_BACK_CONNECTIONS_MAX;
         loop {
             let client = Self::connect(config)?;
-            match client.call(request.clone()).await {
+            match client.call_signed(request.clone(), &statement).await {
                 Err(ClientError::Server(error))
                     if error.code == Some(RejectionCode::SameGateway)
                         && attempts.next().is_some() => {}

@@ -17,6 +17,7 @@ mod put;
 mod reads;
 mod records;
 mod search;
+mod signing;
 mod source_file;
 mod statistics;
 mod stream;
@@ -31,6 +32,7 @@ pub use error::ClientError;
 pub use pages::Pages;
 pub use put::{PutEvent, PutOptions, PutReport, random_upload_key, upload_key_of};
 pub use reads::RecordingReport;
+pub use signing::key_id;
 pub use source_file::blake3_of_file;
 pub use stream::{StreamOptions, VerifiedStream};
 

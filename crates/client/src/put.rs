@@ -156,6 +156,7 @@ impl Client {
         let mut put = Put {
             client: self,
             start,
+            upload_key,
             source: Some(source),
             evidence_id: None,
             resumed_from: None,
@@ -200,6 +201,7 @@ impl Client {
 struct Put<'a> {
     client: &'a Client,
     start: UploadStart,
+    upload_key: UploadKey,
     signed_receipt: Option<String>,
     source: Option<SourceFile>,
     evidence_id: Option<EvidenceId>,
@@ -319,16 +321,18 @@ impl Put<'_> {
         }
     }
 
-    /// Aborts the upload of a file that changed, because it must not be resumed.
+    /// Aborts the upload if its content is wrong, because it must not be resumed.
     async fn abandon(&mut self, error: &ClientError) {
-        let (ClientError::FileChanged { .. }, Some(evidence_id)) = (error, self.evidence_id) else {
-            return;
+        let reason = match error {
+            ClientError::FileChanged { .. } => "the file changed while it was read",
+            _ if matches!(error.field(), Some("size" | "blake3")) => "the server has other content",
+            _ => return,
         };
-        let request = AbortUploadRequest {
-            evidence: evidence_id.to_string(),
-            reason: "the file changed while it was read".to_owned(),
-        };
-        match timeout(OPEN_MAX, self.client.call(request)).await {
+        let Some(evidence_id) = self.evidence_id else { return };
+        let request =
+            AbortUploadRequest { evidence: evidence_id.to_string(), reason: reason.to_owned() };
+        let statement = custos_wire::statement::abort_own_upload(evidence_id, self.upload_key);
+        match timeout(OPEN_MAX, self.client.call_signed(request, &statement)).await {
             Ok(Ok(_)) => {}
             Ok(Err(error)) => warn!(%evidence_id, %error, "the upload stays open"),
             Err(_) => warn!(%evidence_id, "the upload stays open: no response"),

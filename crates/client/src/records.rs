@@ -5,7 +5,7 @@ use custos_core::{
     LogIndex,
     records::{RecordKind, Revision},
 };
-use custos_wire::{GetRequest, ProtoField, PublicCommand, Resource, v1};
+use custos_wire::{CommandRequest, GetRequest, ProtoField, PublicCommand, Resource, statement, v1};
 use tokio::time::Instant;
 use tracing::warn;
 
@@ -50,8 +50,18 @@ impl Client {
         etag: String,
     ) -> Result<(LogIndex, Option<Revision>), ClientError> {
         let request = command.to_request(random_request_id(), etag);
+        // The server reports an invalid request.
+        let parts = request.clone().into_parts().ok();
+        let statement =
+            parts.and_then(|it| statement::of_request(&it.command, it.expected_revision));
+        let call = || async {
+            match &statement {
+                Some(statement) => self.call_signed(request.clone(), statement).await,
+                None => self.call(request.clone()).await,
+            }
+        };
         let began = Instant::now();
-        let response = (|| self.call(request.clone()))
+        let response = call
             .retry(RETRY_PAUSES)
             .when(|error| error.kind().is_retryable() && began.elapsed() < RETRY_FOR)
             .notify(|error, pause| warn!(%error, ?pause, "retrying the command"))

@@ -7,13 +7,14 @@ use custos_core::{Blake3Hash, EvidenceId, LogIndex, records::GrantScope};
 use custos_transport::MessageReader;
 use custos_wire::{
     ProtoField,
+    statement::{self, Statement},
     v1::{
         CopyClipRequest, Frame, StreamEvidenceRequest, StreamEvidenceResponse, StreamHead,
         stream_evidence_response::Message,
     },
 };
 use tokio::time::Instant;
-use tonic::Response;
+use tonic::{Request, Response};
 use tracing::warn;
 
 use crate::{
@@ -67,6 +68,7 @@ pub struct VerifiedStream {
     evidence_id: EvidenceId,
     /// Its request ID continues the recorded view.
     request: StreamEvidenceRequest,
+    statement: Statement,
     root: Blake3Hash,
     size: u64,
     range: std::ops::Range<u64>,
@@ -91,6 +93,8 @@ impl Client {
     /// `NotFound`, a range outside the evidence, another hash than expected, or a server that does
     /// not respond.
     pub async fn open_stream(&self, options: StreamOptions) -> Result<VerifiedStream, ClientError> {
+        let StreamOptions { evidence_id, scope, grant, purpose, .. } = &options;
+        let statement = statement::view(*evidence_id, *scope, grant.as_deref(), purpose.as_deref());
         let request = StreamEvidenceRequest {
             evidence: options.evidence_id.to_string(),
             start: options.start,
@@ -101,7 +105,7 @@ impl Client {
             request_id: Some(random_request_id()),
             resume_offset: None,
         };
-        let (head, messages) = self.open_messages(request.clone()).await?;
+        let (head, messages) = self.open_messages(request.clone(), &statement).await?;
         let root = Blake3Hash::from_proto(head.blake3).map_err(|error| error.in_field("blake3"))?;
         if let Some(expected) = options.expected.filter(|expected| *expected != root) {
             return Err(ClientError::OtherHash {
@@ -120,6 +124,7 @@ impl Client {
             client: self.clone(),
             evidence_id: options.evidence_id,
             request,
+            statement,
             root,
             size: head.size,
             at: range.start,
@@ -140,9 +145,13 @@ impl Client {
     async fn open_messages(
         &self,
         request: StreamEvidenceRequest,
+        statement: &Statement,
     ) -> Result<(StreamHead, MessageReader), ClientError> {
+        let metadata = self.sign(statement).await?;
         let open = || async {
-            let response = self.playback().stream_evidence(request.clone()).await?;
+            let request =
+                Request::from_parts(metadata.clone(), Default::default(), request.clone());
+            let response = self.playback().stream_evidence(request).await?;
             MessageReader::of_response(response).await.map(Response::new)
         };
         let mut messages = self.send(open).await?;
@@ -251,7 +260,7 @@ impl VerifiedStream {
     async fn reopen(&self) -> Result<OpenStream, ClientError> {
         let request =
             StreamEvidenceRequest { resume_offset: Some(self.at), ..self.request.clone() };
-        let (head, messages) = self.client.open_messages(request).await?;
+        let (head, messages) = self.client.open_messages(request, &self.statement).await?;
         if head.size != self.size || head.blake3 != self.root.0 {
             let reason = "the evidence changed while the stream was interrupted";
             return Err(ClientError::protocol(reason));

@@ -1,6 +1,6 @@
 // Dialogs, and forms that are sent without leaving the page, so that a player goes on.
 
-import { post, request, text } from './session.js';
+import { act, request, text } from './session.js';
 import { inputValue, localize } from './times.js';
 
 const DAY_MS = 86_400_000;
@@ -74,7 +74,7 @@ async function perform(form, submitter) {
   form.ariaBusy = 'true';
   let result;
   try {
-    result = await post(`/actions/${action}`, fields);
+    result = await act(action, fields);
   } catch (failure) {
     if (failure.isFinal) delete form.dataset.requestId;
     showFailure(form, failure);

@@ -1,7 +1,7 @@
 // One video of a player: its link, its verification, and its recovery from interruptions.
 
 import { canPlay, feed } from './playlist.js';
-import { post, request } from './session.js';
+import { act, request } from './session.js';
 
 // The browser has data for minutes ahead, so only the page can stop it when the access ends.
 const CHECK_MS = 400;
@@ -75,7 +75,7 @@ export class Screen {
   async open(purpose) {
     if (this.state !== 'closed') return;
     const { evidence, grant } = this;
-    this.secret = (await post('/actions/view', { evidence, grant, purpose })).secret;
+    this.secret = (await act('view', { evidence, grant, purpose })).secret;
     sessionStorage.setItem(this.#storageKey, this.secret);
     this.#start();
   }

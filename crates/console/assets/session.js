@@ -41,10 +41,13 @@ function hex(buffer) {
   return Array.from(new Uint8Array(buffer), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
+function sign(key, message) {
+  return crypto.subtle.sign({ name: 'ECDSA', hash: 'SHA-256' }, key, new TextEncoder().encode(message));
+}
+
 async function proofBy(key) {
   const time = Date.now() + clockOffset;
-  const message = new TextEncoder().encode(`custos session ${time}`);
-  return `${time}.${hex(await crypto.subtle.sign({ name: 'ECDSA', hash: 'SHA-256' }, key, message))}`;
+  return `${time}.${hex(await sign(key, `custos session ${time}`))}`;
 }
 
 // Sets the cookie that proves the key. Returns false if this browser has none.
@@ -87,7 +90,17 @@ export async function request(url, { isBackground, headers, timeout = 60_000, ..
   throw failure ? new Failure(failure, response.status) : new Failure({});
 }
 
-export async function post(url, fields) {
+async function post(url, fields) {
   const headers = { 'x-custos-csrf': csrf ?? 'none' };
   return (await request(url, { method: 'POST', headers, body: new URLSearchParams(fields) })).json();
+}
+
+// Performs an action. If it needs a signature, the server first returns the text to sign.
+export async function act(name, fields) {
+  const send = (field) => post(`/actions/${name}`, [...new URLSearchParams(fields), field]);
+  const result = await send(['sign', '1']);
+  if (!result.sign) return result;
+  const signature = await sign(await keys((store) => store.get('session')), result.sign);
+  const base64 = btoa(String.fromCharCode(...new Uint8Array(signature)));
+  return send(['signature', `${result.sign}.${base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')}`]);
 }

@@ -17,7 +17,7 @@ use custos_core::{
     },
 };
 use custos_ledger::tokens::{LinkTarget, RevokeLink, SignOut};
-use custos_wire::{CommandParts, WireError, parse_request_id};
+use custos_wire::{CommandParts, WireError, parse_request_id, statement};
 use serde_json::json;
 
 use crate::{
@@ -32,11 +32,17 @@ use crate::{
 pub(crate) async fn perform(
     State(console): State<Console>,
     Extension(page): Extension<Page>,
-    Extension(Viewer { actor, session, .. }): Extension<Viewer>,
+    Extension(Viewer { actor, session, key, .. }): Extension<Viewer>,
     Path(name): Path<String>,
     body: Bytes,
 ) -> Result<Response, Failure> {
-    let (form, gateway) = (Form::decode(&body), &console.gateway);
+    let form = Form::decode(&body);
+    let gateway = console.gateway.with_signature(form.optional("signature").as_deref());
+    // The page first asks what it must sign, and then repeats the request.
+    let to_sign = async |statement| {
+        let input = gateway.signing_input(&key, &statement).await?;
+        Ok(to_json(&json!({ "sign": input })))
+    };
     let result = match name.as_str() {
         // A link for the player of this session, or for any player.
         "view" | "link" => {
@@ -48,6 +54,15 @@ pub(crate) async fn perform(
                 session: (name == "view").then_some(session),
                 code: None,
             };
+            if form.has("sign") {
+                return to_sign(statement::create_link(
+                    target.evidence_id,
+                    target.grant.as_deref(),
+                    &target.purpose,
+                    0,
+                ))
+                .await;
+            }
             let link = gateway.create_link(&actor, target, 0).await?;
             json!({ "secret": link.secret, "url": link.url, "code": link.code })
         }
@@ -67,6 +82,11 @@ pub(crate) async fn perform(
                 }
                 _ => command(&name, &form, page.now)?,
             };
+            if let Some(statement) =
+                statement::of_request(&command, None).filter(|_| form.has("sign"))
+            {
+                return to_sign(statement).await;
+            }
             let request_id = parse_request_id(&form.text("request_id"))?;
             let parts = CommandParts { request_id, expected_revision: None, command };
             let (_, revision) = gateway.execute(&actor, parts).await?;
@@ -197,9 +217,10 @@ fn confirmation(page: &Page, record: &Record) -> String {
         Record::Hold(it) if it.released.is_some() => {
             page.t("Hold {} is released.", "保全 {} 已解除。")
         }
-        Record::Hold(it) if it.release_requested.is_some() => {
-            page.t("A second person must also release hold {}.", "解除保全 {} 还须第二人确认。")
-        }
+        Record::Hold(it) if it.release_requested.is_some() => page.t(
+            "The release of hold {} is requested. It needs `custos approve`, by a second person if the policy says so.",
+            "已申请解除保全 {}，还须以 custos approve 命令确认；规则要求时须由第二人确认。",
+        ),
         Record::Hold(_) => page.t("Hold {} is placed.", "已设置保全 {}。"),
         Record::Grant(it) if it.decided.is_none() && it.revoked.is_none() => page.t(
             "Application {} waits for the approval of the unit head.",

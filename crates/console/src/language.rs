@@ -44,7 +44,7 @@ impl Language {
 const CHINESE: &str = "
     developer=开发者 station=采集站 playback=回放服务 system=系统 officer=执法人员 auxiliary=辅助人员
     custodian=保管员 unit-head=部门负责人 reviewer=审查员 auditor=审计员 administrator=管理员
-    integration=对接系统
+    integration=对接系统 operator=运维人员 backup=备份服务
 
     video=视频 audio=音频 photo=照片 document=文书 electronic=电子记录
     ordinary=普通 privacy=个人隐私 trade-secret=商业秘密 state-secret=国家秘密
@@ -79,7 +79,8 @@ const CHINESE: &str = "
 
     legal-review-recorded=法制审核 sample-ordered=确定抽查方案 sample-drawn=抽取样本 reviewed=已审查
     finding-opened=提出问题 finding-answered=答复问题 finding-escalated=逾期上报 finding-closed=办结问题
-    records-exported=批量导出 read-back=回读校验
+    records-exported=批量导出 read-back=回读校验 change-proposed=提出变更 change-approved=批准变更
+    change-rejected=驳回变更
 
     acceptance-record=受理立案登记 on-site-record=现场笔录 decision=决定书 service-receipt=送达回证
     file-index=卷内目录 captured-at=发送时间 recipient=收件人 consent=事先同意 screenshot=截图

@@ -19,7 +19,9 @@ use axum::{
 };
 use bytes::Bytes;
 use custos_core::{Actor, Timestamp, TokenId};
-use custos_ledger::tokens::{RenewSession, SESSION_KEY_BYTES, SignOut, Token, TokenKind, id_of};
+use custos_ledger::tokens::{
+    RenewSession, SESSION_KEY_BYTES, Session, SignOut, Token, TokenKind, id_of,
+};
 use custos_wire::WireError;
 use data_encoding::HEXLOWER;
 
@@ -43,6 +45,7 @@ const BACKGROUND_HEADER: &str = "x-custos-background";
 pub(crate) struct Viewer {
     pub(crate) actor: Actor,
     pub(crate) session: TokenId,
+    pub(crate) key: [u8; SESSION_KEY_BYTES],
     pub(crate) csrf_token: String,
 }
 
@@ -127,7 +130,10 @@ pub(crate) async fn require(
         return Err(Failure::CrossSite);
     }
     console.check_session(headers, &token).await?;
-    let viewer = Viewer { actor: token.owner, session: token.id, csrf_token };
+    let TokenKind::Session(Session { key, .. }) = token.kind else {
+        return Err(Failure::SignedOut);
+    };
+    let viewer = Viewer { actor: token.owner, session: token.id, key, csrf_token };
     page.viewer = Some(viewer.clone());
     request.extensions_mut().insert(viewer);
     request.extensions_mut().insert(page.clone());

@@ -3,7 +3,7 @@ use crate::named::named_enum;
 named_enum!(
     /// Role of a person or service: the `OU` of the certificate subject.
     Role {
-        /// A user with all permissions of a person, for development and tests.
+        /// A user with all permissions of a person, only in development mode.
         Developer = "developer",
         /// A collection station, which uploads evidence from recorders.
         Station = "station",
@@ -27,6 +27,10 @@ named_enum!(
         Administrator = "administrator",
         /// Another system that reads and watches records (rule R24). It is registered like a person.
         Integration = "integration",
+        /// Operates disks, nodes, scrub and repair; has no access to records.
+        Operator = "operator",
+        /// Takes backups of the ledger; has no access to records.
+        Backup = "backup",
     }
 );
 
@@ -34,23 +38,43 @@ impl Role {
     /// Whether the actor must be registered as a person.
     #[must_use]
     pub fn is_person(self) -> bool {
-        !matches!(self, Self::Developer | Self::Station | Self::Playback | Self::System)
+        !matches!(
+            self,
+            Self::Developer
+                | Self::Station
+                | Self::Playback
+                | Self::System
+                | Self::Operator
+                | Self::Backup
+        )
+    }
+
+    /// Whether it may change disks, nodes and the members of the ledger.
+    #[must_use]
+    pub fn operates_cluster(self) -> bool {
+        matches!(self, Self::Developer | Self::Administrator | Self::Operator)
     }
 }
 
 /// The person or service that executes a command, as identified by its client certificate (rule
 /// R26).
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Actor {
     /// Common name of the certificate's subject, at most 64 bytes.
     pub name: String,
     /// Organisational unit of the certificate's subject.
     pub role: Role,
-    /// SHA-256 of the certificate in DER encoding.
+    /// SHA-256 of the public key of the certificate or session, as a `SubjectPublicKeyInfo`.
     pub fingerprint: [u8; 32],
 }
 
 impl Actor {
+    /// Returns the ID of the actor's key.
+    #[must_use]
+    pub fn key_id(&self) -> String {
+        crate::records::Key::id_of(self.fingerprint)
+    }
+
     /// The actor of commands that Custos executes itself.
     #[must_use]
     pub fn system() -> Self {

@@ -17,7 +17,7 @@ named_enum!(
         ClusterChanged = "cluster-changed",
         DamageFound = "damage-found",
         DamageRepaired = "damage-repaired",
-        /// A unit, person, recorder or station was registered or updated.
+        /// A unit, person, recorder, station or key was registered or updated.
         DirectoryChanged = "directory-changed",
         PolicySet = "policy-set",
         /// Cluster time was confirmed after a large step.
@@ -79,6 +79,10 @@ named_enum!(
         RecordsExported = "records-exported",
         /// Another gateway has read chunks of new evidence, and found the sealed bytes.
         ReadBack = "read-back",
+        /// A change of the directory or the policy needs a second administrator.
+        ChangeProposed = "change-proposed",
+        ChangeApproved = "change-approved",
+        ChangeRejected = "change-rejected",
     }
 );
 

@@ -249,6 +249,14 @@ named_enum!(
         CodeRequired = "CODE_REQUIRED",
         /// Another gateway than the one that has received the evidence must read it back.
         SameGateway = "SAME_GATEWAY",
+        /// The key of the certificate is not registered for its name and role.
+        KeyNotRegistered = "KEY_NOT_REGISTERED",
+        /// The key of the certificate was revoked.
+        KeyRevoked = "KEY_REVOKED",
+        /// The request needs a signature with the key of a certificate.
+        SignatureRequired = "SIGNATURE_REQUIRED",
+        /// The signature is wrong, is for another request, has expired or was used before.
+        SignatureInvalid = "SIGNATURE_INVALID",
     }
 );
 
@@ -268,6 +276,10 @@ impl RejectionCode {
             | Self::ClearanceTooLow
             | Self::ActorNotRegistered
             | Self::ActorInactive
+            | Self::KeyNotRegistered
+            | Self::KeyRevoked
+            | Self::SignatureRequired
+            | Self::SignatureInvalid
             | Self::TokenInvalid
             | Self::CodeRequired
             | Self::NotOwner => ErrorKind::PermissionDenied,

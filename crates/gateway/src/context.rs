@@ -4,7 +4,10 @@ use std::{
 };
 
 use custos_codec::ChunkLayout;
-use custos_core::{Actor, ChunkSize, DiskId, ErasureProfile, Timestamp};
+use custos_core::{
+    Actor, ChunkSize, DiskId, ErasureProfile, Timestamp,
+    records::{SigningContext, SigningQuery},
+};
 use custos_ledger::{Command, Envelope, LedgerQuery, Outcome, ReadAs};
 use custos_ports::{Clock, Cluster, Entropy, Ledger, LedgerExt};
 use tracing::{Instrument, info_span};
@@ -144,6 +147,8 @@ pub struct Gateway {
     /// For the parsers of clips and playlists.
     pub(crate) index_memory: BufferPool,
     pub(crate) link_buffers: BufferPool,
+    /// That of the request which this clone serves.
+    pub(crate) signature: Option<Arc<str>>,
 }
 
 pub(crate) struct Inner {
@@ -200,6 +205,7 @@ impl Gateway {
             parser_memory,
             index_memory,
             link_buffers,
+            signature: None,
         }
     }
 
@@ -213,7 +219,22 @@ impl Gateway {
             parser_memory: self.parser_memory.share_of(&client.name),
             index_memory: self.index_memory.share_of(&client.name),
             link_buffers: self.link_buffers.share_of(&client.name),
+            signature: self.signature.clone(),
         }
+    }
+
+    /// Returns a clone that adds the signature of a request to the command that needs one.
+    #[must_use]
+    pub fn with_signature(&self, signature: Option<&str>) -> Self {
+        Self { signature: signature.map(Arc::from), ..self.clone() }
+    }
+
+    /// Returns what a signature must name.
+    ///
+    /// # Errors
+    /// The ledger does not respond.
+    pub async fn signing_context(&self) -> Result<SigningContext, GatewayError> {
+        self.read(SigningQuery { caller: None, now: self.now() }).await
     }
 
     /// Returns the time by the clock of this machine.
@@ -250,7 +271,9 @@ impl Gateway {
 
     pub(crate) fn envelope(&self, actor: &Actor, command: Command) -> Envelope {
         let entropy = &*self.inner.deps.entropy;
+        let signature = self.signature.as_deref().filter(|_| command.statement().is_some());
         Envelope {
+            signature: signature.map(str::to_owned),
             request_id: entropy.array(),
             actor: actor.clone(),
             entry_salt: entropy.array(),

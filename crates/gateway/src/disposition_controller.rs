@@ -19,21 +19,23 @@ use custos_ledger::{Command, GetEvidence};
 use custos_ports::{DeletionAuthorization, RemovalReason};
 use futures::{TryStreamExt, stream};
 use tokio::time::{Instant, MissedTickBehavior, interval};
-use tracing::{info, warn};
+use tracing::{debug, info, warn};
 
 use crate::{Gateway, GatewayError, misplaced_shards::CONCURRENT_DISKS_MAX, upload::remove_from};
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 /// Retention ignores clock steps of more than an hour, so the ledger needs the time more often.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(ClockState::ADVANCE_SECONDS);
+const EXPIRY_INTERVAL: Duration = Duration::from_hours(24);
 const PAGE_ITEMS: u32 = 100;
 
 impl Gateway {
-    /// Runs the disposition controller. Never returns.
+    /// Runs the disposition controller, which also aborts abandoned uploads. Never returns.
     pub async fn run_disposition_controller(self) {
         let mut rounds = interval(ROUND_INTERVAL);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut clock_sent: Option<Instant> = None;
+        let mut expired: Option<Instant> = None;
         loop {
             rounds.tick().await;
             if clock_sent.is_none_or(|sent| sent.elapsed() >= CLOCK_INTERVAL) {
@@ -44,6 +46,12 @@ impl Gateway {
             }
             if let Err(error) = self.process_dispositions().await {
                 warn!(%error, "cannot process dispositions");
+            }
+            if expired.is_none_or(|at| at.elapsed() >= EXPIRY_INTERVAL) {
+                match self.expire_uploads().await {
+                    Ok(()) => expired = Some(Instant::now()),
+                    Err(error) => debug!(%error, "cannot look for abandoned uploads"),
+                }
             }
         }
     }

@@ -8,9 +8,11 @@ use custos_ledger::{
     Command, Outcome,
     tokens::{
         CreateLink, CreateSignInLink, GetToken, LinkTarget, OpenLink, SESSION_KEY_BYTES, SignIn,
-        TokenAccess, TokenKind, id_of,
+        TokenAccess, TokenKind, id_of, public_key_info,
     },
 };
+use custos_verify::approval;
+use custos_wire::statement::Statement;
 use data_encoding::BASE64URL_NOPAD;
 
 use crate::{Gateway, GatewayError};
@@ -147,6 +149,20 @@ impl Gateway {
             Outcome::RecordsChanged { log_index, .. } => Some(log_index),
             _ => None,
         })
+    }
+
+    /// Returns the text that the browser with this key must sign for a statement.
+    ///
+    /// # Errors
+    /// The ledger does not respond.
+    pub async fn signing_input(
+        &self,
+        key: &[u8; SESSION_KEY_BYTES],
+        statement: &Statement,
+    ) -> Result<String, GatewayError> {
+        let (context, nonce) = (self.signing_context().await?, self.inner.deps.entropy.array());
+        let context = (&*context.audience, context.time.as_millis());
+        Ok(approval::signing_input(("ES256", &public_key_info(key)), context, nonce, statement))
     }
 
     fn console_url(&self) -> Result<&str, GatewayError> {

@@ -164,6 +164,7 @@ async fn i8_a_stream_ends_when_the_ledger_is_restored() {
     let mut view = view(&rig, &officer(), evidence, &grant).await.expect("allowed");
     view.next_frames().await.expect("allowed").expect("a chunk");
     let restore = Envelope {
+        signature: None,
         request_id: [9; 16],
         actor: Actor::system(),
         entry_salt: [9; 16],

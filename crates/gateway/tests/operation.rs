@@ -194,6 +194,7 @@ async fn i4_the_custody_log_names_the_actor_that_removes_a_ledger_member() {
         let name = format!("ledger-{number}");
         let endpoint = format!("https://{name}:7402");
         let admit = Envelope {
+            signature: None,
             request_id: [number; 16],
             actor: Actor::system(),
             entry_salt: [number; 16],

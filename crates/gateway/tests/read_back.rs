@@ -29,8 +29,13 @@ async fn seal(rig: &Rig, received: &[u8], stored: &[u8], spoils_parity: bool) ->
     let (evidence_id, placement_group) = (EvidenceId::from_bytes([1; 16]), PlacementGroupId(0));
     let (key, salt, chunk) = (DataKey::new([2; 32]), Salt([3; 16]), ChunkIndex(0));
     let submit = async |number, command| {
-        let envelope =
-            Envelope { request_id: [number; 16], actor: officer(), entry_salt: [0; 16], command };
+        let envelope = Envelope {
+            signature: None,
+            request_id: [number; 16],
+            actor: officer(),
+            entry_salt: [0; 16],
+            command,
+        };
         rig.ledger.submit(envelope).await.expect("accepted");
     };
     let open = Command::OpenUpload {

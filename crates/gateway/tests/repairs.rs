@@ -482,6 +482,32 @@ async fn i5_a_disk_that_was_absent_deletes_the_shards_of_an_aborted_upload() {
 }
 
 #[tokio::test]
+async fn i10_an_abandoned_upload_expires_and_frees_its_space() {
+    use custos_ledger::{Command, Envelope};
+    use custos_ports::Ledger;
+
+    let (mut sim, ..) = loaded(6, 0).await;
+    let id = sim.start_put(2, &footage(CHUNK)).await.expect("uploaded").evidence_id();
+    let opened_at =
+        sim.ledger.read(custos_ledger::GetUpload(id)).await.expect("read").expect("open").opened_at;
+    for hour in 1..=30 * 24u64 {
+        if hour == 30 * 24 {
+            sim.gateway.expire_uploads().await.expect("searched");
+            assert_eq!(sim.assigned_shards(id).await, 6);
+        }
+        sim.ledger.set_time(opened_at.plus_seconds(hour * 3600));
+        let (request_id, actor) = (u128::from(hour).to_be_bytes(), custos_core::Actor::system());
+        let command = Command::AdvanceClock;
+        let envelope =
+            Envelope { request_id, actor, entry_salt: request_id, signature: None, command };
+        sim.ledger.submit(envelope).await.expect("advanced");
+    }
+    sim.gateway.expire_uploads().await.expect("searched");
+    sim.pass(2).await;
+    assert_eq!(sim.assigned_shards(id).await, 0);
+}
+
+#[tokio::test]
 async fn i10_hedged_reads_stay_within_their_budget() {
     let rig = Rig::new(ErasureProfile::P4_2);
     let bytes = footage(10);

@@ -124,6 +124,7 @@ impl Bootstrap {
             let placement_groups: Vec<_> = slots.iter().map(group).collect();
             let count = placement_groups.len();
             let envelope = Envelope {
+                signature: None,
                 request_id: entropy.array(),
                 actor: Actor::system(),
                 entry_salt: entropy.array(),

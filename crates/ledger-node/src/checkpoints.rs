@@ -113,8 +113,11 @@ impl Checkpoints {
 
     /// Returns when a committed checkpoint has `min_size` entries, or all that exist now.
     pub(crate) async fn publish(&self, min_size: u64) -> Result<(), LedgerError> {
-        self.0.store.wait_until_current().await?;
-        let state = self.state()?;
+        let mut state = self.state()?;
+        if !(1..=state.size).contains(&min_size) {
+            self.0.store.wait_until_current().await?;
+            state = self.state()?;
+        }
         let wanted = min_size.clamp(1, state.size.max(1));
         if state.signed_size >= wanted {
             return Ok(());
@@ -174,7 +177,15 @@ impl Checkpoints {
         let Shared { store, entropy, .. } = &*self.0;
         let (request_id, entry_salt) = (entropy.array(), entropy.array());
         let command = Command::Publish(publication);
-        store.submit(Envelope { request_id, actor: Actor::system(), entry_salt, command }).await?;
+        store
+            .submit(Envelope {
+                signature: None,
+                request_id,
+                actor: Actor::system(),
+                entry_salt,
+                command,
+            })
+            .await?;
         store.wait_until_current().await
     }
 

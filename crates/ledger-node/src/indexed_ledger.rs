@@ -1,7 +1,7 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use custos_ledger::{Envelope, Outcome, Query, QueryResponse, proofs::ProofQuery};
-use custos_ports::{Ledger, LedgerError};
+use custos_ports::{Ledger, LedgerError, LedgerState};
 use custos_raftstore::RaftStoreHandle;
 use custos_search::{Commit, IndexStatus, SearchIndex};
 use tokio::{
@@ -119,6 +119,8 @@ impl Ledger for IndexedLedger {
     async fn query(&self, query: Query) -> Result<QueryResponse, LedgerError> {
         if let Query::Proof(ProofQuery::GetSignedCheckpoint(it)) = &query {
             self.checkpoints.publish(it.min_size).await?;
+            // This member is current enough now, and the values are nearly always in memory.
+            return Ok(self.store.with_snapshot(|kv| custos_ledger::query(&kv, &query))??);
         }
         let (reader, query) = match query {
             Query::By { reader, query }

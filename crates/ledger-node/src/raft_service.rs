@@ -149,6 +149,7 @@ impl Admission {
         })?;
         self.remove_predecessor(token, &name, &endpoint).await?;
         let envelope = Envelope {
+            signature: None,
             request_id: self.entropy.array(),
             actor: Actor { name: node.name, ..Actor::system() },
             entry_salt: self.entropy.array(),

@@ -13,6 +13,8 @@ use crate::{proofs::Publication, repair::RepairCommand, tokens::TokenCommand};
 pub const WRAPPED_KEY_BYTES_MAX: usize = 256;
 /// Longest reason of a command on uploads, disks or ledger members: 512 bytes.
 pub const ABORT_REASON_BYTES_MAX: usize = 512;
+/// An upload that is still open after so many days can be aborted by the store.
+pub const UPLOAD_DAYS_MAX: u32 = 30;
 /// Longest origin line of a custody log: 256 bytes.
 pub const ORIGIN_BYTES_MAX: usize = 256;
 /// Longest name of an actor: 64 bytes.
@@ -60,6 +62,8 @@ pub struct Envelope {
     pub actor: Actor,
     /// 16 random bytes that salt the private part of the custody log entry.
     pub entry_salt: [u8; 16],
+    /// The actor's signature of the [statement](Command::statement) of the command.
+    pub signature: Option<String>,
     /// The command.
     pub command: Command,
 }
@@ -76,6 +80,8 @@ pub enum Command {
         origin: String,
         /// Revision 1 of the policy.
         policy: RecordsPolicy,
+        /// Otherwise the cluster is in development mode for ever.
+        production: bool,
     },
     /// Opens an upload, or returns the upload that has this key.
     OpenUpload {

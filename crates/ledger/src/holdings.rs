@@ -10,7 +10,7 @@ use custos_core::{
     repair::{MoveId, SlotSet},
 };
 use custos_verify::{
-    merkle::{self, Hash, Nodes},
+    merkle::{self, Hash, Levels},
     note::{SigningKey, is_signature},
 };
 use custos_wire::ProtoField;
@@ -196,15 +196,6 @@ pub fn copied_statement(MoveId { placement_group, slot, to, epoch }: MoveId) -> 
     [&b"copied\n"[..], &to.0, numbers.as_flattened()].concat()
 }
 
-/// The levels of a tree in memory, from the leaves up.
-struct Levels(Vec<Vec<Hash>>);
-
-impl Nodes for Levels {
-    fn node(&self, level: u8, index: u64) -> Hash {
-        self.0[usize::from(level)][index as usize]
-    }
-}
-
 impl NodeKey {
     /// `seed` must be random.
     #[must_use]
@@ -227,12 +218,7 @@ impl NodeKey {
     /// Signs statements with one signature.
     #[must_use]
     pub fn sign_batch(&self, statements: &[Vec<u8>]) -> Vec<NodeSignature> {
-        let leaves = statements.iter().map(|it| merkle::leaf_hash(it)).collect();
-        let parents = |level: &Vec<Hash>| {
-            let pairs = level.as_chunks().0.iter();
-            (level.len() > 1).then(|| pairs.map(|[a, b]| merkle::node_hash(a, b)).collect())
-        };
-        let tree = Levels(std::iter::successors(Some(leaves), parents).collect());
+        let tree = Levels::from_iter(statements);
         let size = statements.len() as u64;
         let root = merkle::root(&tree, size);
         let signature = self.0.signature(&[ROOT_PREFIX, &root].concat());

@@ -30,8 +30,8 @@ pub use command::{
     DISKS_PER_NODE_MAX, DiskClaim, Envelope, LEDGER_MEMBERS_EVER_MAX, LEDGER_MEMBERS_MAX,
     NODES_MAX, NewPlacementGroup, ORIGIN_BYTES_MAX, Outcome, PLACEMENT_GROUPS_MAX,
     PLACEMENT_GROUPS_PER_COMMAND_MAX, REQUEST_MEMORY_ITEMS_MAX, REQUEST_MEMORY_MS,
-    RETENTION_DAYS_MIN, REVOKED_NODES_MAX, RecoverEvidence, UnexpectedOutcome, ViewRequest,
-    WRAPPED_KEY_BYTES_MAX,
+    RETENTION_DAYS_MIN, REVOKED_NODES_MAX, RecoverEvidence, UPLOAD_DAYS_MAX, UnexpectedOutcome,
+    ViewRequest, WRAPPED_KEY_BYTES_MAX,
 };
 pub use custody::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject};
 pub use custos_verify::merkle;

@@ -8,7 +8,7 @@ use custos_core::{
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         ListPage, RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, Revision,
-        SampleName, SampleReport,
+        SampleName, SampleReport, SigningContext, SigningQuery,
     },
     repair::{RepairCounts, SlotSet},
     search::{Search, SearchPage},
@@ -114,6 +114,7 @@ records_queries! {
     GetRetentionStatus => RetentionStatus(status) -> RetentionStatus { status } =
         |it| RecordsQuery::RetentionStatus(EvidenceName { evidence: it.0 });
     SampleName => Sample(report) -> SampleReport { *report } = RecordsQuery::Sample;
+    SigningQuery => Signing(context) -> SigningContext { context } = RecordsQuery::Signing;
     ClockQuery => Clock(state) -> ClockState { state } = RecordsQuery::Clock;
     GetDestructionRecord => DestructionRecord(record) -> DestructionRecord { record } =
         |it| RecordsQuery::DestructionRecord(EvidenceName { evidence: it.0 });

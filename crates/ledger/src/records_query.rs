@@ -86,6 +86,9 @@ pub(crate) fn respond(
             };
             RecordsResponse::Sample(Box::new(reader.sample_report(kv, found)))
         }
+        RecordsQuery::Signing(query) => {
+            RecordsResponse::Signing(crate::handlers::approvals::context(kv, clock, query)?)
+        }
         RecordsQuery::Clock(_) => RecordsResponse::Clock(clock.into()),
         RecordsQuery::DestructionRecord(name) => match evidence::load(kv, name.evidence) {
             Some(EvidenceLifecycle::Destroyed(destroyed)) => {
@@ -206,6 +209,8 @@ fn candidates(
         }
         RecordList::HoldsToReview => indexed(&SecondaryIndex::HoldReview, RecordKind::Hold),
         RecordList::GrantsPending => indexed(&SecondaryIndex::GrantsPending, RecordKind::Grant),
+        RecordList::ChangesPending => indexed(&SecondaryIndex::ChangesPending, RecordKind::Change),
+        RecordList::KeysRecovered => indexed(&SecondaryIndex::KeysRecovered, RecordKind::Key),
         RecordList::FindingsOpen => indexed(&SecondaryIndex::FindingsOpen, RecordKind::Finding),
         RecordList::GrantsNewest | RecordList::FindingsNewest | RecordList::SamplesNewest => {
             let kind = match page.list {

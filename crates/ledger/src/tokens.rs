@@ -30,6 +30,14 @@ pub fn id_of(secret: &str) -> TokenId {
     TokenId(*Sha256::digest(secret).first_chunk().expect("a digest has 32 bytes"))
 }
 
+/// Returns the key of a session as a `SubjectPublicKeyInfo` (RFC 5480).
+#[must_use]
+pub fn public_key_info(key: &[u8; SESSION_KEY_BYTES]) -> Vec<u8> {
+    const P256: &[u8] = b"\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\
+                          \x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00";
+    [P256, key].concat()
+}
+
 /// A token, and what it permits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Token {

@@ -80,8 +80,18 @@ fn commands(index: u64, envelopes: Vec<Envelope>) -> Entry {
 
 fn init() -> Envelope {
     let policy = RecordsPolicy::standard();
-    let command = Command::InitCluster { origin: "custos.test/0123abcd".to_owned(), policy };
-    Envelope { request_id: [1; 16], actor: Actor::system(), entry_salt: [2; 16], command }
+    let command = Command::InitCluster {
+        origin: "custos.test/0123abcd".to_owned(),
+        policy,
+        production: false,
+    };
+    Envelope {
+        signature: None,
+        request_id: [1; 16],
+        actor: Actor::system(),
+        entry_salt: [2; 16],
+        command,
+    }
 }
 
 async fn is_initialized(machine: &StateMachine) -> bool {

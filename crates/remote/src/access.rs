@@ -11,6 +11,7 @@ use custos_wire::WireError;
 use tonic::Extensions;
 
 pub use crate::authorized::{Authorized, RejectionLog, record_rejection};
+pub use crate::key_check::{KeyChecked, KeyChecks};
 use crate::{identity::rejected, node_of};
 
 /// The internal calls, and the roles that may make them.

@@ -108,6 +108,7 @@ pub async fn record_rejection(request: &Extensions, evidence_id: Option<Evidence
     }
     warn!(caller, call, evidence = evidence_id.map(tracing::field::display), "call rejected");
     let envelope = Envelope {
+        signature: None,
         request_id: log.entropy.array(),
         actor: Actor::system(),
         entry_salt: log.entropy.array(),
@@ -140,6 +141,13 @@ impl<S> Authorized<S> {
         Self { log: Some(log), ..self }
     }
 
+    pub(crate) fn prepare_recording(&self, request: &mut http::Request<Body>) {
+        if let Some(log) = self.log.clone() {
+            let uri = request.uri().clone();
+            request.extensions_mut().insert(Call { uri, log });
+        }
+    }
+
     fn check(&self, extensions: &Extensions, path: &str) -> Result<(), WireError> {
         if path.starts_with("/custos.v1.") {
             // The ledger checks the permissions of people.
@@ -167,10 +175,7 @@ where
     }
 
     fn call(&mut self, mut request: http::Request<Body>) -> Self::Future {
-        if let Some(log) = self.log.clone() {
-            let uri = request.uri().clone();
-            request.extensions_mut().insert(Call { uri, log });
-        }
+        self.prepare_recording(&mut request);
         match self.check(request.extensions(), request.uri().path()) {
             Ok(()) => Either::Right(self.service.call(request)),
             Err(error) => Either::Left(reject(request, error).map(Ok).boxed()),
@@ -178,7 +183,7 @@ where
     }
 }
 
-async fn reject(request: http::Request<Body>, error: WireError) -> http::Response<Body> {
+pub(crate) async fn reject(request: http::Request<Body>, error: WireError) -> http::Response<Body> {
     let (head, body) = request.into_parts();
     if head.extensions.get::<Call>().is_some() {
         let message = timeout(REQUEST_TIMEOUT, first_message(body)).await.ok().flatten();

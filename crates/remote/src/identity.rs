@@ -161,7 +161,7 @@ fn parse(certificate: &[u8]) -> Result<Identity, String> {
         // Commands of the role `system` come from Custos itself, never from a client.
         .filter(|role| *role != Role::System)
         .ok_or("has no valid role (OU)")?;
-    let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, certificate);
+    let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, parsed.public_key().raw);
     let fingerprint = digest.as_ref().try_into().expect("SHA-256 gives 32 bytes");
     Ok(Identity::Actor(Actor { name: name.to_owned(), role, fingerprint }))
 }

@@ -19,6 +19,7 @@ pub mod fakes;
 mod group;
 mod identity;
 mod jitter;
+mod key_check;
 mod ledger;
 pub mod limits;
 pub mod payload;

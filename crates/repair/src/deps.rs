@@ -20,7 +20,13 @@ pub struct RepairDeps {
 impl RepairDeps {
     pub(crate) async fn submit(&self, command: Command) -> Result<(), LedgerError> {
         let (request_id, entry_salt) = (self.entropy.array(), self.entropy.array());
-        let envelope = Envelope { request_id, actor: self.actor.clone(), entry_salt, command };
+        let envelope = Envelope {
+            signature: None,
+            request_id,
+            actor: self.actor.clone(),
+            entry_salt,
+            command,
+        };
         self.ledger.submit(envelope).await.map(drop)
     }
 

@@ -2,14 +2,11 @@
 
 use std::{net::SocketAddr, path::PathBuf};
 
-use clap::{
-    Args, Parser, Subcommand, ValueEnum,
-    builder::{PossibleValuesParser, TypedValueParser},
-};
+use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use custos_core::{ErasureProfile, NodeRole, Role};
+use custos_core::ErasureProfile;
 
-use crate::{authority::LEAF_VALID_DAYS, config::LogFormat};
+use crate::config::LogFormat;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -77,15 +74,6 @@ Examples:
 
 An existing file is never replaced.";
 
-const CERTIFICATE_NOTES: &str = "\
-Examples:
-  custosd certificate authority --dir keys
-  custosd certificate node store-1 --dir keys --role storage --host store-1.evidence.example
-  custosd certificate client station-07 --dir keys --role station --endpoint https://custos-1:7400
-
-Each command writes NAME.pem and NAME.key.pem. The key of the authority, ca.key.pem, permits
-everything: keep the directory away from the servers.";
-
 /// The server of Custos, a distributed, write-once store for video evidence.
 #[derive(Debug, Parser)]
 #[command(name = "custosd", version, after_help = EXAMPLES, max_term_width = 100)]
@@ -112,9 +100,6 @@ pub(crate) enum Command {
     /// Create encryption keys
     #[command(subcommand)]
     Key(KeyCommand),
-    /// Create a certificate authority, and issue certificates with it
-    #[command(subcommand, after_help = CERTIFICATE_NOTES)]
-    Certificate(CertificateCommand),
     /// Print shell completions
     Completions {
         /// Shell
@@ -220,73 +205,6 @@ pub(crate) enum KeyKind {
     Gateway,
     /// The backup key, for `backup_key_file` of all ledger members
     Backup,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum CertificateCommand {
-    /// Create an authority that is valid for ten years
-    #[command(after_help = CERTIFICATE_NOTES)]
-    Authority {
-        /// Directory for its files; created if it does not exist
-        #[arg(long)]
-        dir: PathBuf,
-    },
-    /// Issue the certificate of a custosd process
-    #[command(after_help = CERTIFICATE_NOTES)]
-    Node {
-        #[command(flatten)]
-        args: IssueArgs,
-        /// Roles of the process, separated by commas
-        #[arg(long = "role", value_name = "ROLE", required = true, value_delimiter = ',', value_parser = node_role())]
-        roles: Vec<NodeRole>,
-        /// DNS names and IP addresses at which others reach it, separated by commas [default: those of
-        /// the renewed certificate, or NAME]
-        #[arg(long = "host", value_name = "HOST", value_delimiter = ',', value_parser = host)]
-        hosts: Vec<String>,
-    },
-    /// Issue the certificate of a person or service, and write its configuration NAME.toml
-    #[command(after_help = CERTIFICATE_NOTES)]
-    Client {
-        #[command(flatten)]
-        args: IssueArgs,
-        /// Role of the person or service
-        #[arg(long, value_parser = client_role())]
-        role: Role,
-        /// Address of the gateways, such as `https://evidence.example:7400`
-        #[arg(long, value_name = "URL")]
-        endpoint: String,
-    },
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct IssueArgs {
-    /// Name of the node, person or service
-    pub(crate) name: String,
-    /// Directory of the authority, and for the new files
-    #[arg(long)]
-    pub(crate) dir: PathBuf,
-    /// Days of validity
-    #[arg(long, default_value_t = LEAF_VALID_DAYS, value_parser = clap::value_parser!(u32).range(1..=3650))]
-    pub(crate) days: u32,
-    /// Replace the certificate and key of this name
-    #[arg(long)]
-    pub(crate) renew: bool,
-}
-
-fn node_role() -> impl TypedValueParser<Value = NodeRole> {
-    let names = PossibleValuesParser::new(NodeRole::ALL.iter().map(|role| role.name()));
-    names.map(|name| NodeRole::from_name(&name).expect("a possible value"))
-}
-
-fn client_role() -> impl TypedValueParser<Value = Role> {
-    let roles = Role::ALL.iter().filter(|role| **role != Role::System);
-    let names = PossibleValuesParser::new(roles.map(|role| role.name()));
-    names.map(|name| Role::from_name(&name).expect("a possible value"))
-}
-
-fn host(text: &str) -> Result<String, &'static str> {
-    let name = rustls::pki_types::ServerName::try_from(text);
-    name.map(|_| text.to_owned()).map_err(|_| "must be a DNS name or an IP address, without a port")
 }
 
 #[cfg(test)]

@@ -73,7 +73,9 @@ async fn run(
             continue;
         };
         let account = Account::new(caller, class.buffers.clone());
-        if ready.send(Ok(Connection { stream, account, _slots: slots })).await.is_err() {
+        let connection =
+            Connection { stream, account, tls: tls.clone(), checked: 0, _slots: slots };
+        if ready.send(Ok(connection)).await.is_err() {
             return;
         }
     }
@@ -124,7 +126,19 @@ impl Class {
 pub(crate) struct Connection {
     stream: TlsStream,
     account: Arc<Account>,
+    tls: Arc<Certificates>,
+    /// The revocation lists with which it was last checked.
+    checked: u64,
     _slots: [Claim; 2],
+}
+
+impl Connection {
+    fn stream(&mut self) -> io::Result<Pin<&mut TlsStream>> {
+        match self.tls.is_revoked(&self.stream, &mut self.checked) {
+            true => Err(io::Error::other("the certificate of the caller is revoked")),
+            false => Ok(Pin::new(&mut self.stream)),
+        }
+    }
 }
 
 impl Connected for Connection {
@@ -141,7 +155,7 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_read(context, buffer)
+        self.stream()?.poll_read(context, buffer)
     }
 }
 
@@ -151,7 +165,7 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(context, bytes)
+        self.stream()?.poll_write(context, bytes)
     }
 
     fn poll_write_vectored(
@@ -159,7 +173,7 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(context, slices)
+        self.stream()?.poll_write_vectored(context, slices)
     }
 
     fn is_write_vectored(&self) -> bool {

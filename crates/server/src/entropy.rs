@@ -17,6 +17,7 @@ impl Entropy for SystemEntropy {
 /// Returns the envelope of a command that the process itself sends to the ledger.
 pub(crate) fn system_envelope(command: Command, entropy: &Arc<dyn Entropy>) -> Envelope {
     Envelope {
+        signature: None,
         request_id: entropy.array(),
         actor: Actor::system(),
         entry_salt: entropy.array(),

@@ -21,6 +21,8 @@ pub(crate) type Router = tonic::transport::server::Router<Stack<CallMetrics, Lay
 
 /// Concurrent streams of a connection; more wait at the client.
 const STREAMS_PER_CONNECTION_MAX: u32 = 128;
+/// The metadata of a request, which can have a signature of 24 KiB.
+const HEADER_BYTES_MAX: u32 = 32 << 10;
 /// Interval between keepalive pings on an idle connection.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
 /// A connection closes if a ping has no response within this time.
@@ -77,6 +79,7 @@ pub(crate) fn server() -> Server<Layers> {
     Server::builder()
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+        .http2_max_header_list_size(HEADER_BYTES_MAX)
         .max_frame_size(FRAME_BYTES_MAX)
         .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX)
         .concurrency_limit_per_connection(STREAMS_PER_CONNECTION_MAX as usize)

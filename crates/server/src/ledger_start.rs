@@ -4,13 +4,15 @@ use std::{fs, path::Path, sync::Arc};
 
 use custos_core::{
     ErrorKind,
-    records::{HistoryPage, Record, RecordKind, RecordsPolicy},
+    records::{ClusterMode, HistoryPage, Record, RecordKind, RecordsPolicy, SigningQuery},
 };
 use custos_ledger::{Command, GetCluster};
 use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
 use custos_raftstore::{Options, RaftStore, RaftStoreHandle};
 
-use crate::{ServerError, data_dir::Stage, entropy::system_envelope, waiting::wait_for};
+use crate::{
+    ServerError, config::LedgerConfig, data_dir::Stage, entropy::system_envelope, waiting::wait_for,
+};
 
 /// Opens the ledger, or creates it at the first start.
 pub(crate) async fn open(options: Options, stage: Stage) -> Result<RaftStoreHandle, ServerError> {
@@ -27,7 +29,7 @@ pub(crate) async fn initialize(
     ledger: &RaftStoreHandle,
     dir: &Path,
     (origin, stage): (&str, Stage),
-    policy: &RecordsPolicy,
+    LedgerConfig { policy, development, .. }: &LedgerConfig,
     entropy: &Arc<dyn Entropy>,
 ) -> Result<(), ServerError> {
     let is_retryable = |error: &LedgerError| {
@@ -37,7 +39,11 @@ pub(crate) async fn initialize(
     wait_for(members, || ledger.wait_until_current(), is_retryable).await?;
     if stage == Stage::FirstStart {
         // A repeated `InitCluster`, after an interrupted first start, changes nothing.
-        let command = Command::InitCluster { origin: origin.to_owned(), policy: policy.clone() };
+        let command = Command::InitCluster {
+            origin: origin.to_owned(),
+            policy: policy.clone(),
+            production: !development,
+        };
         ledger.submit(system_envelope(command, entropy)).await?;
         tracing::info!(%origin, "cluster initialized");
         return Ok(());
@@ -50,6 +56,14 @@ pub(crate) async fn initialize(
             cluster.origin
         );
         return Err(ServerError::new(ErrorKind::Integrity, message));
+    }
+    let mode = ledger.read(SigningQuery { caller: None, now: cluster.clock.time }).await?.mode;
+    if (mode == ClusterMode::Development) != *development {
+        tracing::warn!(
+            %mode,
+            "`development` in the configuration has no effect; it applies only when a cluster is \
+             initialized"
+        );
     }
     let (kind, id) = (RecordKind::Policy, RecordsPolicy::ID.to_owned());
     let first = ledger.read(HistoryPage { kind, id, after: 0, limit: 1 }).await?.items;

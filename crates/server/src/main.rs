@@ -10,7 +10,6 @@
 #![recursion_limit = "256"]
 
 mod allocator;
-mod authority;
 mod cli;
 mod clock;
 mod config;
@@ -125,7 +124,6 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
             print(&config::effective(&process))
         }
         Command::Key(KeyCommand::New { file, kind }) => print(&provisioning::new_key(kind, &file)?),
-        Command::Certificate(command) => print(&provisioning::new_certificate(command)?),
         Command::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "custosd", &mut script);

@@ -1,15 +1,27 @@
 //! The certificates of a process: checked at the start, and read again when they are renewed.
 
-use std::{path::Path, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
 use custos_core::{ErrorKind, NodeIdentity, NodeRole, with_causes};
 use custos_remote::{Channels, PeerTls, nodes_in};
-use custos_transport::TlsError;
+use custos_transport::{TlsError, TlsStream};
 use parking_lot::RwLock;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject};
+use rustls::{
+    CertificateError,
+    pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject},
+    server::danger::ClientCertVerifier,
+};
 use tokio::{sync::watch, task::spawn_blocking, time::sleep};
 use tokio_rustls::TlsAcceptor;
-use x509_parser::prelude::{FromDer, Pem, X509Certificate};
+use x509_parser::prelude::{CertificateRevocationList, FromDer, Pem, X509Certificate};
 
 use crate::{
     ServerError,
@@ -25,8 +37,16 @@ pub(crate) const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) struct Certificates {
     config: ServerConfig,
     pem: watch::Sender<PeerTls>,
-    acceptor: RwLock<Arc<rustls::ServerConfig>>,
+    acceptor: RwLock<Acceptor>,
+    /// Counts the changes of the revocation lists.
+    revocations: AtomicU64,
     metrics: CertificateMetrics,
+}
+
+struct Acceptor {
+    config: Arc<rustls::ServerConfig>,
+    verifier: Arc<dyn ClientCertVerifier>,
+    crl_pem: String,
 }
 
 impl Certificates {
@@ -35,21 +55,38 @@ impl Certificates {
         metrics: CertificateMetrics,
     ) -> Result<Arc<Self>, ServerError> {
         let pem = peer_tls(&config.tls)?;
-        let acceptor = RwLock::new(acceptor(&config.tls, &pem)?);
-        if let Err(error) = verify(&pem) {
+        let acceptor = acceptor(&config.tls, &pem, read_lists(&config.tls)?)?;
+        if let Err(error) = verify(&pem, &acceptor) {
             tracing::warn!(%error, "other processes will probably reject the certificate of this one");
         }
         report_expiry(&metrics, &pem);
         Ok(Arc::new(Self {
             config: config.clone(),
             pem: watch::Sender::new(pem),
-            acceptor,
+            acceptor: acceptor.into(),
+            revocations: AtomicU64::new(1),
             metrics,
         }))
     }
 
     pub(crate) fn server_config(&self) -> Arc<rustls::ServerConfig> {
-        self.acceptor.read().clone()
+        self.acceptor.read().config.clone()
+    }
+
+    /// Checks the certificate of an open connection, if the revocation lists have changed since
+    /// `checked`, which starts at 0. A change of the authority does not end connections.
+    pub(crate) fn is_revoked(&self, stream: &TlsStream, checked: &mut u64) -> bool {
+        let current = self.revocations.load(Ordering::Acquire);
+        let is_revoked = *checked != current
+            && stream.peer_chain().split_first().is_some_and(|(own, intermediates)| {
+                let verifier = &self.acceptor.read().verifier;
+                let verified = verifier.verify_client_cert(own, intermediates, UnixTime::now());
+                verified.is_err_and(|it| it == CertificateError::Revoked.into())
+            });
+        if !is_revoked {
+            *checked = current;
+        }
+        is_revoked
     }
 
     /// Returns new, separate connections to other processes.
@@ -80,15 +117,21 @@ impl Certificates {
     fn reload(&self) -> Result<(), ServerError> {
         let files = &self.config.tls;
         let pem = peer_tls(files)?;
-        if pem == *self.pem.borrow() {
+        let crl_pem = read_lists(files)?;
+        let has_new_lists = crl_pem != self.acceptor.read().crl_pem;
+        if pem == *self.pem.borrow() && !has_new_lists {
             return Ok(());
         }
+        let acceptor = acceptor(files, &pem, crl_pem)?;
         check_identity_in(&self.config, &pem.certificate_pem)?;
-        verify(&pem).map_err(|error| invalid(files, &error))?;
+        verify(&pem, &acceptor).map_err(|error| invalid(files, &error))?;
         check_hosts(&self.config, &pem).map_err(|error| invalid(files, &error))?;
-        *self.acceptor.write() = acceptor(files, &pem)?;
+        *self.acceptor.write() = acceptor;
+        self.revocations.fetch_add(has_new_lists.into(), Ordering::Release);
         report_expiry(&self.metrics, &pem);
-        self.pem.send_replace(pem);
+        if pem != *self.pem.borrow() {
+            self.pem.send_replace(pem);
+        }
         tracing::info!("certificates reloaded");
         Ok(())
     }
@@ -113,14 +156,38 @@ pub(crate) fn install_crypto_provider() {
 }
 
 /// Requires client certificates that the cluster's authority signed.
-fn acceptor(files: &TlsFiles, pem: &PeerTls) -> Result<Arc<rustls::ServerConfig>, ServerError> {
-    pem.credentials().server_config().map_err(|error| invalid(files, &error))
+fn acceptor(files: &TlsFiles, pem: &PeerTls, crl_pem: String) -> Result<Acceptor, ServerError> {
+    let verifier = pem.credentials().client_verifier(crl_pem.as_bytes());
+    let verifier = verifier.map_err(|error| invalid(files, &error))?;
+    let config = pem.credentials().server_config_with(verifier.clone());
+    Ok(Acceptor { config: config.map_err(|error| invalid(files, &error))?, verifier, crl_pem })
 }
 
-fn invalid(TlsFiles { ca, certificate, key }: &TlsFiles, error: &TlsError) -> ServerError {
+/// A file without a list is an error, because it would revive all revoked certificates.
+fn read_lists(files: &TlsFiles) -> Result<String, ServerError> {
+    let Some(path) = &files.crl else { return Ok(String::new()) };
+    let (text, mut issuers) = (read(path)?, BTreeSet::new());
+    // Of two lists of one authority, only the first would count.
+    let is_valid = Pem::iter_from_buffer(text.as_bytes()).all(|pem| {
+        let der = pem.map(|it| it.contents).unwrap_or_default();
+        CertificateRevocationList::from_der(&der)
+            .is_ok_and(|(_, it)| issuers.insert(it.issuer().as_raw().to_vec()))
+    });
+    if is_valid && !issuers.is_empty() {
+        return Ok(text);
+    }
     let message = format!(
-        "cannot set up TLS with {}, {} and {}: {}",
+        "{} must have revocation lists in PEM, at most one for each authority",
+        path.display()
+    );
+    Err(ServerError::new(ErrorKind::Invalid, message))
+}
+
+fn invalid(TlsFiles { ca, certificate, key, crl }: &TlsFiles, error: &TlsError) -> ServerError {
+    let message = format!(
+        "cannot set up TLS with {}, {}{} and {}: {}",
         ca.display(),
+        crl.as_ref().map(|it| format!("{}, ", it.display())).unwrap_or_default(),
         certificate.display(),
         key.display(),
         with_causes(&**error)
@@ -133,11 +200,14 @@ fn certificates(pem: &str) -> Result<Vec<CertificateDer<'static>>, TlsError> {
 }
 
 /// Checks that a process with the same authorities accepts the certificate now.
-fn verify(tls: &PeerTls) -> Result<(), TlsError> {
+fn verify(tls: &PeerTls, acceptor: &Acceptor) -> Result<(), TlsError> {
     let chain = certificates(&tls.certificate_pem)?;
     let (own, intermediates) = chain.split_first().ok_or("the certificate is missing")?;
-    tls.credentials().client_verifier()?.verify_client_cert(own, intermediates, UnixTime::now())?;
-    Ok(())
+    match acceptor.verifier.verify_client_cert(own, intermediates, UnixTime::now()) {
+        // The other revocations of that list must take effect.
+        Ok(_) | Err(rustls::Error::InvalidCertificate(CertificateError::Revoked)) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Checks that the certificate is for the endpoints at which other processes reach this one.

@@ -247,7 +247,7 @@ impl Wiring<'_> {
         service.enter(RaftPhase::Replicating(ledger.clone()));
         roles.tasks.spawn(self.deps.page.readiness.clone().follow_ledger(ledger.clone()));
         let cluster = (manifest.origin.as_str(), cluster_stage);
-        ledger_start::initialize(&ledger, &dir, cluster, &config.policy, entropy).await?;
+        ledger_start::initialize(&ledger, &dir, cluster, config, entropy).await?;
         if let Some(member) = &member {
             member.record(&ledger, own, entropy).await?;
         }

@@ -96,6 +96,7 @@ impl Registrar {
 
     async fn change_map(&self, command: Command, what: &str) -> Result<Epoch, NotRegistered> {
         let envelope = Envelope {
+            signature: None,
             request_id: self.entropy.array(),
             actor: self.actor.clone(),
             entry_salt: self.entropy.array(),

@@ -12,7 +12,9 @@ use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
     crypto::{CryptoProvider, aws_lc_rs},
-    pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject},
+    pki_types::{
+        CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, pem::PemObject,
+    },
     server::{WebPkiClientVerifier, danger::ClientCertVerifier},
 };
 use tonic::{codegen::Service, transport::Endpoint};
@@ -36,18 +38,34 @@ impl Credentials<'_> {
     /// # Errors
     /// If a certificate or the key is invalid.
     pub fn server_config(self) -> Result<Arc<ServerConfig>, TlsError> {
+        self.server_config_with(self.client_verifier(b"")?)
+    }
+
+    /// As [`server_config`](Self::server_config), with a [verifier](Self::client_verifier).
+    ///
+    /// # Errors
+    /// If the certificate or the key is invalid.
+    pub fn server_config_with(
+        self,
+        verifier: Arc<dyn ClientCertVerifier>,
+    ) -> Result<Arc<ServerConfig>, TlsError> {
         let mut config = ServerConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()?
-            .with_client_cert_verifier(self.client_verifier()?)
+            .with_client_cert_verifier(verifier)
             .with_single_cert(certificates(self.certificate_pem)?, self.key()?)?;
         config.alpn_protocols = vec![b"h2".to_vec()];
         Ok(config.into())
     }
 
+    /// `crl_pem` has the revocation lists of any of the authorities.
+    ///
     /// # Errors
-    /// If an authority is invalid, or there is none.
-    pub fn client_verifier(self) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
-        Ok(WebPkiClientVerifier::builder_with_provider(self.roots()?, provider()).build()?)
+    /// If an authority or a list is invalid, or there is no authority.
+    pub fn client_verifier(self, crl_pem: &[u8]) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
+        let lists: Vec<_> =
+            CertificateRevocationListDer::pem_slice_iter(crl_pem).collect::<Result<_, _>>()?;
+        let builder = WebPkiClientVerifier::builder_with_provider(self.roots()?, provider());
+        Ok(builder.with_crls(lists).allow_unknown_revocation_status().build()?)
     }
 
     pub(crate) fn client_config(self) -> Result<Arc<ClientConfig>, TlsError> {

@@ -76,7 +76,13 @@ impl TlsStream {
     /// Returns the certificate that the handshake has verified.
     #[must_use]
     pub fn peer_certificate(&self) -> Option<&CertificateDer<'static>> {
-        self.0.get_ref().1.peer_certificates()?.first()
+        self.peer_chain().first()
+    }
+
+    /// Returns that certificate, followed by the intermediate ones.
+    #[must_use]
+    pub fn peer_chain(&self) -> &[CertificateDer<'static>] {
+        self.0.get_ref().1.peer_certificates().unwrap_or_default()
     }
 }
 

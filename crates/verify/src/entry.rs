@@ -6,7 +6,9 @@ use data_encoding::{BASE64, HEXLOWER};
 use sha2::{Digest, Sha256};
 
 use crate::{
-    Invalid, Result, ensure,
+    Invalid, Result,
+    approval::Approval,
+    ensure,
     merkle::{self, Hash},
     names,
     note::Checkpoint,
@@ -121,6 +123,8 @@ pub struct Private {
     pub descriptor: Vec<(String, String)>,
     /// SHA-256 of the text of a note.
     pub note_hash: Option<Hash>,
+    /// What the actor has signed. It is verified with the key that the entry names.
+    pub approval: Option<Approval>,
 }
 
 impl Private {
@@ -138,7 +142,12 @@ impl Private {
             let it = Message::parse(bytes)?;
             Ok((names::parameter(it.number(1)), it.text(2).unwrap_or_default()))
         };
+        let approval = body.text(6).map(|it| within("its signature", || Approval::verify(&it)));
+        let approval = approval.transpose()?;
+        let is_own = approval.as_ref().is_none_or(|it| actor.bytes(3) == Some(&it.key[..]));
+        ensure(is_own, "has the signature of another key than that of its actor")?;
         Ok(Self {
+            approval,
             actor: format!("{name} ({role})"),
             record: body.text(2),
             parameters: body.repeated(3).map(parameter).collect::<Result<_>>()?,

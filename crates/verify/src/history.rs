@@ -59,9 +59,7 @@ pub(crate) fn verify(
                     let is_genuine = Some(bag.take(&note)?.sha256) == private.note_hash;
                     ensure(is_genuine, format_args!("{note} is not the note that was added"))?;
                 }
-                (action::READ_BACK, _) if is_own(leaf) => {
-                    read_back.get_or_insert(leaf.read_back_chunks);
-                }
+                (action::READ_BACK, _) if is_own(leaf) => read_back = Some(leaf.read_back_chunks),
                 (action::CLUSTER_CHANGED, _) if is_own(leaf) => recovery = Some(leaf.index),
                 (action::ASSIGNED | action::UPDATED | action::CLASSIFIED, _) if is_own(leaf) => {
                     changes += u64::from(item.is_some());
@@ -85,7 +83,16 @@ pub(crate) fn verify(
             ),
         )?;
         let (entries, last_index, until_ms) = (earlier + 1, index, time_ms);
-        let history = History { entries, withheld, changes, is_recovered, last_index, until_ms };
+        let is_unreadable = read_back == Some(0);
+        let history = History {
+            entries,
+            withheld,
+            changes,
+            is_recovered,
+            is_unreadable,
+            last_index,
+            until_ms,
+        };
         let item = item.ok_or(Invalid::new("has no entry that seals this evidence"))?;
         let read_back_chunks = read_back.unwrap_or(0);
         Ok((Item { history: Some(history), read_back_chunks, ..item }, layout))

@@ -11,6 +11,7 @@
 //!
 //! All input is hostile. Nothing here may panic on it, and each length has a limit.
 
+pub mod approval;
 pub mod bag;
 pub mod clip;
 pub mod entry;

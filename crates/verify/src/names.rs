@@ -15,7 +15,7 @@ const ACTIONS: &str = "\
     disposition-proposed disposition-approved disposition-cancelled disposition-executed \
     destroyed watch-opened signed-in signed-out link-created link-revoked legal-review-recorded \
     sample-ordered sample-drawn reviewed finding-opened finding-answered finding-escalated \
-    finding-closed records-exported read-back";
+    finding-closed records-exported read-back change-proposed change-approved change-rejected";
 const PARAMETERS: &str = "\
     command code rule reason purpose case previous-case case-type stage previous-stage \
     missing-stage missing-audio-visual overdue-since classification previous-classification \

@@ -73,6 +73,8 @@ pub struct History {
     pub changes: u64,
     /// It was sealed again after a restore of the ledger.
     pub is_recovered: bool,
+    /// A read-back has failed.
+    pub is_unreadable: bool,
     /// The entry of the copy.
     pub last_index: u64,
     /// The ledger's time of the copy.
@@ -97,6 +99,8 @@ pub enum Caution<'a> {
     Changed(u64),
     /// It was sealed again after a restore.
     Recovered,
+    /// A gateway has reported that the shards lack the sealed content.
+    ReadBackFailed,
     /// The package has only this part.
     Clip(&'a Layout),
 }
@@ -115,6 +119,10 @@ impl fmt::Display for Caution<'_> {
             Self::Recovered => f.write_str(
                 "It was recovered after a restore. Its earlier entries are lost, so its uploader \
                  and description are only the word of a gateway.",
+            ),
+            Self::ReadBackFailed => f.write_str(
+                "A read-back has FAILED: a gateway has reported that the stored shards do not have \
+                 the sealed content. See the history.",
             ),
             Self::Clip(Layout { time_ms, .. }) => {
                 let [start, end] = [time_ms.start, time_ms.end]
@@ -148,8 +156,13 @@ impl Item {
         let signature = self.recorder_signature().filter(|it| *it != "valid");
         let changes = self.history.map(|it| it.changes).filter(|count| *count > 0);
         let recovered = self.history.filter(|it| it.is_recovered).map(|_| Caution::Recovered);
-        let all =
-            [signature.map(Caution::RecorderSignature), changes.map(Caution::Changed), recovered];
+        let failed = self.history.filter(|it| it.is_unreadable).map(|_| Caution::ReadBackFailed);
+        let all = [
+            signature.map(Caution::RecorderSignature),
+            changes.map(Caution::Changed),
+            recovered,
+            failed,
+        ];
         self.clip.iter().map(Caution::Clip).chain(all.into_iter().flatten()).collect()
     }
 

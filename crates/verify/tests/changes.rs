@@ -10,7 +10,7 @@ use custos_verify::{
     entry::{HISTORY_ENTRIES_MAX, Leaf},
     package::{self, Trusted},
     receipt,
-    report::Report,
+    report::{Caution, Report},
 };
 use hostile::package::{Package, golden, trusted};
 
@@ -172,4 +172,20 @@ fn i10_a_clip_of_content_with_the_largest_size_causes_no_panic() {
         [hostile::number(1, u64::MAX), hostile::bytes(2, &sealed.content_commitment)].concat();
     seal.splice(..0, hostile::bytes(7, &huge));
     assert!(hostile::verify_signed(&golden, &pieces).is_err());
+}
+
+#[test]
+fn a_failed_read_back_is_a_caution_even_after_a_confirmation() {
+    let golden = Package::read("clip");
+    let mut pieces = hostile::pieces_of(&golden);
+    let has_failed = |pieces: &[Vec<u8>]| {
+        let report = hostile::verify_signed(&golden, pieces).expect("verifies");
+        report.items[0].cautions().contains(&Caution::ReadBackFailed)
+    };
+    assert!(!has_failed(&pieces));
+    let is_read_back = |leaf: &Vec<u8>| Leaf::parse(leaf).is_ok_and(|it| it.read_back_chunks > 0);
+    let at = pieces.iter().position(is_read_back).expect("has a read-back");
+    let failed = [hostile::number(12, 0), pieces[at].clone()].concat();
+    pieces.splice(at + 2..at + 2, [failed, Vec::new()]);
+    assert!(has_failed(&pieces));
 }

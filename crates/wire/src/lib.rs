@@ -10,6 +10,7 @@
 mod convert;
 mod error;
 mod proto_field;
+pub mod statement;
 
 pub use convert::{
     CommandParts, CommandRequest, GetRequest, ListRequest, PartialUpdate, PublicCommand, Resource,

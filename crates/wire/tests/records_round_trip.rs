@@ -26,9 +26,18 @@ fn check_command<C: PublicCommand + Into<RecordsCommand>>(command: C) {
     let parts = request.into_parts().expect("just converted");
     let command = command.into();
     let name = format!("{command:?}");
-    let has_etag = !["Create", "ConfirmClock", "ReportInvalidPolicy"]
-        .iter()
-        .any(|without| name.starts_with(without))
+    let has_etag = ![
+        "Create",
+        "ConfirmClock",
+        "ReportInvalidPolicy",
+        "AddKey",
+        "RevokeKey",
+        "RecoverKey",
+        "ApproveChange",
+        "RejectChange",
+    ]
+    .iter()
+    .any(|without| name.starts_with(without))
         || name.starts_with("CreateLegalReview");
     assert_eq!(parts.request_id, request_id.into_bytes());
     assert_eq!(parts.expected_revision, has_etag.then_some(REVISION), "{name}");
@@ -62,7 +71,8 @@ proptest! {
             CreateGrant, ApproveGrant, DenyGrant, RevokeGrant, CreateDisposition,
             ApproveDisposition, CancelDisposition, ExecuteDisposition, ReportInvalidPolicy,
             MarkCaseMajor, CreateLegalReview, AssignVolume, CreateSample,
-            CreateReview, CreateFinding, ReplyToFinding, CloseFinding,
+            CreateReview, CreateFinding, ReplyToFinding, CloseFinding, AddKey, RevokeKey,
+            RecoverKey, ApproveChange, RejectChange,
         );
     }
 }

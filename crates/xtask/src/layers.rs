@@ -16,6 +16,7 @@ const LAYERS: &[&[&str]] = &[
     &[
         "custos-raftstore",
         "custos-shardstore",
+        "custos-authority",
         "custos-objectstore",
         "custos-remote",
         "custos-repair",

@@ -134,6 +134,7 @@ impl DaemonConfig {
             Role::Ledger { expect_nodes, raft } => {
                 let mut config = json!({
                     "cluster_name": "custos.test",
+                    "development": true,
                     "expect_nodes": expect_nodes,
                     "profile": if *expect_nodes == 1 { SMALL_PROFILE } else { PROFILE },
                 });

@@ -3,6 +3,7 @@
 mod amounts;
 mod backup;
 mod byte_range;
+mod ca;
 mod cluster;
 mod damage;
 mod disk;
@@ -31,6 +32,7 @@ use custos_core::EvidenceId;
 
 pub(crate) use backup::{BackupArgs, BackupCommand};
 pub(crate) use byte_range::ByteRange;
+pub(crate) use ca::CaCommand;
 pub(crate) use cluster::{ClockCommand, ClusterCommand, PlacementGroupsCommand};
 pub(crate) use damage::DamageCommand;
 pub(crate) use disk::DiskCommand;
@@ -183,6 +185,9 @@ pub(crate) enum Command {
     /// Show the cluster, create placement groups, back up the ledger
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Create a certificate authority, and issue, renew and revoke certificates with it
+    #[command(subcommand)]
+    Ca(CaCommand),
     /// Create the offline recovery key, and recover evidence after a restore
     #[command(subcommand)]
     Recovery(RecoveryCommand),

@@ -4,10 +4,14 @@ use custos_core::{
     ClusterStatus, ErasureProfile, FailureDomain,
     continuity::Length,
     health::{HealthIssue, Severity},
-    records::{ClockState, ConfirmClock},
+    records::{ClockState, ClusterMode, ConfirmClock, Record, SigningContext},
     text,
 };
-use custos_wire::{ProtoField, v1::CreatePlacementGroupsRequest};
+use custos_wire::{
+    ProtoField,
+    v1::{CreatePlacementGroupsRequest, ListKeysRequest},
+};
+use futures::TryStreamExt;
 use serde_json::json;
 
 use super::{Session, ledger, repair};
@@ -37,8 +41,12 @@ pub(super) async fn run(session: &Session<'_>, command: ClusterCommand) -> Resul
 
 /// Shows health issues, then the whole status.
 async fn status(session: &Session<'_>) -> Result<()> {
+    let context = session.client.signing_context().await?;
+    let (unsigned, of_keys) = tokio::join!(signing_issue(session), key_issues(session, &context));
+    // Last, so that its figures are current.
     let status = session.client.cluster_status().await?;
-    let health_issues = HealthIssue::all_of(&status);
+    let mut health_issues = HealthIssue::all_of(&status);
+    health_issues.extend(unsigned.into_iter().chain(of_keys));
     let object = json!({
         "origin": status.origin,
         "epoch": status.epoch,
@@ -54,6 +62,46 @@ async fn status(session: &Session<'_>) -> Result<()> {
         "nodes": status.nodes,
     });
     session.console.print(&object, lines(&status, &health_issues))
+}
+
+fn issue(severity: Severity, kind: &'static str, message: String) -> HealthIssue {
+    HealthIssue { severity, kind, node: None, disk: None, message }
+}
+
+async fn signing_issue(session: &Session<'_>) -> Option<HealthIssue> {
+    let error =
+        session.client.signed_checkpoint().await.err().filter(|it| it.kind().is_retryable())?;
+    let message = format!("there are no new receipts and packages: {error}");
+    Some(issue(Severity::Error, "log-not-signed", message))
+}
+
+/// Reports an unfinished setup, missing administrators, and recovered keys that are not valid yet.
+async fn key_issues(session: &Session<'_>, context: &SigningContext) -> Vec<HealthIssue> {
+    let setup = (context.mode == ClusterMode::Setup).then(|| {
+        let message = "any administrator's certificate can change the directory alone, until two \
+                       administrators have registered keys";
+        issue(Severity::Notice, "setup-unfinished", message.to_owned())
+    });
+    let request = ListKeysRequest { recovered: true, ..Default::default() };
+    let recovered = session.client.list(request).try_concat().await.unwrap_or_default();
+    let recovered = recovered.into_iter().filter_map(|it| {
+        let Record::Key(key) = it.record else { return None };
+        let from = key.valid_from.filter(|from| context.time < *from)?;
+        let message = format!(
+            "the recovery key has registered a key for {}, valid from {from}; if that is wrong, run \
+             `custos key revoke {}`",
+            key.holder, key.id
+        );
+        Some(issue(Severity::Error, "key-recovery", message))
+    });
+    let is_locked = context.mode == ClusterMode::Production
+        && super::records::administrators(session).await.is_some_and(|count| count < 2);
+    let locked = is_locked.then(|| {
+        let message = "fewer than two administrators have a key, so the directory cannot change; see \
+                       `custos key recover`";
+        issue(Severity::Error, "administrators-missing", message.to_owned())
+    });
+    setup.into_iter().chain(locked).chain(recovered).collect()
 }
 
 async fn create_placement_groups(

@@ -1,7 +1,7 @@
 use custos_client::ClientError;
 use custos_core::{Timestamp, records::ByteRange};
 use custos_wire::{
-    ProtoField,
+    ProtoField, statement,
     v1::{
         self, CreateLinkRequest, CreateSignInLinkRequest, EndSessionsRequest, ListLinksRequest,
         RevokeLinkRequest,
@@ -18,7 +18,8 @@ use crate::{
 };
 
 pub(super) async fn login(session: &Session<'_>) -> Result<()> {
-    let url = session.client.call(CreateSignInLinkRequest {}).await?.url;
+    let url =
+        session.client.call_signed(CreateSignInLinkRequest {}, &statement::sign_in()).await?.url;
     session.console.print(&json!({ "url": url }), [&url])?;
     session.note("open the link within ten minutes; it works once");
     Ok(())
@@ -68,7 +69,13 @@ async fn create(session: &Session<'_>, args: LinkCreateArgs) -> Result<()> {
         grant: args.grant,
         valid_seconds: args.valid_for.unwrap_or(0),
     };
-    let created = session.client.call(request).await?;
+    let statement = statement::create_link(
+        args.evidence,
+        request.grant.as_deref(),
+        &request.purpose,
+        request.valid_seconds,
+    );
+    let created = session.client.call_signed(request, &statement).await?;
     let link = created.link.unwrap_or_default();
     let mut object = object(&link);
     (object["url"], object["code"]) = (json!(created.url), json!(created.code));

@@ -2,6 +2,7 @@
 
 mod audit;
 mod backup;
+mod ca;
 mod cluster;
 mod disk;
 mod export;
@@ -54,6 +55,7 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
             records::check_policy(file, console)
         }
         // These commands need no server, or not always.
+        Command::Ca(command) => ca::run(command, console),
         Command::Verify(args) => verify::package(args, console).await,
         Command::Receipt(command) => verify::receipt(command, console, connect).await,
         Command::Log(LogCommand::Audit(args)) => audit::run(&args, console, connect).await,

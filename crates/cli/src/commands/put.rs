@@ -70,9 +70,10 @@ pub(super) async fn run<'a>(
     let jobs = prepare(args, console)?;
     let session = &connect()?;
     console.set_consequence(if args.again {
-        "files without a receipt were not sealed"
+        "files that are not listed may not be sealed"
     } else {
-        "files without a receipt were not sealed; the same command resumes them"
+        "files that are not listed may not be sealed, and receipt files can be missing; the same \
+         command completes them"
     });
     // One task is enough: the connection and the threads that read files do the work.
     let puts = jobs.iter().map(|job| async move { (&job.path, put(session, job).await) });
@@ -177,8 +178,7 @@ async fn write_receipt(
     read_back: Option<&str>,
 ) -> Result<()> {
     let Receipt { evidence_id, size, blake3, .. } = report.receipt;
-    let (text, item) =
-        session.receipt(evidence_id, report.signed_receipt.clone(), read_back).await?;
+    let (text, item) = session.receipt(evidence_id, Some(report), read_back).await?;
     if (item.size, item.content.blake3) != (size, blake3.0) {
         return Err(Invalid("the signed receipt is for other content".to_owned()).into());
     }

@@ -63,7 +63,7 @@ fn init(dir: &Path, console: &Console) -> Result<()> {
     console.print(&object, lines)
 }
 
-fn combine(paths: &[PathBuf]) -> Result<RecoveryKey> {
+pub(super) fn combine(paths: &[PathBuf]) -> Result<RecoveryKey> {
     let read = |path: &PathBuf| {
         let share = input_file::read(path, SHARE_BYTES_MAX)?.parse::<Share>();
         share.map_err(|error| CliError::InputFile { path: path.clone(), reason: error.to_string() })

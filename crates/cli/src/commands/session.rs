@@ -1,6 +1,6 @@
 use std::{ops::Range, pin::pin};
 
-use custos_client::{Client, ClientConfig, ClientError};
+use custos_client::{Client, ClientConfig, ClientError, PutReport};
 use custos_core::{ErrorKind, EvidenceId, EvidenceSummary, limits, records::Revision};
 use custos_verify::report::Item;
 use custos_wire::{GetRequest, Rpc};
@@ -18,7 +18,7 @@ use crate::{
 pub(super) struct Session<'a> {
     pub(super) client: Client,
     pub(super) console: &'a Console,
-    config: ClientConfig,
+    pub(super) config: ClientConfig,
 }
 
 impl<'a> Session<'a> {
@@ -32,17 +32,22 @@ impl<'a> Session<'a> {
     }
 
     /// Returns the signed receipt of evidence, after the gateway at `read_back` has read it back.
-    /// `known` is the one from the upload.
+    /// The ID of an `upload` is the word of a gateway, so its hash must match, too.
     pub(super) async fn receipt(
         &self,
         id: EvidenceId,
-        known: Option<String>,
+        upload: Option<&PutReport>,
         read_back: Option<&str>,
     ) -> Result<(String, Item)> {
+        let known = upload.and_then(|it| it.signed_receipt.clone());
         let Some(endpoint) = read_back else { return Ok(self.client.receipt(id, known).await?) };
+        let blake3 = match upload {
+            Some(upload) => upload.receipt.blake3,
+            None => self.evidence(id).await?.blake3,
+        };
         let config = ClientConfig { endpoint: endpoint.to_owned(), ..self.config.clone() };
         let (text, item) =
-            Client::read_back(&config, id).await.map_err(|error| CliError::About {
+            Client::read_back(&config, id, blake3).await.map_err(|error| CliError::About {
                 subject: format!("evidence {id} was NOT read back at {endpoint}; keep the original, and see `custos \
                  receipt get --help`"),
                 source: Box::new(error.into()),

@@ -1,11 +1,13 @@
 use custos_core::{
-    Descriptor, EvidenceId, EvidenceSummary, SignatureCheck,
+    CustodyAction, Descriptor, EvidenceId, EvidenceSummary, SignatureCheck,
     continuity::{Finding, Length},
     media::MediaInfo,
     records::Classification,
     search::SearchFilter,
     text,
 };
+use custos_verify::entry::Leaf;
+use custos_wire::v1::ListEntriesRequest;
 use futures::TryStreamExt;
 use serde::Serialize;
 
@@ -22,6 +24,14 @@ struct ShownObject {
     #[serde(flatten)]
     evidence: EvidenceObject,
     findings: Option<Vec<Finding>>,
+    read_back: Option<ReadBack>,
+}
+
+#[derive(Clone, Copy, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum ReadBack {
+    Confirmed,
+    Failed,
 }
 
 /// Shows an evidence item.
@@ -38,8 +48,29 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
             Err(error) => format!("unknown: {error}"),
         },
     ));
-    let object = ShownObject { evidence: evidence.into(), findings: findings.ok() };
+    let read_back = read_back(session, evidence_id).await;
+    fields.extend(read_back.map(|it| {
+        let text = match it {
+            ReadBack::Confirmed => "confirmed by another gateway",
+            ReadBack::Failed => "FAILED: keep the original and upload it again",
+        };
+        ("read-back", text.to_owned())
+    }));
+    let object = ShownObject { evidence: evidence.into(), findings: findings.ok(), read_back };
     session.console.print(&object, table::fields(&fields))
+}
+
+/// Returns the result of the last read-back, if there is one that the reader may see.
+async fn read_back(session: &Session<'_>, id: EvidenceId) -> Option<ReadBack> {
+    // The ledger enters none after so many entries.
+    let request =
+        ListEntriesRequest { evidence: Some(id.to_string()), page_size: 256, ..Default::default() };
+    let entries = session.client.custody_entries(request).try_next().await.ok()??;
+    let last = entries.iter().rfind(|it| it.action == CustodyAction::ReadBack)?;
+    Some(match Leaf::parse(&last.leaf).ok()?.read_back_chunks {
+        0 => ReadBack::Failed,
+        _ => ReadBack::Confirmed,
+    })
 }
 
 /// Describes what the ledger found about the signature of the recorder.

@@ -3,6 +3,7 @@
 use std::{fs::File, io::Read, path::Path};
 
 use custos_client::ClientError;
+use custos_core::records::Key;
 use custos_core::text;
 use custos_verify::{
     Invalid,
@@ -171,11 +172,16 @@ pub(super) fn details(Entry { leaf, private }: &Entry) -> String {
 fn print_entry(console: &Console, id: &str, entry: &Entry) -> Result<()> {
     let (index, time) = (entry.leaf.index, format_time(entry.leaf.time_ms));
     let (action, details) = (names::action(entry.leaf.action), details(entry));
+    let approval = entry.private.as_ref().and_then(|it| it.approval.as_ref());
     let actor = entry.private.as_ref().map(|it| it.actor.as_str());
     let object = json!({
         "evidence_id": id, "index": index, "time": time, "action": action, "actor": actor,
         "detail": details,
+        "signed": approval.map(|it| json!({ "key": Key::id_of(it.key), "request": it.request })),
     });
+    let signed =
+        approval.map(|it| format!("  [signed with {}: {}]", Key::id_of(it.key), it.request));
+    let details = details + &signed.unwrap_or_default();
     let line =
         format!("{id}  {index:>6}  {time}  {action}  {}  {details}", actor.unwrap_or("(withheld)"));
     console.print(&object, [printable::line(&line)])

@@ -139,7 +139,7 @@ fn every_invalid_cell_is_reported() {
             "line 2: active: \"maybe\" is not one of yes, no, true, false",
             "line 4: id: is empty",
             "line 4: role: \"chief\" is not one of developer, station, playback, system, officer, \
-             auxiliary, custodian, unit-head, reviewer, auditor, administrator, integration",
+             auxiliary, custodian, unit-head, reviewer, auditor, administrator, integration, operator, backup",
             "line 5: has 4 cells, the first line has 7",
             "line 6: id: b is already on line 3",
         ],

@@ -65,6 +65,18 @@ pub(crate) fn fields(revision: &Revision) -> Fields {
             ("text", it.text.or_dash()),
         ],
         Record::Finding(it) => finding(it),
+        Record::Key(it) => {
+            vec![("key", it.id.clone()), ("holder", it.holder.clone()), ("role", it.role.or_dash())]
+        }
+        Record::Change(it) => {
+            // The same JSON with one field in each line.
+            let request = it.request.parse::<serde_json::Value>().map(|it| format!("{it:#}"));
+            vec![
+                ("change", it.id.clone()),
+                ("proposed by", format!("{} at {}", it.proposed.actor, it.proposed.at)),
+                ("request", request.unwrap_or_else(|_| it.request.clone())),
+            ]
+        }
         Record::Policy(it) => policy(it),
     };
     let state = state(record);

@@ -112,6 +112,20 @@ pub(crate) fn row(record: &Record) -> Row {
             state,
             left("TEXT", &it.opened.reason),
         ],
+        Record::Key(it) => {
+            vec![
+                left("KEY", &it.id),
+                left("HOLDER", &it.holder),
+                left("ROLE", it.role.or_dash()),
+                state,
+            ]
+        }
+        Record::Change(it) => vec![
+            left("CHANGE", &it.id),
+            left("PROPOSED BY", &it.proposed.actor),
+            left("STATE", it.state),
+            left("REQUEST", &it.request),
+        ],
         Record::Policy(_) => vec![left("POLICY", record.id()), state],
     }
 }

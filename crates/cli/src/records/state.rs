@@ -34,6 +34,18 @@ pub(crate) fn state(record: &Record) -> String {
             (None, Some(unit)) => format!("overdue since {}, risen to {unit}", it.due),
             (None, None) => format!("{} corrects it by {}", it.responsible, it.due),
         },
+        Record::Key(it) => match (&it.revoked, it.valid_from) {
+            (Some(by), _) if it.role.is_none() => {
+                format!("never registered, revoked by {}", by.actor)
+            }
+            (Some(revoked), _) => format!("revoked by {}: {}", revoked.actor, revoked.reason),
+            (None, Some(from)) => format!("of {}, recovered, valid from {from}", it.holder),
+            (None, None) => format!("of {}, valid", it.holder),
+        },
+        Record::Change(it) => match &it.decided {
+            Some(decided) => format!("{} by {}", it.state, decided.actor),
+            None => format!("pending; another administrator must run `custos approve {}`", it.id),
+        },
         Record::Policy(it) => format!("retention of at least {} days", it.min_retention_days),
     }
 }

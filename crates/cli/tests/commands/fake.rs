@@ -378,6 +378,10 @@ fn cluster_methods(routes: &mut Routes) {
         state.change(&request.member.to_string(), &request)?;
         Ok(v1::RemoveLedgerMemberResponse::default())
     });
+    routes.add(|_, _: v1::GetSigningContextRequest| {
+        let (time, mode) = (Some(Default::default()), v1::ClusterMode::Development.into());
+        Ok(v1::GetSigningContextResponse { audience: "fake".to_owned(), time, mode })
+    });
     routes.add(|state, request: v1::TransferLeadershipRequest| {
         state.change(&request.member.to_string(), &request)?;
         Ok(v1::TransferLeadershipResponse {})

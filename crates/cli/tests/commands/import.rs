@@ -59,7 +59,7 @@ async fn a_different_line_changes_the_record() {
     assert_eq!(*changed, expected);
     assert_eq!((&same["outcome"], &same["line"]), (&json!("same"), &json!(2)));
     let expected = json!({
-        "file": file, "dry_run": false, "added": 0, "changed": 1, "same": 1, "rejected": 0, "bad": 0,
+        "file": file, "dry_run": false, "added": 0, "changed": 1, "proposed": 0, "same": 1, "rejected": 0, "bad": 0,
     });
     assert_eq!(*summary, expected);
 }

@@ -4,7 +4,7 @@ use super::{
     ReviewTag, SampleGroup, Station,
 };
 use crate::{
-    Blake3Hash, Descriptor, EvidenceId, Rule, Stage, Timestamp, statistics::StatisticsFilter,
+    Blake3Hash, Descriptor, EvidenceId, Role, Rule, Stage, Timestamp, statistics::StatisticsFilter,
 };
 
 macro_rules! commands {
@@ -46,6 +46,41 @@ commands! {
 
     UpdateStation {
         station: Station,
+    }
+
+    /// Registers the key of a client certificate.
+    AddKey {
+        key: String,
+        holder: String,
+        role: Role,
+    }
+
+    /// Revokes a key for ever, and ends the sessions and links of its holder.
+    RevokeKey {
+        key: String,
+        /// If present, the key must be registered for this name.
+        holder: Option<String>,
+        reason: String,
+    }
+
+    /// Registers the key of the actor, who is an administrator, after a delay.
+    RecoverKey {
+        /// Of the recovery key.
+        signature: Vec<u8>,
+        reason: String,
+    }
+
+    /// Executes a change that another administrator has proposed.
+    ApproveChange {
+        change: String,
+        /// That of the change, so that the signature covers it.
+        request: String,
+    }
+
+    /// Rejects or withdraws a change.
+    RejectChange {
+        change: String,
+        reason: String,
     }
 
     /// Replaces the policy. The retention of sealed evidence never becomes shorter.

@@ -3,6 +3,7 @@
 //! Every record has an ID and a [`RecordKind`], and the ledger keeps all its [revisions](Revision).
 //! The ledger validates values; these types accept any. Texts have one line unless noted otherwise.
 
+mod approval;
 mod case;
 mod case_file;
 mod command;
@@ -16,6 +17,7 @@ mod record;
 mod register;
 mod supervision;
 
+pub use approval::{Change, ChangeState, ClusterMode, Key, SigningContext};
 pub use case::{Case, CaseState, CaseType, Party};
 pub use case_file::{
     CaseFilePolicy, DocumentPolicy, LegalOpinion, LegalReview, MissingItem, Requirement,
@@ -31,7 +33,7 @@ pub use policy::{
 pub use query::{
     CaseName, CaseReport, ClockQuery, ClockState, EvidenceName, HistoryPage, ListPage, RecordList,
     RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, SampleName,
-    StageReport,
+    SigningQuery, StageReport,
 };
 pub use record::{Attribution, Record, RecordKind, Revision};
 pub use register::{Classification, OrgUnit, Person, Recorder, Station};

@@ -1,7 +1,11 @@
 use serde::Serialize;
 
-use super::{Attribution, DestructionRecord, MissingItem, RecordKind, Revision, SampleReport};
-use crate::{EvidenceId, Rejection, RejectionCode, Rule, Stage, Timestamp, named::named_enum};
+use super::{
+    Attribution, DestructionRecord, MissingItem, RecordKind, Revision, SampleReport, SigningContext,
+};
+use crate::{
+    Actor, EvidenceId, Rejection, RejectionCode, Rule, Stage, Timestamp, named::named_enum,
+};
 
 named_enum!(
     /// A list of records, most urgent first.
@@ -32,6 +36,10 @@ named_enum!(
         FindingsNewest = "findings-newest",
         /// All samples, newest first.
         SamplesNewest = "samples-newest",
+        /// Changes without a decision, oldest first.
+        ChangesPending = "changes-pending",
+        /// Keys that the recovery key has registered and that are not revoked.
+        KeysRecovered = "keys-recovered",
     }
 );
 
@@ -48,6 +56,15 @@ pub enum RecordsQuery {
     Clock(ClockQuery),
     DestructionRecord(EvidenceName),
     Sample(SampleName),
+    Signing(SigningQuery),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SigningQuery {
+    /// If present, the query is rejected unless its key is valid.
+    pub caller: Option<Actor>,
+    /// The clock of the gateway.
+    pub now: Timestamp,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -107,6 +124,7 @@ pub struct ClockQuery {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RecordsResponse {
     Records(RecordPage),
+    Signing(SigningContext),
     RetentionStatus(RetentionStatus),
     Case(CaseReport),
     Clock(ClockState),

@@ -1,8 +1,8 @@
 use serde::Serialize;
 
 use super::{
-    Case, Disposition, EvidenceMetadata, Grant, Hold, MediaCopy, Note, OrgUnit, Person, Recorder,
-    RecordsPolicy, Relation, Review, ReviewFinding, Sample, Station,
+    Case, Change, Disposition, EvidenceMetadata, Grant, Hold, Key, MediaCopy, Note, OrgUnit,
+    Person, Recorder, RecordsPolicy, Relation, Review, ReviewFinding, Sample, Station,
 };
 use crate::{LogIndex, Role, Timestamp, named::named_enum};
 
@@ -40,6 +40,8 @@ records!(
     Sample(Sample) = "sample",
     Review(Review) = "review",
     Finding(ReviewFinding) = "finding",
+    Key(Key) = "key",
+    Change(Change) = "change",
 );
 
 impl Record {
@@ -62,6 +64,8 @@ impl Record {
             Self::Sample(it) => &it.id,
             Self::Review(it) => &it.id,
             Self::Finding(it) => &it.id,
+            Self::Key(it) => &it.id,
+            Self::Change(it) => &it.id,
             Self::Policy(_) => RecordsPolicy::ID,
         }
     }

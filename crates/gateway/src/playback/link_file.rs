@@ -133,7 +133,7 @@ impl Gateway {
             let reason = format!("starts after the end of the recording, {}", Position(end));
             return Err(WireError::invalid("clip", reason).into());
         }
-        let purpose = Some("read the index for a clip".to_owned());
+        let purpose = Some(custos_wire::statement::CLIP_INDEX.to_owned());
         let scope = GrantScope::View;
         let view = ViewRequest { evidence_id, start: 0, end: None, purpose, scope, grant: None };
         // A retry of the application continues the same view.

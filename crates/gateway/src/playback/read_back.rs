@@ -43,7 +43,8 @@ impl Gateway {
         }
         check_reader(&receipt.writers, &gateway)?;
 
-        let (purpose, scope) = (Some("read back after the upload".to_owned()), GrantScope::View);
+        let (purpose, scope) =
+            (Some(custos_wire::statement::READ_BACK.to_owned()), GrantScope::View);
         let view = ViewRequest { evidence_id, start: 0, end: None, purpose, scope, grant: None };
         let opened =
             self.for_client(actor).open_view(actor, view).await.map(|it| it.content.clone());

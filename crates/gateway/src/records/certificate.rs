@@ -1,7 +1,8 @@
 use custos_core::{
     Actor, Rejection, RejectionCode, Role, Rule,
-    records::{Record, RecordKind, RecordName},
+    records::{AddKey, Key, Record, RecordKind, RecordName},
 };
+use custos_ledger::Command;
 
 use crate::{Gateway, GatewayError};
 
@@ -15,6 +16,8 @@ pub struct SignedCertificate {
     pub certificate_pem: String,
     /// The certificate of the authority in PEM.
     pub ca_pem: String,
+    /// SHA-256 of the certified `SubjectPublicKeyInfo`.
+    pub fingerprint: [u8; 32],
 }
 
 /// The certificate authority of a cluster.
@@ -28,7 +31,8 @@ pub trait CertificateAuthority: Send + Sync {
 }
 
 impl Gateway {
-    /// Issues a client certificate for an active person or station in the directory.
+    /// Issues a client certificate for an active person or station in the directory, and
+    /// registers its key.
     ///
     /// # Errors
     /// If the actor may not issue certificates, the directory has no such active entry, the cluster
@@ -54,9 +58,13 @@ impl Gateway {
             let code = RejectionCode::FieldTooLong;
             return Err(Rejection::new(code, Rule::I10, "request_pem", reason).into());
         }
-        authority.sign(request_pem, name, role).map_err(|reason| {
-            Rejection::new(RejectionCode::InvalidValue, Rule::R26, "request_pem", reason).into()
-        })
+        let signed = authority.sign(request_pem, name, role).map_err(|reason| {
+            Rejection::new(RejectionCode::InvalidValue, Rule::R26, "request_pem", reason)
+        })?;
+        let key = AddKey { key: Key::id_of(signed.fingerprint), holder: name.to_owned(), role };
+        let command = Command::Records { command: Box::new(key.into()), expected_revision: None };
+        self.submit(actor, command).await?;
+        Ok(signed)
     }
 
     /// Returns the role of an active person or station.

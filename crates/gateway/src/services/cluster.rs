@@ -41,7 +41,7 @@ fn operator_of<T>(request: &Request<T>) -> Result<Actor, WireError> {
 
 fn check_operator(actor: Actor) -> Result<Actor, WireError> {
     match actor.role {
-        Role::Developer | Role::Administrator => Ok(actor),
+        role if role.operates_cluster() => Ok(actor),
         role => {
             let reason = format!("{role} may view the cluster but not change it");
             Err(Rejection::new(RejectionCode::PermissionDenied, Rule::R23, "role", reason).into())
@@ -253,7 +253,8 @@ impl ClusterService for Api {
         &self,
         request: Request<BackupLedgerRequest>,
     ) -> Reply<Self::BackupLedgerStream> {
-        let actor = operator_of(&request)?;
+        let actor = actor_of(&request)?;
+        let actor = if actor.role == Role::Backup { actor } else { check_operator(actor)? };
         let parts = self.gateway.begin_backup(&actor, request.into_inner().known_files).await?;
         let parts = parts.map_err(|error| GatewayError::from(error).into());
         Ok(Response::new(parts.boxed()))

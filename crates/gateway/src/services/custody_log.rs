@@ -36,11 +36,11 @@ impl CustodyLogService for Api {
     }
 
     async fn get_receipt(&self, request: Request<GetReceiptRequest>) -> Reply<GetReceiptResponse> {
-        let reader = actor_of(&request)?;
+        let (reader, gateway) = (actor_of(&request)?, self.signed(&request));
         let GetReceiptRequest { evidence, read_back } = request.into_inner();
         let evidence_id = parse("evidence", evidence)?;
         if read_back {
-            self.gateway.read_back(&reader, evidence_id).await?;
+            gateway.read_back(&reader, evidence_id).await?;
         }
         let signed_receipt = self.gateway.signed_receipt(&reader, evidence_id).await?;
         Ok(Response::new(GetReceiptResponse { signed_receipt }))

@@ -31,12 +31,12 @@ fn link_of(token: Token) -> Option<v1::Link> {
 #[tonic::async_trait]
 impl LinkService for Api {
     async fn create_link(&self, request: Request<CreateLinkRequest>) -> Reply<CreateLinkResponse> {
-        let actor = actor_of(&request)?;
+        let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
         let CreateLinkRequest { evidence, range, purpose, grant, valid_seconds } =
             request.into_inner();
         let (evidence_id, range) = (parse("evidence", evidence)?, parse("range", range)?);
         let target = LinkTarget { evidence_id, range, purpose, grant, session: None, code: None };
-        let new = self.gateway.create_link(&actor, target, valid_seconds).await?;
+        let new = gateway.create_link(&actor, target, valid_seconds).await?;
         let link = link_of(self.gateway.token(&new.secret).await?.token);
         Ok(Response::new(CreateLinkResponse { link, url: new.url, code: new.code }))
     }
@@ -58,7 +58,10 @@ impl LinkService for Api {
         &self,
         request: Request<CreateSignInLinkRequest>,
     ) -> Reply<CreateSignInLinkResponse> {
-        let url = self.gateway.create_sign_in_link(&actor_of(&request)?, SIGN_IN_SECONDS).await?;
+        let url = self
+            .signed(&request)
+            .create_sign_in_link(&actor_of(&request)?, SIGN_IN_SECONDS)
+            .await?;
         Ok(Response::new(CreateSignInLinkResponse { url }))
     }
 

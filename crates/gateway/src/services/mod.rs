@@ -1,5 +1,6 @@
 //! The public gRPC API: one file for each service of `custos.v1`.
 
+mod approval;
 mod case;
 mod cluster;
 mod custody_log;
@@ -26,15 +27,16 @@ use custos_core::{
 };
 use custos_ledger::ListChanges;
 use custos_remote::{
-    access::{Authorized, RejectionLog},
+    access::{Authorized, KeyChecked, KeyChecks, RejectionLog},
     actor_of,
     payload::crc32c,
 };
 use custos_wire::{
     CommandRequest, FieldError, GetRequest, ListRequest, PartialUpdate, ProtoField, Resource,
-    WireError,
+    WireError, statement,
     v1::{
-        case_service_server::CaseServiceServer, cluster_service_server::ClusterServiceServer,
+        approval_service_server::ApprovalServiceServer, case_service_server::CaseServiceServer,
+        cluster_service_server::ClusterServiceServer,
         custody_log_service_server::CustodyLogServiceServer,
         directory_service_server::DirectoryServiceServer,
         evidence_service_server::EvidenceServiceServer, grant_service_server::GrantServiceServer,
@@ -67,6 +69,7 @@ struct Api {
 pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, Vec<&'static str>) {
     let deps = &gateway.inner.deps;
     let log = RejectionLog::new(deps.ledger.clone(), deps.entropy.clone());
+    let keys = KeyChecks::new(deps.ledger.clone());
     let api = Api { gateway };
     let mut names = Vec::new();
     macro_rules! add {
@@ -75,11 +78,12 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
             let service = service.max_decoding_message_size(GRPC_MESSAGE_BYTES_MAX);
             // No node may call these services, so revocations do not matter.
             let service = Authorized::new(service, Default::default);
-            router = router.add_service(service.recording(log.clone()));
+            router = router.add_service(KeyChecked(service.recording(log.clone()), keys.clone()));
             names.push($server::<Api>::NAME);
         )+};
     }
     add!(
+        ApprovalServiceServer,
         CaseServiceServer,
         ClusterServiceServer,
         CustodyLogServiceServer,
@@ -97,11 +101,17 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
 }
 
 impl Api {
+    /// Returns the gateway for a request that can have a signature.
+    fn signed<T>(&self, request: &Request<T>) -> Gateway {
+        let signature = request.metadata().get(statement::METADATA);
+        self.gateway.with_signature(signature.and_then(|it| it.to_str().ok()))
+    }
+
     /// Executes the command of a request.
     async fn execute<R: CommandRequest>(&self, request: Request<R>) -> Reply<R::Response> {
-        let actor = actor_of(&request)?;
+        let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
         let parts = request.into_inner().into_parts().map_err(WireError::from)?;
-        let (log_index, revision) = self.gateway.execute(&actor, parts).await?;
+        let (log_index, revision) = gateway.execute(&actor, parts).await?;
         Ok(Response::new(R::response(log_index, revision.as_ref())))
     }
 

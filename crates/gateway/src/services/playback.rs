@@ -42,10 +42,10 @@ impl PlaybackService for Api {
     type StreamEvidenceStream = Responses<StreamEvidenceResponse>;
 
     async fn copy_clip(&self, request: Request<CopyClipRequest>) -> Reply<CopyClipResponse> {
-        let actor = actor_of(&request)?;
+        let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
         let CopyClipRequest { request_id, grant, purpose, offset } = request.into_inner();
         let request_id = parse_request_id(&request_id).map_err(WireError::from)?;
-        let file = self.gateway.copy_clip(&actor, request_id, grant, purpose).await?;
+        let file = gateway.copy_clip(&actor, request_id, grant, purpose).await?;
         let size = file.size();
         if offset >= size {
             let reason = format!("is {offset}; must be less than {size}");
@@ -72,7 +72,7 @@ impl PlaybackService for Api {
         &self,
         request: Request<StreamEvidenceRequest>,
     ) -> Reply<Self::StreamEvidenceStream> {
-        let actor = actor_of(&request)?;
+        let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
         let request = request.into_inner();
         let view = ViewRequest {
             evidence_id: parse("evidence", request.evidence)?,
@@ -93,7 +93,7 @@ impl PlaybackService for Api {
             resume_offset: request.resume_offset,
         };
         let span = info_span!("playback", actor = %actor.name, %evidence);
-        let gateway = self.gateway.for_client(&actor);
+        let gateway = gateway.for_client(&actor);
         let view = gateway.open_view(&actor, stream_request).instrument(span.clone()).await?;
         let (messages, queued) = mpsc::channel(MESSAGES_QUEUED_MAX);
         let (abort, aborted) = oneshot::channel();

@@ -1,4 +1,5 @@
 use custos_core::{Actor, Blake3Hash, ErasureProfile, ErrorKind, Receipt, UploadKey};
+use custos_ledger::proofs::GetSignedCheckpoint;
 use custos_remote::actor_of;
 use custos_transport::{MessageReader, Pieces};
 use custos_wire::{
@@ -60,9 +61,9 @@ impl UploadService for Api {
         &self,
         request: Request<AbortUploadRequest>,
     ) -> Reply<AbortUploadResponse> {
-        let actor = actor_of(&request)?;
+        let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
         let AbortUploadRequest { evidence, reason, .. } = request.into_inner();
-        self.gateway.abort_upload(&actor, parse("evidence", evidence)?, &reason).await?;
+        gateway.abort_upload(&actor, parse("evidence", evidence)?, &reason).await?;
         Ok(Response::new(AbortUploadResponse {}))
     }
 }
@@ -108,7 +109,14 @@ impl RunningUpload {
         let mut message: v1::UploadReceipt = receipt.to_proto();
         if let Some(actor) = signed_for {
             // The client must learn that the evidence is sealed, also without the signatures.
-            match self.gateway.signed_receipt(actor, receipt.evidence_id).await {
+            let signed = async {
+                // Saves a query: no checkpoint has a new seal yet.
+                self.gateway
+                    .read(GetSignedCheckpoint { min_size: receipt.log_index.0 + 1 })
+                    .await?;
+                self.gateway.signed_receipt(actor, receipt.evidence_id).await
+            };
+            match signed.await {
                 Ok(signed) => message.signed_receipt = signed,
                 Err(error) => warn!(%error, "the receipt is not signed"),
             }

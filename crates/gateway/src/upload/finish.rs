@@ -7,7 +7,7 @@ use custos_core::{
 use custos_ledger::{Command, GetEvidence, RecoverEvidence, holdings::Written};
 use custos_ports::LedgerError;
 use custos_wire::WireError;
-use tracing::{info, warn};
+use tracing::info;
 
 use super::{Upload, cleanup};
 use crate::{
@@ -162,14 +162,12 @@ impl Upload {
         claimed: String,
         received: String,
     ) -> Result<Receipt, GatewayError> {
-        let message =
-            format!("{field} is {claimed}, but the server received {received}; upload aborted");
+        let message = format!("{field} is {claimed}, but the server received {received}");
         let UploadSession { evidence_id, placement_group, ref actor, .. } = self.session;
         let aborted = self.gateway.abort(actor, evidence_id, Some(placement_group), &message).await;
-        if let Err(error) = aborted {
-            warn!(evidence = %evidence_id, %error, "cannot abort an upload with wrong content");
-        }
-        let error = WireError::new(ErrorKind::Integrity, message);
+        // Outside development mode, only the client can sign that.
+        let next = if aborted.is_ok() { "upload aborted" } else { "abort the upload" };
+        let error = WireError::new(ErrorKind::Integrity, format!("{message}; {next}"));
         Err(WireError { field: Some(field.to_owned()), ..error }.into())
     }
 }

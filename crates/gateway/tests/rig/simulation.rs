@@ -238,7 +238,7 @@ impl Simulation {
         let actor = node.map_or_else(Actor::system, |disk| node_actor(number_of(disk)));
         let request_id = (&*self.world as &dyn Entropy).array();
         self.ledger
-            .submit(Envelope { request_id, actor, entry_salt: [0; 16], command })
+            .submit(Envelope { signature: None, request_id, actor, entry_salt: [0; 16], command })
             .await
             .expect("accepted");
     }

@@ -23,7 +23,8 @@ fn voters(names: &[&str]) -> Vec<String> {
 
 fn execute(kv: &mut MemoryKv, command: Command, salt: u128) {
     let (request_id, entry_salt) = (salt.to_be_bytes(), salt.to_be_bytes());
-    let envelope = Envelope { request_id, actor: Actor::system(), entry_salt, command };
+    let envelope =
+        Envelope { signature: None, request_id, actor: Actor::system(), entry_salt, command };
     apply(kv, &envelope, Timestamp::from_millis(1)).expect("accepted");
 }
 
@@ -40,7 +41,11 @@ fn group() -> ([TempDir; 3], [Signer; 3], MemoryKv, KeySet) {
         NAMES.iter().zip(keys).for_each(|(name, key)| signer.introduce(name, key));
     }
     let (mut kv, policy) = (MemoryKv::new(), RecordsPolicy::standard());
-    execute(&mut kv, Command::InitCluster { origin: "log".to_owned(), policy }, 1);
+    execute(
+        &mut kv,
+        Command::InitCluster { origin: "log".to_owned(), policy, production: false },
+        1,
+    );
     let keys = signers[0].next_key_set(&LogState::read(&kv), &voters(&NAMES)).expect("the first");
     let text = keys.to_string();
     let lines = signers.each_mut().map(|it| it.sign(&kv, &voters(&NAMES), &text).expect("signs"));

@@ -168,6 +168,7 @@ pub(crate) fn revoke(request: u8, number: u8) -> Envelope {
 
 pub(crate) fn command(request: u8, command: Command) -> Envelope {
     Envelope {
+        signature: None,
         request_id: [request; 16],
         actor: Actor::system(),
         entry_salt: [request; 16],

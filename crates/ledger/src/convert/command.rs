@@ -14,7 +14,7 @@ use crate::{
 const ENVELOPE_VERSION: u32 = 1;
 
 proto_message!(Envelope => proto::Envelope {
-    request_id, entry_salt,
+    request_id, entry_salt, signature,
 } required { actor, command } header { version });
 
 pub(crate) fn stored_envelope(envelope: &Envelope) -> proto::Envelope {
@@ -30,10 +30,13 @@ pub(crate) fn envelope_of(stored: proto::Envelope) -> Result<Envelope, DecodeErr
 impl ProtoField<Stored> for Command {
     fn to_proto(&self) -> Stored {
         match self {
-            Self::InitCluster { origin, policy } => Stored::InitCluster(proto::InitCluster {
-                origin: origin.clone(),
-                policy: Some(policy.to_proto()),
-            }),
+            Self::InitCluster { origin, policy, production } => {
+                Stored::InitCluster(proto::InitCluster {
+                    origin: origin.clone(),
+                    policy: Some(policy.to_proto()),
+                    production: *production,
+                })
+            }
             Self::OpenUpload {
                 upload_key,
                 evidence_id,
@@ -175,9 +178,11 @@ impl ProtoField<Stored> for Command {
 
     fn from_proto(stored: Stored) -> Result<Self, FieldError> {
         Ok(match stored {
-            Stored::InitCluster(it) => {
-                Self::InitCluster { origin: it.origin, policy: required("policy", it.policy)? }
-            }
+            Stored::InitCluster(it) => Self::InitCluster {
+                origin: it.origin,
+                policy: required("policy", it.policy)?,
+                production: it.production,
+            },
             Stored::OpenUpload(it) => {
                 let Layout { profile, chunk_size, placement_group } =
                     required("layout", it.layout)?;

@@ -14,6 +14,7 @@ stored_enum!(CustodyAction => {
     DispositionCancelled, DispositionExecuted, Destroyed, WatchOpened, SignedIn, SignedOut,
     LinkCreated, LinkRevoked, LegalReviewRecorded, SampleOrdered, SampleDrawn, Reviewed,
     FindingOpened, FindingAnswered, FindingEscalated, FindingClosed, RecordsExported, ReadBack,
+    ChangeProposed, ChangeApproved, ChangeRejected,
 });
 
 stored_enum!(ParameterKey => {

@@ -2,7 +2,7 @@
 
 use custos_core::records::{
     ClockQuery, CompleteDestruction, HistoryPage, ListPage, RecordName, RecordPage, RecordsCommand,
-    RecordsQuery, RecordsResponse,
+    RecordsQuery, RecordsResponse, SigningQuery,
 };
 use custos_wire::{proto_message, proto_oneof};
 
@@ -17,16 +17,18 @@ proto_oneof!(RecordsCommand => proto::records_command::Command {
     CreateDisposition, ApproveDisposition, CancelDisposition, ExecuteDisposition,
     CompleteDestruction, ReportInvalidPolicy, MarkCaseMajor, CreateLegalReview, AssignVolume,
     CreateSample, CreateReview, CreateFinding, ReplyToFinding, CloseFinding, ExportRecords,
+    AddKey, RevokeKey, RecoverKey, ApproveChange, RejectChange,
 });
 
 proto_message!(RecordName => internal::RecordName { kind, id });
 proto_message!(HistoryPage => internal::HistoryPage { kind, id, after, limit });
 proto_message!(ListPage => internal::ListPage { list, kind, org_unit, prefix, after, limit });
 proto_message!(ClockQuery => internal::ClockQuery { limit });
+proto_message!(SigningQuery => internal::SigningQuery { caller, now });
 proto_message!(RecordPage => internal::RecordPage { items, next });
 proto_oneof!(RecordsQuery => internal::records_query::Query {
-    Record, History, List, RetentionStatus, Case, Clock, DestructionRecord, Sample,
+    Record, History, List, RetentionStatus, Case, Clock, DestructionRecord, Sample, Signing,
 });
 proto_oneof!(RecordsResponse => internal::records_response::Response {
-    Records, RetentionStatus, Case, Clock, DestructionRecord, Sample,
+    Records, RetentionStatus, Case, Clock, DestructionRecord, Sample, Signing,
 });

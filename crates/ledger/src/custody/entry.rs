@@ -66,6 +66,12 @@ impl PrivatePart {
             parameters,
             descriptor: entry.descriptor.map(|it| it.to_proto().encode_to_vec()),
             note_sha256: entry.note.map(|text| Sha256::digest(text).to_vec()),
+            // That of a rejected command can be invalid.
+            signature: entry
+                .envelope
+                .signature
+                .clone()
+                .filter(|_| entry.action != CustodyAction::Rejected),
         };
         // Nor the salt of the envelope, from which those of its other entries follow.
         let salt = Sha256::new().chain_update([9]).chain_update(entry.envelope.entry_salt);

@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 use super::{
     checks::{check_reason, reject},
     context::CommandContext,
-    operation,
+    keys, operation,
     permissions::Permission,
 };
 use crate::{Envelope, Kv, Outcome, stored::clock::Clock};
@@ -25,7 +25,8 @@ pub(super) fn follow(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock, s
     // it.
     let digest = Sha256::new().chain_update([5]).chain_update(envelope.entry_salt).finalize();
     let entry_salt = *digest.first_chunk().expect("a digest has 32 bytes");
-    let envelope = Envelope { actor: Actor::system(), entry_salt, ..envelope.clone() };
+    let envelope =
+        Envelope { actor: Actor::system(), entry_salt, signature: None, ..envelope.clone() };
     let command = match clock.proposed_time {
         None => "advance_clock",
         Some(_) => "propose_time",
@@ -54,7 +55,7 @@ pub(super) fn confirm(
     let confirmed = Parameters::default()
         .with_all(ParameterKey::Source, clock.restored.as_ref().map(|restored| &restored.reason))
         .with_all(ParameterKey::Time, clock.proposed_time);
-    let parameters = match &clock.confirmed_by {
+    let parameters = match clock.confirmed_by.as_ref().filter(|it| !keys::is_withdrawn(kv, it)) {
         None => {
             clock.confirmed_by = Some(context.attribution(reason));
             confirmed.with(ParameterKey::Approvals, 1)

@@ -25,6 +25,7 @@ pub(super) fn init_cluster(
     now: Timestamp,
     origin: &str,
     policy: &RecordsPolicy,
+    production: bool,
 ) -> Result<Outcome, Rejection> {
     if let Some(current) = cluster::origin(kv) {
         if current != origin {
@@ -41,6 +42,9 @@ pub(super) fn init_cluster(
     policy::check(policy, RETENTION_DAYS_MIN)?;
 
     cluster::save_origin(kv, origin);
+    if production {
+        cluster::begin_setup(kv);
+    }
     let parameters = Parameters::default().with(ParameterKey::Origin, origin);
     let record = RecordName { kind: RecordKind::Policy, id: RecordsPolicy::ID.to_owned() };
     let entry = NewEntry::new(envelope, now, CustodyAction::Genesis, parameters);
@@ -90,7 +94,9 @@ pub(super) fn record_backup(
     envelope: &Envelope,
     now: Timestamp,
 ) -> Result<Outcome, Rejection> {
-    check_operator(&envelope.actor)?;
+    if envelope.actor.role != Role::Backup {
+        check_operator(&envelope.actor)?;
+    }
     let index = enter_change(kv, envelope, now, "record_backup", Parameters::default());
     Ok(Outcome::BackupRecorded(index))
 }

@@ -6,9 +6,9 @@ use custos_core::{
     CustodyAction, EvidenceId, EvidenceRecord, LogIndex, Parameters, Rejection, RejectionCode,
     Rule, Stage, Timestamp,
     records::{
-        Attribution, Case, CaseState, CaseType, Classification, Disposition, EvidenceMetadata,
-        Grant, Hold, OrgUnit, Person, Record, RecordKind, RecordName, Recorder, RecordsPolicy,
-        ReviewFinding, Revision, Sample, Station,
+        Attribution, Case, CaseState, CaseType, Change, Classification, Disposition,
+        EvidenceMetadata, Grant, Hold, Key, OrgUnit, Person, Record, RecordKind, RecordName,
+        Recorder, RecordsPolicy, ReviewFinding, Revision, Sample, Station,
     },
 };
 use sha2::{Digest, Sha256};
@@ -40,6 +40,8 @@ pub(super) struct CommandContext<'a> {
     pub(super) policy: Arc<RecordsPolicy>,
     /// The revision that the changed record must have.
     pub(super) expected_revision: Option<u32>,
+    /// Another person has proposed the command.
+    pub(super) is_approved: bool,
 }
 
 impl<'a> CommandContext<'a> {
@@ -64,6 +66,7 @@ impl<'a> CommandContext<'a> {
             latest_time: clock.latest_time(),
             policy: policy::current(kv),
             expected_revision,
+            is_approved: false,
         })
     }
 
@@ -259,6 +262,8 @@ finders!(
     find_disposition: Disposition => Disposition,
     find_sample: Sample => Sample,
     find_finding: Finding => ReviewFinding,
+    find_key: Key => Key,
+    find_change: Change => Change,
 );
 
 /// Rejects a command that names a nonexistent record.

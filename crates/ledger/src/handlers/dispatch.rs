@@ -6,17 +6,17 @@ use custos_core::{
 };
 
 use super::{
-    cases,
+    cases, changes,
     checks::{CASE_BYTES_MAX, REASON_BYTES_MAX, check_id, check_text},
     clock,
     context::{CommandContext, only},
-    dispositions, findings, grants, holds, metadata,
+    dispositions, findings, grants, holds, keys, metadata,
     permissions::Permission,
     policy, registers, reviews, samples,
 };
 use crate::{Kv, Outcome, stored::clock::Clock};
 
-fn dispatch(
+pub(super) fn dispatch(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     clock: &mut Clock,
@@ -28,6 +28,11 @@ fn dispatch(
         RecordsCommand::UpdateRecorder(it) => registers::update_recorder(kv, context, &it.recorder),
         RecordsCommand::UpdateStation(it) => registers::update_station(kv, context, &it.station),
         RecordsCommand::UpdatePolicy(it) => policy::update(kv, context, &it.policy),
+        RecordsCommand::AddKey(it) => keys::add(kv, context, it),
+        RecordsCommand::RevokeKey(it) => keys::revoke(kv, context, it),
+        RecordsCommand::RecoverKey(it) => keys::recover(kv, context, it),
+        RecordsCommand::ApproveChange(it) => changes::approve(kv, context, clock, it),
+        RecordsCommand::RejectChange(it) => changes::reject_change(kv, context, it),
         RecordsCommand::ConfirmClock(it) => clock::confirm(kv, context, clock, &it.reason),
         RecordsCommand::CreateCase(it) => cases::create(kv, context, it),
         RecordsCommand::UpdateCase(it) => cases::update(kv, context, it),
@@ -113,6 +118,9 @@ pub(super) fn execute(
     clock: &mut Clock,
     command: &RecordsCommand,
 ) -> Result<Outcome, Rejection> {
+    if changes::needs_approval(kv, command) {
+        return changes::propose(kv, context, command);
+    }
     let result = dispatch(kv, context, clock, command);
     if let Err(rejection) = &result
         && !matches!(rejection.kind(), ErrorKind::PermissionDenied | ErrorKind::NotFound)
@@ -131,7 +139,8 @@ pub(super) fn attempted(
     command: &RecordsCommand,
 ) -> (&'static str, Option<EvidenceId>, Option<RecordName>) {
     use RecordKind::{
-        Case, Disposition, Finding, Grant, Hold, OrgUnit, Person, Policy, Recorder, Station,
+        Case, Change, Disposition, Finding, Grant, Hold, Key, OrgUnit, Person, Policy, Recorder,
+        Station,
     };
 
     let (name, evidence, record): (_, _, Option<(RecordKind, &str)>) = match command {
@@ -148,6 +157,11 @@ pub(super) fn attempted(
         RecordsCommand::UpdatePolicy(_) => {
             ("update_policy", None, Some((Policy, RecordsPolicy::ID)))
         }
+        RecordsCommand::AddKey(it) => ("add_key", None, Some((Key, &it.key))),
+        RecordsCommand::RevokeKey(it) => ("revoke_key", None, Some((Key, &it.key))),
+        RecordsCommand::RecoverKey(_) => ("recover_key", None, None),
+        RecordsCommand::ApproveChange(it) => ("approve_change", None, Some((Change, &it.change))),
+        RecordsCommand::RejectChange(it) => ("reject_change", None, Some((Change, &it.change))),
         RecordsCommand::ConfirmClock(_) => ("confirm_clock", None, None),
         RecordsCommand::CreateCase(it) => ("create_case", None, Some((Case, &it.case))),
         RecordsCommand::UpdateCase(it) => ("update_case", None, Some((Case, &it.case))),

@@ -192,12 +192,18 @@ fn cancelled(context: &CommandContext<'_>, it: Disposition, reason: &str) -> (Pa
     (Parameters::default().with(ParameterKey::Reason, reason), record)
 }
 
-/// Cancels all dispositions that can be cancelled, after a restore of the ledger: it is unknown
-/// which of them were cancelled since the backup. An execution cannot have been cancelled.
-pub(super) fn cancel_all(kv: &mut impl Kv, context: &CommandContext<'_>, reason: &str) {
+/// Cancels the selected dispositions that are not executing: all after a restore of the ledger, because
+/// it is unknown which were cancelled since the backup, and those of the holder of a revoked key.
+pub(super) fn cancel_all(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    reason: &str,
+    is_selected: impl Fn(&Disposition) -> bool,
+) {
     let pending = record_index::all(kv, &SecondaryIndex::DispositionsPending);
     let found = pending.iter().filter_map(|id| find_disposition(kv, id));
-    let found: Vec<_> = found.filter(|it| CANCELLABLE.contains(&it.state)).collect();
+    let found: Vec<_> =
+        found.filter(|it| CANCELLABLE.contains(&it.state) && is_selected(it)).collect();
     for (part, it) in (1..).zip(found) {
         let (parameters, record) = cancelled(context, it, reason);
         context.save_part(kv, CustodyAction::DispositionCancelled, parameters, record, part);

@@ -7,7 +7,10 @@ use custos_core::{
 
 use super::{
     checks::{REASON_BYTES_MAX, TITLE_BYTES_MAX, check_optional, check_reason, reject},
-    context::{CommandContext, find_hold, find_unit, known, known_case, metadata_of, sealed},
+    context::{
+        CommandContext, agency_of, find_hold, find_unit, known, known_case, metadata_of, sealed,
+    },
+    keys::{self, Credential},
     metadata::check_not_being_destroyed,
     permissions::Permission,
     retention_status::FILTER_HOLDS_MAX,
@@ -112,15 +115,23 @@ fn check_target(
     }
     let is_filter =
         target.evidence.is_none() && target.case.is_none() && target.recording.is_none();
-    if is_filter && record_index::all(kv, &SecondaryIndex::HoldsByFilter).len() >= FILTER_HOLDS_MAX
-    {
+    let owner = org_unit.as_deref().or(context.principal.org_unit.as_deref());
+    if is_filter && has_most_filter_holds(kv, owner) {
         let reason = format!(
-            "names no evidence, recording or case, and there are already {FILTER_HOLDS_MAX} such \
-             holds, which is the maximum"
+            "names no evidence, recording or case, and the agency already has {FILTER_HOLDS_MAX} \
+             such holds, which is the maximum"
         );
         return reject(RejectionCode::LimitExceeded, Rule::I10, "target", reason);
     }
     Ok(org_unit)
+}
+
+fn has_most_filter_holds(kv: &impl KvRead, org_unit: Option<&str>) -> bool {
+    let agency = |unit: Option<&str>| unit.map(|it| agency_of(kv, it));
+    let (ids, own) = (record_index::all(kv, &SecondaryIndex::HoldsByFilter), agency(org_unit));
+    let holds = ids.iter().filter_map(|id| find_hold(kv, id));
+    ids.len() >= FILTER_HOLDS_MAX
+        && holds.filter(|it| agency(it.org_unit.as_deref()) == own).count() >= FILTER_HOLDS_MAX
 }
 
 pub(super) fn release(
@@ -141,12 +152,18 @@ pub(super) fn release(
         return reject(RejectionCode::PermissionDenied, Rule::R11, "actor", reason);
     }
     let needs_two = context.policy.dual_approval_reasons.contains(&hold.reason);
+    hold.release_requested.take_if(|it| keys::is_withdrawn(kv, it));
+    let is_in_browser = keys::check(kv, context.principal.actor)? != Credential::Certificate;
     let action = match &hold.release_requested {
-        None if needs_two => {
+        Some(_) if is_in_browser => {
+            let reason = format!("must be by the key of a certificate; run `custos approve {id}`");
+            return reject(RejectionCode::SignatureRequired, Rule::I8, "signature", reason);
+        }
+        None if needs_two || is_in_browser => {
             hold.release_requested = Some(context.attribution(reason));
             CustodyAction::HoldReleaseRequested
         }
-        Some(request) if request.actor == context.principal.name() => {
+        Some(request) if request.actor == context.principal.name() && needs_two => {
             let reason = format!("{} requested it; another person must approve it", request.actor);
             return reject(RejectionCode::SelfApproval, Rule::I8, "actor", reason);
         }

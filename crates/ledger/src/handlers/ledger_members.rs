@@ -204,7 +204,7 @@ pub(super) fn restore(
         .with(ParameterKey::Member, id)
         .with_all(ParameterKey::RemovedMember, removed);
     enter_change(kv, envelope, clock.time, "restore_ledger", parameters);
-    dispositions::cancel_all(kv, &context, source);
+    dispositions::cancel_all(kv, &context, source, |_| true);
     clock.restored = Some(context.attribution(source));
     // The first person confirmed a state of the backup.
     clock.confirmed_by = None;

@@ -6,8 +6,10 @@
 //! are called here. `operation.rs` checks the permission for commands on the cluster, and
 //! `permissions.rs` that for all others.
 
+pub(crate) mod approvals;
 pub(crate) mod case_report;
 mod cases;
+mod changes;
 mod checks;
 mod classify;
 mod clock;
@@ -21,6 +23,7 @@ mod findings;
 mod grants;
 mod history;
 mod holds;
+mod keys;
 mod ledger_members;
 mod metadata;
 pub(crate) mod moves;
@@ -53,6 +56,7 @@ use custos_core::{
     Actor, CustodyAction, EvidenceId, NodeRecord, ParameterKey, Parameters, Rejection,
     RejectionCode, Rule, Timestamp, UploadSession, records::RecordName,
 };
+use sha2::{Digest, Sha256};
 
 pub(crate) use self::checks::reject;
 pub use self::{ledger_members::check_retire_ledger_member, permissions::Permission};
@@ -64,6 +68,7 @@ use crate::{
     stored::{
         clock::{self as stored_clock, Clock},
         cluster::origin,
+        rejections,
     },
 };
 
@@ -136,10 +141,11 @@ fn execute<K: Kv>(
         let reason = "is not initialized; initialize it first";
         return reject(RejectionCode::InvalidState, Rule::R10, "cluster", reason);
     }
+    approvals::check(kv, envelope, clock)?;
     restore::check_confirmed(kv, clock, &envelope.command)?;
     match &envelope.command {
-        Command::InitCluster { origin, policy } => {
-            cluster::init_cluster(kv, envelope, now, origin, policy)
+        Command::InitCluster { origin, policy, production } => {
+            cluster::init_cluster(kv, envelope, now, origin, policy, *production)
         }
         Command::OpenUpload {
             upload_key,
@@ -179,7 +185,7 @@ fn execute<K: Kv>(
         }
         Command::ConfirmReadBack(it) => read_back::confirm(kv, envelope, now, it),
         Command::AbortUpload { evidence_id, reason } => {
-            uploads::abort(kv, envelope, now, *evidence_id, reason)
+            uploads::abort(kv, envelope, clock, *evidence_id, reason)
         }
         Command::RecordView(request) => {
             views::record(kv, &CommandContext::new(kv, envelope, clock)?, request)
@@ -324,11 +330,27 @@ fn enter_rejection(
     (command, evidence_id, record): Attempt,
     rejection: &Rejection,
 ) {
+    let (actor, id) = (custody::actor_name(&envelope.actor), evidence_id.map(|it| it.to_string()));
+    let path = record.as_ref().map(|it| format!("{}/{}", it.kind, it.id));
+    let attempt = [
+        actor,
+        command.to_owned(),
+        format!("{} {}", rejection.code, rejection.rule),
+        id.unwrap_or_default(),
+        path.unwrap_or_default(),
+    ];
+    let attempt = Sha256::new_with_prefix(envelope.actor.fingerprint)
+        .chain_update(attempt.join("\n"))
+        .finalize();
+    let Some(count) = rejections::count(kv, attempt.first_chunk().expect("32 bytes"), now) else {
+        return;
+    };
     // Field and reason are text of the software, which can differ between its versions.
     let parameters = Parameters::default()
         .with(ParameterKey::Command, command)
         .with(ParameterKey::Code, rejection.code)
-        .with(ParameterKey::Rule, rejection.rule);
+        .with(ParameterKey::Rule, rejection.rule)
+        .with_all(ParameterKey::Count, Some(count).filter(|it| *it > 1));
     let entry = NewEntry::new(envelope, now, CustodyAction::Rejected, parameters);
     custody::enter(kv, &NewEntry { evidence_id, record, ..entry });
 }

@@ -19,7 +19,7 @@ const ENDPOINT_BYTES_MAX: usize = 256;
 
 /// Rejects actors that may not operate the cluster (rule R23).
 pub(super) fn check_operator(actor: &Actor) -> Result<(), Rejection> {
-    if matches!(actor.role, Role::System | Role::Developer | Role::Administrator) {
+    if actor.role == Role::System || actor.role.operates_cluster() {
         return Ok(());
     }
     let name = custody::actor_name(actor);

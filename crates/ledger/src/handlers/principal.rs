@@ -2,7 +2,7 @@
 
 use custos_core::{
     Actor, Rejection, RejectionCode, Role, Rule, Stage,
-    records::{CaseState, CaseType, Classification, Person, RecordKind},
+    records::{CaseState, CaseType, Classification, ClusterMode, Person, RecordKind},
     statistics::{Dimension, StatisticsFilter},
 };
 
@@ -11,7 +11,7 @@ use super::{
     context::{agency_of, find_person, find_station, find_unit, is_within, known},
     permissions::{Permission, PermissionScope},
 };
-use crate::{KvRead, custody};
+use crate::{KvRead, custody, stored::cluster};
 
 pub(crate) struct Principal<'a> {
     pub(super) actor: &'a Actor,
@@ -36,7 +36,10 @@ impl<'a> Principal<'a> {
         };
         let (mut person, mut org_unit) = (None, None);
         match actor.role {
-            Role::Developer | Role::Playback | Role::System => {}
+            Role::Developer | Role::Playback | Role::System | Role::Operator | Role::Backup => {}
+            Role::Administrator
+                if cluster::mode(kv) == ClusterMode::Setup
+                    && find_person(kv, &actor.name).is_none() => {}
             Role::Station => {
                 if let Some(station) = find_station(kv, &actor.name) {
                     if !station.active {

@@ -18,6 +18,7 @@ use super::{
     },
     findings,
     grants::is_holder,
+    keys,
     permissions::{Permission, PermissionScope},
     principal::Principal,
     reviews, samples, views,
@@ -57,6 +58,10 @@ impl<'a> Reader<'a> {
     /// # Errors
     /// The actor is not registered with this role, or is not active.
     pub fn new(kv: &impl KvRead, actor: &'a Actor) -> Result<Self, Rejection> {
+        // A gateway reads for the holder of a grant without the holder's key.
+        if actor.fingerprint != [0; 32] {
+            keys::check(kv, actor)?;
+        }
         Ok(Self { principal: Principal::new(kv, actor)?, name: custody::actor_name(actor) })
     }
 
@@ -231,6 +236,11 @@ impl<'a> Reader<'a> {
                 self.principal.check(kv, Permission::Supervise, None)?;
                 self.check_evidence_id(kv, it.evidence)
             }
+            Record::Key(it) if keys::is_own(self.principal.actor, it) => Ok(()),
+            Record::Key(_) | Record::Change(_) => match self.principal.role() {
+                Role::Auditor | Role::System => Ok(()),
+                _ => self.principal.check(kv, Permission::Register, None),
+            },
             Record::Finding(it) => findings::check_reader(kv, &self.principal, it),
             Record::Case(it) => {
                 self.principal.check(kv, Permission::Read, Some(&it.org_unit))?;
@@ -364,6 +374,8 @@ pub(crate) fn unit_of_record(record: &Record) -> Option<&str> {
         | Record::Review(_)
         | Record::Relation(_)
         | Record::MediaCopy(_)
+        | Record::Key(_)
+        | Record::Change(_)
         | Record::Policy(_) => None,
     }
 }
@@ -396,6 +408,15 @@ pub(super) fn is_own(
     record: &EvidenceRecord,
     metadata: &EvidenceMetadata,
 ) -> bool {
+    let case = || metadata.case.as_deref().and_then(|case| find_case(kv, case));
+    let number = principal.person.as_ref().and_then(|person| person.certificate_no.as_ref());
+    has_recorded(principal, record)
+        || has_own_evidence(principal.role())
+            && number.is_some_and(|number| case().is_some_and(|it| it.officers.contains(number)))
+}
+
+/// Returns whether the actor uploaded the evidence, or is shown in it as an officer.
+pub(super) fn has_recorded(principal: &Principal<'_>, record: &EvidenceRecord) -> bool {
     let uploader = &record.actor;
     if !has_own_evidence(principal.role()) {
         return false;
@@ -404,9 +425,5 @@ pub(super) fn is_own(
         return true;
     }
     let number = principal.person.as_ref().and_then(|person| person.certificate_no.as_ref());
-    let case = metadata.case.as_deref().and_then(|case| find_case(kv, case));
-    number.is_some_and(|number| {
-        record.descriptor.officers.contains(number)
-            || case.is_some_and(|case| case.officers.contains(number))
-    })
+    number.is_some_and(|number| record.descriptor.officers.contains(number))
 }

@@ -2,7 +2,7 @@
 
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
-    records::{OrgUnit, Person, Record, Recorder, Station},
+    records::{ClusterMode, OrgUnit, Person, Record, Recorder, Station},
 };
 
 use super::{
@@ -11,11 +11,15 @@ use super::{
         CommandContext, UNIT_LEVELS_MAX, ancestors_of, check_active_unit, find_person,
         find_recorder, find_unit,
     },
+    keys,
     permissions::Permission,
 };
 use crate::{
     Kv, KvRead, Outcome,
-    stored::record_index::{self, SecondaryIndex},
+    stored::{
+        cluster,
+        record_index::{self, SecondaryIndex},
+    },
 };
 
 pub(super) fn update_org_unit(
@@ -59,7 +63,9 @@ pub(super) fn update_person(
         let reason = format!("{} is not a role of a person", person.role);
         return reject(RejectionCode::InvalidValue, Rule::R26, "role", reason);
     }
-    if context.principal.person.as_ref().is_some_and(|own| own.id == person.id) {
+    if !context.is_approved
+        && context.principal.person.as_ref().is_some_and(|own| own.id == person.id)
+    {
         let reason = "another person must change this record";
         return reject(RejectionCode::SelfApproval, Rule::I8, "person", reason);
     }
@@ -74,10 +80,8 @@ pub(super) fn update_person(
         .with(ParameterKey::Active, person.active);
     let record = Record::Person(person.clone());
     let outcome = context.save(kv, CustodyAction::DirectoryChanged, parameters, record)?;
-    // A later reactivation must not revive them.
-    if !person.active {
-        super::tokens::delete_of_owner(kv, &person.id, |_| true);
-    }
+    let is_lost = |role: Role| role.is_person() && !(person.active && role == person.role);
+    keys::revoke_all(kv, context, &person.id, is_lost);
     Ok(outcome)
 }
 
@@ -119,6 +123,14 @@ pub(super) fn update_recorder(
     context.principal.check(kv, Permission::Issue, Some(&recorder.org_unit))?;
     if let Some(before) = find_recorder(kv, &recorder.id) {
         context.principal.check(kv, Permission::Issue, Some(&before.org_unit))?;
+        // A client that changes another field signs the key that a gateway has shown to it.
+        if cluster::mode(kv) != ClusterMode::Development
+            && before.signing_key != recorder.signing_key
+            && *recorder != (Recorder { signing_key: recorder.signing_key.clone(), ..before })
+        {
+            let reason = "must not be changed together with other fields";
+            return reject(RejectionCode::InvalidValue, Rule::I8, "signing_key", reason);
+        }
     }
     check_id("id", &recorder.id, ID_BYTES_MAX)?;
     check_optional("model", recorder.model.as_deref(), TITLE_BYTES_MAX)?;
@@ -156,5 +168,9 @@ pub(super) fn update_station(
         .with(ParameterKey::OrgUnit, &station.org_unit)
         .with(ParameterKey::Active, station.active);
     let record = Record::Station(station.clone());
-    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
+    let outcome = context.save(kv, CustodyAction::DirectoryChanged, parameters, record)?;
+    if !station.active {
+        keys::revoke_all(kv, context, &station.id, |role| role == Role::Station);
+    }
+    Ok(outcome)
 }

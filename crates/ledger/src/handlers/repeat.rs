@@ -15,7 +15,7 @@ use custos_wire::ProtoField;
 use prost::Message;
 use sha2::{Digest, Sha256};
 
-use super::{context::CommandContext, restore, views};
+use super::{context::CommandContext, keys, restore, views};
 use crate::{
     Command, Envelope, Kv, KvRead, Outcome, proto,
     stored::{
@@ -68,6 +68,7 @@ fn resume_view(
     let Command::RecordView(request) = &envelope.command else {
         unreachable!("the digest covers the command");
     };
+    keys::check(kv, &envelope.actor)?;
     restore::check_confirmed(kv, clock, &envelope.command)?;
     views::resume(kv, &CommandContext::new(kv, envelope, clock)?, request, log_index)
 }

@@ -25,7 +25,7 @@ use crate::{
     tokens::{
         CreateLink, GetToken, LINK_SECONDS_DEFAULT, LINK_SECONDS_MAX, Link, LinkTarget, OpenLink,
         SESSION_IDLE_SECONDS, SESSION_SECONDS_MAX, Session, SignIn, SignInLink, Token, TokenAccess,
-        TokenCommand, TokenKind, id_of,
+        TokenCommand, TokenKind, id_of, public_key_info,
     },
 };
 
@@ -46,8 +46,9 @@ pub(super) fn execute(
     let log_index = match command {
         TokenCommand::CreateSignInLink(it) => {
             let role = context.principal.role();
-            if !(role.is_person() || role == Role::Developer) || role == Role::Integration {
-                let reason = format!("{role} is not the role of a person");
+            let is_person = context.principal.person.is_some() && role != Role::Integration;
+            if !is_person && role != Role::Developer {
+                let reason = format!("{role} is not the role of a registered person");
                 return reject(RejectionCode::PermissionDenied, Rule::R26, "role", reason);
             }
             let expires_at = expiry(context, it.valid_seconds, SESSION_SECONDS_MAX)?;
@@ -89,7 +90,7 @@ fn sign_in(
     let kind = TokenKind::Session(Session { key: request.key, active_at: context.now });
     let mut token = new_token(kv, context, request.session, expires_at, kind)?;
     // In the entries of the session, the key takes the place of the certificate.
-    token.owner.fingerprint = Sha256::digest(request.key).into();
+    token.owner.fingerprint = Sha256::digest(public_key_info(&request.key)).into();
     tokens::delete(kv, request.link);
     add(kv, context, &token);
     let parameters = Parameters::default()
@@ -339,5 +340,16 @@ pub(crate) fn links_of(kv: &impl KvRead, owner: &Actor) -> Vec<Token> {
     let Some(clock) = clock::load(kv) else { return Vec::new() };
     let ids = tokens::of_owner(kv, &owner.name, TokenClass::BearerLink).into_iter();
     let links = ids.filter_map(|(_, id)| tokens::load(kv, id));
-    links.filter(|it| clock.time < it.expires_at && is_same(&it.owner, owner)).collect()
+    links
+        .filter(|it| clock.time < it.expires_at && is_same(&it.owner, owner))
+        .map(without_code)
+        .collect()
+}
+
+/// The hash of a code suffices to open its link.
+fn without_code(mut token: Token) -> Token {
+    if let TokenKind::Link(link) = &mut token.kind {
+        link.target.code = link.target.code.map(|_| TokenId(Default::default()));
+    }
+    token
 }

@@ -2,7 +2,7 @@
 
 use custos_core::{
     CustodyAction, Descriptor, Epoch, EvidenceId, ParameterKey, Parameters, Rejection,
-    RejectionCode, Rule, Timestamp, UploadKey, UploadSession,
+    RejectionCode, Role, Rule, Timestamp, UploadKey, UploadSession,
     limits::OPEN_UPLOADS_PER_ACTOR_MAX,
     records::{IncompleteDescriptor, RecordsPolicy},
 };
@@ -16,12 +16,14 @@ use super::{
     retention_status,
 };
 use crate::{
-    ABORT_REASON_BYTES_MAX, Command, Envelope, Kv, KvRead, Outcome, WRAPPED_KEY_BYTES_MAX,
+    ABORT_REASON_BYTES_MAX, Command, Envelope, Kv, KvRead, Outcome, UPLOAD_DAYS_MAX,
+    WRAPPED_KEY_BYTES_MAX,
     custody::{self, NewEntry},
     stored::{
+        clock::Clock,
         cluster_map, data_key,
         evidence::{self, AbortedUpload, EvidenceLifecycle},
-        group_items, uploads,
+        group_items, signatures, uploads,
     },
 };
 
@@ -195,17 +197,24 @@ pub(super) fn check_placement_group(
 pub(super) fn abort(
     kv: &mut impl Kv,
     envelope: &Envelope,
-    now: Timestamp,
+    clock: &Clock,
     id: EvidenceId,
     reason: &str,
 ) -> Result<Outcome, Rejection> {
+    let now = clock.time;
     check_line("reason", reason, ABORT_REASON_BYTES_MAX)?;
     let lifecycle = evidence::load(kv, id).ok_or_else(|| no_such_evidence(id))?;
     if let EvidenceLifecycle::Sealed(_) = lifecycle {
         let reason = "is sealed; only an open upload can be aborted";
         return reject(RejectionCode::InvalidState, Rule::I3, "evidence", reason);
     }
-    check_opener(lifecycle.actor(), &envelope.actor)?;
+    let has_expired = match &lifecycle {
+        EvidenceLifecycle::Open(session) => has_expired(kv, session, clock.compliance_time()),
+        _ => false,
+    };
+    if !(has_expired && envelope.actor.role == Role::System) {
+        check_opener(lifecycle.actor(), &envelope.actor)?;
+    }
     match &lifecycle {
         EvidenceLifecycle::Open(it) => group_items::remove_upload(kv, it.placement_group, id),
         EvidenceLifecycle::Aborted(aborted) => return Ok(Outcome::Aborted(aborted.abort_index)),
@@ -225,4 +234,13 @@ pub(super) fn abort(
     let aborted = AbortedUpload { actor, aborted_at: now, abort_index };
     evidence::save(kv, id, &EvidenceLifecycle::Aborted(aborted));
     Ok(Outcome::Aborted(abort_index))
+}
+
+/// An upload from before a restore never expires: it can have been sealed after the backup, and its
+/// recorder wiped.
+fn has_expired(kv: &impl KvRead, session: &UploadSession, compliance_time: Timestamp) -> bool {
+    let restored =
+        signatures::origin(kv).1.map(|it| Timestamp::from_millis(it.time_ms.cast_signed()));
+    session.opened_at.plus_days(UPLOAD_DAYS_MAX) <= compliance_time
+        && restored.is_none_or(|at| at < session.opened_at)
 }

@@ -6,8 +6,8 @@ use custos_core::{
     feed::Feed,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{
-        ByteRange, EvidenceMetadata, Grant, GrantScope, GrantState, Record, RecordKind, RecordName,
-        Revision,
+        ByteRange, ClusterMode, EvidenceMetadata, Grant, GrantScope, GrantState, Record,
+        RecordKind, RecordName, Revision,
     },
 };
 
@@ -15,18 +15,18 @@ use super::{
     checks::{check_line, reject},
     context::{CommandContext, effective_classification, find_grant, find_person, metadata_of},
     grants::is_holder,
-    history,
+    history, keys,
     metadata::check_not_being_destroyed,
     no_such_evidence,
     permissions::Permission,
     principal::Principal,
-    reading::is_own,
+    reading::{has_recorded, is_own},
 };
 use crate::{
     Kv, KvRead, Outcome, Subject, ViewRequest,
     custody::{self, NewEntry},
     stored::{
-        custody_log, data_key,
+        cluster, custody_log, data_key,
         evidence::{self, EvidenceLifecycle},
         record_index::{self, SecondaryIndex},
         revisions,
@@ -100,6 +100,9 @@ pub(super) fn record(
 ) -> Result<Outcome, Rejection> {
     check_line("purpose", request.purpose.as_deref().unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
     let mut access = check(kv, &context.principal, context.now, request)?;
+    if request.purpose.as_deref() == Some(custos_wire::statement::READ_BACK) {
+        super::check_opener(&access.record.actor, &context.envelope.actor)?;
+    }
     let mut parameters = Parameters::default();
     // The copy of a clip is one entry for all of its ranges.
     let grant = request.grant.as_deref().filter(|_| request.scope != GrantScope::View);
@@ -213,14 +216,71 @@ pub(super) fn check_viewer(
     record: &EvidenceRecord,
     metadata: &EvidenceMetadata,
 ) -> Result<(), Rejection> {
-    if is_own(kv, principal, record, metadata) {
+    if has_recorded(principal, record) {
         return Ok(());
+    }
+    if is_own(kv, principal, record, metadata) {
+        if cluster::mode(kv) == ClusterMode::Development || is_agreed(kv, principal, metadata) {
+            return Ok(());
+        }
+        let reason = format!(
+            "is required, because {} has joined the case or assigned the evidence alone",
+            principal.name()
+        );
+        return reject(RejectionCode::GrantRequired, Rule::I8, "grant", reason);
     }
     if matches!(principal.role(), Role::Officer | Role::Auxiliary) {
         let reason = format!("{} may only view own evidence without a grant", principal.name());
         return reject(RejectionCode::OutsideScope, Rule::R23, "org_unit", reason);
     }
     principal.check(kv, Permission::View, metadata.org_unit.as_deref())
+}
+
+/// Returns whether another person has brought together an officer of a case and its evidence: by
+/// adding the officer, or by adding evidence to a case that the officer did not join alone.
+fn is_agreed(kv: &impl KvRead, principal: &Principal<'_>, metadata: &EvidenceMetadata) -> bool {
+    let number = principal.person.as_ref().and_then(|it| it.certificate_no.as_ref());
+    let (Some(case), Some(number)) = (&metadata.case, number) else { return false };
+    let has_officer = |it: &Record| matches!(it, Record::Case(it) if it.officers.contains(number));
+    let joined = since(kv, RecordKind::Case, case, has_officer);
+    let assigned = assignment(kv, metadata);
+    let (Some(joined), Some(assigned)) = (joined, assigned) else { return false };
+    let is_by_other = |it: &Revision| it.changed_by != custody::actor_name(principal.actor);
+    match joined.log_index > assigned.log_index {
+        true => is_by_other(&joined),
+        false => is_by_other(&assigned) && (is_by_other(&joined) || joined.version == 1),
+    }
+}
+
+/// Returns the revision since which a condition has held.
+fn since(
+    kv: &impl KvRead,
+    kind: RecordKind,
+    id: &str,
+    holds: impl Fn(&Record) -> bool,
+) -> Option<Revision> {
+    let history = revisions::history(kv, kind, id, 0, usize::MAX);
+    history.into_iter().rev().take_while(|it| holds(&it.record)).last()
+}
+
+/// Returns the revision that has brought evidence into its current case.
+fn assignment(kv: &impl KvRead, metadata: &EvidenceMetadata) -> Option<Revision> {
+    let has_case = |it: &Record| matches!(it, Record::Evidence(it) if it.case == metadata.case);
+    since(kv, RecordKind::Evidence, &metadata.id, has_case)
+}
+
+/// Returns whether the holder of a grant has moved evidence into its case since the application.
+fn is_added_by_holder(
+    kv: &impl KvRead,
+    grant: &Grant,
+    record: &EvidenceRecord,
+    metadata: &EvidenceMetadata,
+) -> bool {
+    let applied = revisions::version(kv, RecordKind::Grant, &grant.id, 1).map(|it| it.log_index);
+    let holder = format!("{} ({})", grant.holder, grant.applied.role);
+    assignment(kv, metadata).is_some_and(|it| {
+        it.changed_by == holder && Some(it.log_index) > applied && it.log_index != record.seal_index
+    })
 }
 
 /// Checks that a grant permits the access.
@@ -243,6 +303,11 @@ fn check_grant(
     if grant.state != GrantState::Approved {
         return rejected(RejectionCode::GrantInactive, format!("{id} is {}", grant.state));
     }
+    if let Some(by) = grant.decided.as_ref().filter(|it| keys::is_withdrawn(kv, it)) {
+        let reason =
+            format!("{} has approved {id}, and has had a key revoked since; apply again", by.actor);
+        return rejected(RejectionCode::GrantInactive, reason);
+    }
     if grant.valid_until.is_none_or(|until| now >= until) {
         return rejected(RejectionCode::GrantExpired, format!("{id} has expired"));
     }
@@ -252,6 +317,13 @@ fn check_grant(
     };
     if !covers {
         return rejected(RejectionCode::GrantScopeExceeded, format!("{id} is for other evidence"));
+    }
+    if grant.case.is_some()
+        && cluster::mode(kv) != ClusterMode::Development
+        && is_added_by_holder(kv, &grant, record, metadata)
+    {
+        let reason = format!("{id} was requested before its holder assigned this evidence");
+        return rejected(RejectionCode::GrantScopeExceeded, reason);
     }
     if scope > grant.scope {
         let reason = format!("{id} permits {}, not {scope}", grant.scope);

@@ -21,6 +21,7 @@ pub(crate) mod listing;
 pub(crate) mod reach;
 pub(crate) mod record_index;
 pub(crate) mod recorder_seen;
+pub(crate) mod rejections;
 pub(crate) mod request_memory;
 pub(crate) mod revisions;
 pub(crate) mod signatures;
@@ -51,6 +52,7 @@ mod prefix {
     pub(super) const LAST_KEY_SET: u8 = 0x0b;
     pub(super) const COSIGNED_CHECKPOINT: u8 = 0x0c;
     pub(super) const LAST_TIME_STAMP: u8 = 0x0d;
+    pub(super) const MODE: u8 = 0x0e;
     pub(super) const EVIDENCE: u8 = 0x10;
     pub(super) const UPLOAD_NAME: u8 = 0x11;
     pub(super) const OPEN_UPLOADS: u8 = 0x12;
@@ -69,6 +71,7 @@ mod prefix {
     pub(super) const TIME_STAMP: u8 = 0x37;
     pub(super) const REQUEST: u8 = 0x42;
     pub(super) const REQUEST_ORDER: u8 = 0x43;
+    pub(super) const REJECTIONS: u8 = 0x44;
     pub(super) const NODE: u8 = 0x50;
     pub(super) const DISK: u8 = 0x51;
     pub(super) const PLACEMENT_GROUP: u8 = 0x52;
@@ -87,6 +90,8 @@ mod prefix {
     pub(super) const RECORDER_SEEN: u8 = 0x74;
     pub(super) const TOKEN: u8 = 0x80;
     pub(super) const TOKEN_OF_OWNER: u8 = 0x81;
+    pub(super) const USED_SIGNATURE: u8 = 0x82;
+    pub(super) const LAST_REVOCATION: u8 = 0x83;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

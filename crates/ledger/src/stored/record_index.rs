@@ -4,7 +4,7 @@
 
 use custos_core::{
     EvidenceId, Timestamp,
-    records::{CaseState, DispositionState, EvidenceFilter, GrantState, Record},
+    records::{CaseState, ChangeState, DispositionState, EvidenceFilter, GrantState, Record},
 };
 
 use super::{prefix, scan_after};
@@ -42,6 +42,12 @@ pub(crate) enum SecondaryIndex<'a> {
     FindingsOpen,
     /// Findings by the time at which they rise to the unit above.
     FindingsToEscalate,
+    /// Changes without a decision.
+    ChangesPending,
+    /// The keys of this holder that are not revoked.
+    KeysOf(&'a str),
+    /// Keys that the recovery key has registered and that are not revoked.
+    KeysRecovered,
 }
 
 impl SecondaryIndex<'_> {
@@ -65,6 +71,9 @@ impl SecondaryIndex<'_> {
             Self::SamplesOf(name) => text(13, name),
             Self::FindingsOpen => plain(14),
             Self::FindingsToEscalate => plain(15),
+            Self::ChangesPending => plain(16),
+            Self::KeysOf(holder) => text(17, holder),
+            Self::KeysRecovered => plain(18),
         }
     }
 }
@@ -149,6 +158,13 @@ pub(super) fn keys(record: &Record) -> Vec<Vec<u8>> {
             let mut keys = vec![key(SecondaryIndex::DispositionsPending)];
             keys.extend(items.map(|id| key(SecondaryIndex::DispositionOf(*id))));
             keys
+        }
+        Record::Change(it) if it.state == ChangeState::Pending => {
+            vec![key(SecondaryIndex::ChangesPending)]
+        }
+        Record::Key(it) if it.revoked.is_none() => {
+            let recovered = it.valid_from.map(|_| key(SecondaryIndex::KeysRecovered));
+            [key(SecondaryIndex::KeysOf(&it.holder))].into_iter().chain(recovered).collect()
         }
         Record::MediaCopy(copy) => vec![key(SecondaryIndex::CopiesOf(copy.evidence))],
         Record::Sample(sample) => vec![key(SecondaryIndex::SamplesOf(&sample.drawn_by))],

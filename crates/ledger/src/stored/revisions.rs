@@ -185,6 +185,7 @@ fn letter(kind: RecordKind) -> Option<char> {
         RecordKind::MediaCopy => Some('X'),
         RecordKind::Sample => Some('S'),
         RecordKind::Finding => Some('F'),
+        RecordKind::Change => Some('P'),
         _ => None,
     }
 }
@@ -208,6 +209,8 @@ fn number(kind: RecordKind) -> u8 {
         RecordKind::Sample => 14,
         RecordKind::Review => 15,
         RecordKind::Finding => 16,
+        RecordKind::Key => 17,
+        RecordKind::Change => 18,
     }
 }
 

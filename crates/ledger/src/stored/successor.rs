@@ -88,6 +88,8 @@ impl<K: KvRead> States<'_, K> {
                 clock::load(later).map(|it| it.time) >= clock::load(own).map(|it| it.time)
             }
             prefix::LOG_SIZE
+            | prefix::MODE
+            | prefix::LAST_REVOCATION
             | prefix::LAST_KEY_SET
             | prefix::LAST_TIME_STAMP
             | prefix::MAP_EPOCH
@@ -137,6 +139,7 @@ impl<K: KvRead> States<'_, K> {
             | prefix::COSIGNED_CHECKPOINT
             | prefix::REQUEST
             | prefix::REQUEST_ORDER
+            | prefix::REJECTIONS
             | prefix::INCOMPLETE_ITEM
             | prefix::INCOMPLETE_TOTAL
             | prefix::GROUP_USAGE

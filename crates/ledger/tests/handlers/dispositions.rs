@@ -109,3 +109,22 @@ fn i3_i5_destruction_deletes_everything_but_the_log_and_a_destruction_record() {
     assert_eq!(rejection.expect_err("destroyed").code, RejectionCode::EvidenceDestroyed);
     assert!(agency.evidence(1).is_none() && agency.evidence(2).is_some());
 }
+
+#[test]
+fn i8_the_revocation_of_a_key_cancels_what_its_holder_has_approved() {
+    use custos_core::records::{AddKey, DispositionState, Record, RecordKind, RevokeKey};
+
+    use crate::agency::{Agency, administrator, head};
+
+    let mut agency = Agency::new();
+    let evidence = agency.expired("C-1", 1);
+    let id = agency.approved(&evidence).id;
+    let key = format!("sha256:{}", "a".repeat(64));
+    let add = AddKey { key: key.clone(), holder: head().name, role: head().role };
+    agency.done(&administrator(), add);
+    agency.done(&administrator(), RevokeKey { key, holder: None, reason: "stolen".to_owned() });
+    let found = agency.record(RecordKind::Disposition, &id).map(|it| it.record);
+    assert!(
+        matches!(found, Some(Record::Disposition(it)) if it.state == DispositionState::Cancelled)
+    );
+}

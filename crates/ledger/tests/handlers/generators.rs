@@ -57,7 +57,6 @@ pub(crate) fn anything<T: Generate>() -> BoxedStrategy<T> {
 
 generate_values!(
     source:
-    u8 => any::<u8>(),
     usize => any::<usize>(),
     [u8; 8] => any::<[u8; 8]>(),
     [u8; 16] => any::<[u8; 16]>(),
@@ -112,7 +111,7 @@ generate_structs! {
     NewPlacementGroup { profile, level, slots }
     ShardKey { placement_group, evidence_id, chunk, slot, salt }
     ShardDamage { key, what }
-    Envelope { request_id, actor, entry_salt, command }
+    Envelope { request_id, actor, entry_salt, signature, command }
     CommandBatch { stamped, envelopes }
     LedgerMember { id, name, endpoint, token, state, admitted_at }
     UploadSession {
@@ -262,7 +261,7 @@ impl Generate for Command {
     fn generate(source: &Source) -> BoxedStrategy<Self> {
         let variants = variants! {
             source:
-            InitCluster { origin, policy }
+            InitCluster { origin, policy, production }
             OpenUpload {
                 upload_key, evidence_id, descriptor, profile, chunk_size, placement_group,
                 wrapped_key, gateway,

@@ -306,7 +306,7 @@ proptest! {
         let envelopes: Vec<Envelope> = arrivals
             .iter()
             .enumerate()
-            .map(|(number, ((actor, command), _))| Envelope {
+            .map(|(number, ((actor, command), _))| Envelope { signature: None,
                 request_id: (number as u128).to_be_bytes(),
                 actor: actor.clone(),
                 entry_salt: (number as u128 + 1).to_be_bytes(),

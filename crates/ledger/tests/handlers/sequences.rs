@@ -126,7 +126,7 @@ pub(crate) fn sent() -> impl Strategy<Value = (Actor, Command)> {
 fn envelopes() -> impl Strategy<Value = Envelope> {
     // Few enough request ids that some are used twice.
     (0u8..200, any::<[u8; 16]>(), sent()).prop_map(|(request, entry_salt, (actor, command))| {
-        Envelope { request_id: [request; 16], actor, entry_salt, command }
+        Envelope { signature: None, request_id: [request; 16], actor, entry_salt, command }
     })
 }
 
@@ -164,6 +164,7 @@ fn batches() -> impl Strategy<Value = Vec<CommandBatch>> {
             // Commands before the cluster exists are rejected.
             let position = all[0].envelopes.len() / 2;
             let envelope = |(number, (actor, command))| Envelope {
+                signature: None,
                 request_id: [number; 16],
                 actor,
                 entry_salt: [0; 16],

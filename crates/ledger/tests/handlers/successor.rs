@@ -28,7 +28,7 @@ fn i3_i4_a_successor_keeps_the_log_the_evidence_its_keys_and_the_records() {
     assert!(check_successor(&own, &older).is_err());
 
     let is_kept = |key: &&Vec<u8>| match key[..] {
-        [0x12 | 0x21 | 0x42 | 0x43 | 0x63..=0x65, ..] | [0x72, 11, ..] => false,
+        [0x12 | 0x21 | 0x42..=0x44 | 0x63..=0x65, ..] | [0x72, 11, ..] => false,
         [0x30 | 0x32, ..] => true,
         _ => own.contains_key(*key),
     };

@@ -180,6 +180,16 @@ fn r27_a_link_for_an_external_party_is_one_view_after_its_code() {
     assert_eq!(agency.rejection(&custodian(), link("l", plain.clone()).into()).field, "code");
     let coded = LinkTarget { code: Some(id_of("code")), ..plain };
     run(&mut agency, &custodian(), link("l", coded.clone())).expect("created");
+    let listed = crate::world::ask(
+        &agency.kv,
+        custos_ledger::ReadAs { reader: custodian(), query: custos_ledger::tokens::ListLinks },
+    );
+    let has_other_code =
+        |it: &custos_ledger::tokens::Link| it.target.code.is_some_and(|it| it != id_of("code"));
+    assert!(
+        matches!(&listed[0].kind, custos_ledger::tokens::TokenKind::Link(it) if has_other_code(it)),
+        "I8: a gateway can list"
+    );
     let open = |secret, code| OpenLink { link: id_of(secret), code: id_of(code) };
     run(&mut agency, &custodian(), open("l", "guess")).expect("recorded");
     assert_eq!(access(&agency, "l").expect("valid").view, None, "I8: no key without an entry");

@@ -135,3 +135,23 @@ fn i1_an_inactive_station_can_finish_its_open_uploads() {
     let again = agency.execute(&station(), first);
     assert!(matches!(again, Ok(Outcome::AlreadySealed(_))), "{again:?}");
 }
+
+#[test]
+fn i10_the_store_aborts_an_upload_after_30_days_unless_it_is_from_before_a_restore() {
+    let (mut agency, system) = (Agency::new(), Actor::system());
+    for number in [1, 2] {
+        agency.execute(&station(), open(number, complete())).expect("opened");
+    }
+    agency.pass_days(29);
+    assert_eq!(agency.rejection(&system, abort(1)).code, RejectionCode::NotOwner);
+    agency.pass_days(1);
+    assert_eq!(agency.rejection(&administrator(), abort(1)).code, RejectionCode::NotOwner);
+    agency.execute(&system, abort(1)).expect("expired");
+
+    let restore = Command::RestoreLedger { token: [1; 16], source: "backup".to_owned() };
+    agency.execute(&system, restore).expect("restored");
+    for person in [administrator(), crate::agency::auditor()] {
+        agency.confirm_clock(&person).expect("confirmed");
+    }
+    assert_eq!(agency.rejection(&system, abort(2)).code, RejectionCode::NotOwner);
+}

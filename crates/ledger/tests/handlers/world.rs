@@ -59,7 +59,8 @@ impl World {
     pub(crate) fn begun_under(policy: RecordsPolicy) -> Self {
         let mut world = Self::new();
         let origin = ORIGIN.to_owned();
-        let done = world.execute(&Actor::system(), Command::InitCluster { origin, policy });
+        let done = world
+            .execute(&Actor::system(), Command::InitCluster { origin, policy, production: false });
         assert_eq!(done, Ok(Outcome::Initialised));
         world
     }
@@ -80,6 +81,7 @@ impl World {
         self.commands += 1;
         let number = u128::from(self.commands).to_be_bytes();
         Envelope {
+            signature: None,
             request_id: number,
             actor: actor.clone(),
             entry_salt: number.map(|byte| byte ^ 0xa5),
@@ -167,7 +169,7 @@ impl World {
 
 /// State without the clock and the remembered requests.
 pub(crate) fn records_of(kv: &MemoryKv) -> MemoryKv {
-    let is_records = |key: &[u8]| !matches!(key[0], 0x02 | 0x42 | 0x43);
+    let is_records = |key: &[u8]| !matches!(key[0], 0x02 | 0x42..=0x44);
     kv.iter()
         .filter(|(key, _)| is_records(key))
         .map(|(key, value)| (key.clone(), value.clone()))

@@ -24,7 +24,7 @@ const COMPARE_EVERY: u64 = 8;
 
 /// State without the clock, the custody log and the remembered requests.
 fn records_of(kv: &MemoryKv) -> MemoryKv {
-    let is_records = |key: &[u8]| !matches!(key[0], 0x02 | 0x03 | 0x30..0x35 | 0x42 | 0x43);
+    let is_records = |key: &[u8]| !matches!(key[0], 0x02 | 0x03 | 0x30..0x35 | 0x42..=0x44);
     let pairs = kv.iter().filter(|(key, _)| is_records(key));
     pairs.map(|(key, value)| (key.clone(), value.clone())).collect()
 }
@@ -62,6 +62,7 @@ pub(crate) struct World {
     /// Earlier states, which the current one must continue. Empty if this is not checked.
     pub(crate) earlier: Vec<MemoryKv>,
     versions: BTreeMap<(RecordKind, String), u32>,
+    rejections: BTreeMap<(String, &'static str, custos_core::Rule), u32>,
     pub(crate) tally: Tally,
 }
 
@@ -91,8 +92,10 @@ impl World {
         let init = Command::InitCluster {
             origin: "custos.test/0123abcd".to_owned(),
             policy: crate::world::policy(),
+            production: false,
         };
         let envelope = Envelope {
+            signature: None,
             request_id: [0xff; 16],
             actor: custos_core::Actor::system(),
             entry_salt: [0; 16],
@@ -104,6 +107,7 @@ impl World {
             kv,
             requests: 0,
             log_size: 1,
+            rejections: BTreeMap::new(),
             earlier: Vec::new(),
             versions: BTreeMap::from([((RecordKind::Policy, RecordsPolicy::ID.to_owned()), 1)]),
             tally: Tally::default(),
@@ -124,6 +128,7 @@ impl World {
     pub(crate) fn envelope(&self, step: &Step) -> Envelope {
         let number = u128::from(self.requests).to_be_bytes();
         Envelope {
+            signature: None,
             request_id: number,
             actor: step.actor.clone(),
             entry_salt: number.map(|byte| byte ^ 0xa5),
@@ -223,8 +228,12 @@ impl World {
             Request::Restore(_) => false,
             _ => true,
         };
+        let earlier = self.rejections.entry((name_of(step), name, rejection.rule)).or_default();
+        // Equal attempts are merged after the first 16.
+        let can_be_merged = *earlier >= 16;
+        *earlier += 1;
         let is_entry = match entries {
-            [] => !has_entry,
+            [] => !has_entry || can_be_merged,
             [entry] => {
                 let is_rejected = entry.action == CustodyAction::Rejected;
                 has_entry && is_rejected && entry.actor == Some(name_of(step))

@@ -28,6 +28,7 @@ impl MemoryLedger {
         ledger.apply(Command::InitCluster {
             origin: "custos.test/00000000".to_owned(),
             policy: RecordsPolicy::standard(),
+            production: false,
         });
         ledger
     }
@@ -98,8 +99,13 @@ impl MemoryLedger {
         let mut request_id = *b"fakes-0123456789";
         let number = self.own_commands.fetch_add(1, Ordering::Relaxed);
         request_id[8..].copy_from_slice(&number.to_be_bytes());
-        let envelope =
-            Envelope { request_id, actor: Actor::system(), entry_salt: [0; 16], command };
+        let envelope = Envelope {
+            signature: None,
+            request_id,
+            actor: Actor::system(),
+            entry_salt: [0; 16],
+            command,
+        };
         custos_ledger::apply(&mut *self.state.lock(), &envelope, *self.now.lock())
             .unwrap_or_else(|rejection| panic!("{rejection}"));
     }

@@ -66,6 +66,7 @@ impl Client {
             // The salt distinguishes attempts of one request in the log.
             let entry_salt = unique_id(self.number, self.attempts);
             let envelope = Envelope {
+                signature: None,
                 request_id,
                 actor: Actor::system(),
                 entry_salt,
@@ -150,7 +151,7 @@ fn unique_id(client: u64, number: u64) -> [u8; 16] {
 
 pub(crate) fn init_cluster() -> Command {
     let policy = RecordsPolicy::standard();
-    Command::InitCluster { origin: ORIGIN.to_owned(), policy }
+    Command::InitCluster { origin: ORIGIN.to_owned(), policy, production: false }
 }
 
 fn some_command(random: &mut Random) -> Command {

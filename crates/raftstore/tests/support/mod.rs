@@ -54,13 +54,13 @@ fn envelope(number: u64, command: Command) -> Envelope {
     let mut request_id = [0; 16];
     request_id[..8].copy_from_slice(&number.to_be_bytes());
     let actor = Actor { name: "station-1".to_owned(), role: Role::Station, fingerprint: [7; 32] };
-    Envelope { request_id, actor, entry_salt: request_id, command }
+    Envelope { signature: None, request_id, actor, entry_salt: request_id, command }
 }
 
 pub(crate) fn init() -> Envelope {
     let policy = RecordsPolicy::standard();
     let origin = "custos.test/0123abcd".to_owned();
-    envelope(u64::MAX, Command::InitCluster { origin, policy })
+    envelope(u64::MAX, Command::InitCluster { origin, policy, production: false })
 }
 
 pub(crate) fn evidence_id(number: u64) -> EvidenceId {

@@ -442,7 +442,13 @@ pub(crate) async fn submit(ledger: &dyn Ledger, command: Command) -> Epoch {
     static COMMANDS: AtomicU64 = AtomicU64::new(0);
     let number = COMMANDS.fetch_add(1, Ordering::Relaxed);
     let request_id = u128::from(number).to_be_bytes();
-    let envelope = Envelope { request_id, actor: Actor::system(), entry_salt: [7; 16], command };
+    let envelope = Envelope {
+        signature: None,
+        request_id,
+        actor: Actor::system(),
+        entry_salt: [7; 16],
+        command,
+    };
     match ledger.submit(envelope).await {
         Ok(Outcome::MapChanged(epoch)) => epoch,
         other => panic!("unexpected outcome: {other:?}"),

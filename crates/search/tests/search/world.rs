@@ -72,6 +72,7 @@ impl World {
         let init = Command::InitCluster {
             origin: "custos.test/0".into(),
             policy: RecordsPolicy::standard(),
+            production: false,
         };
         world.submit(&Actor::system(), init).expect("initialized");
         for (id, parent) in UNITS {
@@ -117,6 +118,7 @@ impl World {
 
     pub(crate) fn submit(&mut self, actor: &Actor, command: Command) -> Result<Outcome, Rejection> {
         let envelope = Envelope {
+            signature: None,
             request_id: self.bytes(),
             actor: actor.clone(),
             entry_salt: self.bytes(),

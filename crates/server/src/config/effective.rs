@@ -30,6 +30,7 @@ pub(crate) fn effective(process: &Process) -> String {
         ledger: ledger.is_none().then_some(server.ledger_endpoints),
         profile,
         cluster_name: ledger.as_ref().map(|it| it.cluster_name.clone()),
+        development: ledger.as_ref().map(|it| it.development),
         expect_nodes: ledger.as_ref().map(|it| it.expect_nodes),
         chunk_size_mib: gateway.as_ref().map(|it| 1 << (it.chunk_size.log2() - 20)),
         console: gateway.as_ref().and_then(|it| it.console.clone()),

@@ -29,6 +29,7 @@ pub(super) struct ConfigFile {
     pub(super) ledger: Option<Vec<String>>,
     pub(super) profile: Option<ErasureProfile>,
     pub(super) cluster_name: Option<String>,
+    pub(super) development: Option<bool>,
     #[serde(default, deserialize_with = "number_or_text")]
     pub(super) expect_nodes: Option<u32>,
     pub(super) chunk_size_mib: Option<u32>,

@@ -16,7 +16,6 @@ use serde::Deserialize;
 use toml::de::{DeTable, Deserializer};
 
 pub(crate) use effective::effective;
-pub(crate) use resolve::check_endpoint;
 pub(crate) use resolved::{
     BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig,
     LedgerConfig, LogFormat, LogOptions, Process, RaftConfig, ScrubConfig, ServerConfig,

@@ -70,6 +70,7 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
             ca: path(dir, "tls.ca", &file.tls.ca)?,
             certificate: path(dir, "tls.certificate", &file.tls.certificate)?,
             key: path(dir, "tls.key", &file.tls.key)?,
+            crl: file.tls.crl.as_ref().map(|it| path(dir, "tls.crl", it)).transpose()?,
         },
         ledger_endpoints,
         ledger,
@@ -82,10 +83,11 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
 /// Rejects keys of roles that the process does not have.
 fn check_roles(file: &ConfigFile) -> Result<(), String> {
     use Role::{Gateway, Ledger, Storage};
-    let keys: [(&str, bool, &[Role]); 17] = [
+    let keys: [(&str, bool, &[Role]); 18] = [
         ("ledger", file.ledger.is_some() && file.roles.contains(&Ledger), &[]),
         ("profile", file.profile.is_some(), &[Ledger, Gateway]),
         ("cluster_name", file.cluster_name.is_some(), &[Ledger]),
+        ("development", file.development.is_some(), &[Ledger]),
         ("expect_nodes", file.expect_nodes.is_some(), &[Ledger]),
         ("policy", file.policy.is_some(), &[Ledger]),
         ("backup_key_file", file.backup_key_file.is_some(), &[Ledger]),
@@ -130,6 +132,7 @@ fn ledger(file: &ConfigFile, dir: &Path) -> Result<LedgerConfig, String> {
     let backup_key_file = file.backup_key_file.as_ref().map(|it| path(dir, "backup_key_file", it));
     Ok(LedgerConfig {
         cluster_name: cluster_name.to_owned(),
+        development: file.development.unwrap_or(false),
         policy: RecordsPolicy {
             incomplete_descriptor: policy.incomplete_descriptor,
             kinds: RecordsPolicy::kinds(policy.retention_days_av, policy.retention_days_other),
@@ -312,7 +315,7 @@ fn check_label(key: &str, label: &str) -> Result<(), String> {
 }
 
 /// Accepts `https://`, a host and a port.
-pub(crate) fn check_endpoint(key: &str, endpoint: &str) -> Result<(), String> {
+fn check_endpoint(key: &str, endpoint: &str) -> Result<(), String> {
     let address = endpoint.strip_prefix("https://").and_then(|rest| rest.rsplit_once(':'));
     let is_endpoint = address.is_some_and(|(host, port)| {
         !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok()

@@ -62,6 +62,8 @@ impl ServerConfig {
 pub(crate) struct LedgerConfig {
     /// First part of the custody log's origin line. Applies to a new cluster only.
     pub(crate) cluster_name: String,
+    /// Whether signatures and registered keys are optional. Applies to a new cluster only.
+    pub(crate) development: bool,
     /// First version of the records policy. Applies to a new cluster only.
     pub(crate) policy: RecordsPolicy,
     /// Erasure profile of the first placement groups.
@@ -250,6 +252,8 @@ pub(crate) struct TlsFiles {
     /// Certificate of this process, followed by its chain.
     pub(crate) certificate: PathBuf,
     pub(crate) key: PathBuf,
+    /// Revocation lists of the authorities, for the certificates of callers.
+    pub(crate) crl: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, clap::ValueEnum)]

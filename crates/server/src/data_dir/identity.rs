@@ -147,7 +147,7 @@ pub(crate) fn create_key(
     key_id: KekId,
     entropy: &Arc<dyn Entropy>,
 ) -> Result<Kek, ServerError> {
-    if let Some(dir) = path.parent() {
+    if let Some(dir) = path.parent().filter(|it| !it.as_os_str().is_empty()) {
         durable_file::create_dir(dir)?;
     }
     let kek = Kek::create(path, key_id, &**entropy)?;

@@ -1,6 +1,8 @@
 use std::{net::IpAddr, path::Path, sync::Arc};
 
+use custos_authority::{Authority, CA, Issued, certificate_path, key_path};
 use custos_core::{ErrorKind, NodeRole, Role, Timestamp};
+use custos_gateway::{CertificateAuthority, SignedCertificate};
 use custos_ports::Clock;
 use rcgen::KeyPair;
 use x509_parser::prelude::{FromDer, GeneralName, Pem, X509Certificate};
@@ -8,7 +10,6 @@ use x509_parser::prelude::{FromDer, GeneralName, Pem, X509Certificate};
 use super::NODE_NAME;
 use crate::{
     ServerError,
-    authority::{Authority, CA, certificate_path, key_path},
     durable_file::{self, Readers},
 };
 
@@ -24,10 +25,14 @@ pub(super) fn prepare(
     dir: &Path,
     ip: IpAddr,
     clock: Arc<dyn Clock>,
-) -> Result<Authority, ServerError> {
+) -> Result<DevAuthority, ServerError> {
     durable_file::create_dir(dir)?;
     let now = clock.now();
-    let authority = open_authority(dir, clock)?;
+    let authority = open_authority(dir, now)?;
+    let write = |issued: Result<Issued, rcgen::Error>, name| {
+        let written = issued.map_err(ServerError::internal)?.write(dir, name);
+        written.map_err(|error| ServerError::new(error.kind(), error.to_string()))
+    };
     let is_current = |name: &str| -> Result<bool, ServerError> {
         let has_key = durable_file::read_text(&key_path(dir, name))?.is_some();
         Ok(has_key && check(&certificate_path(dir, name), |it| is_valid(it, now))?)
@@ -35,19 +40,38 @@ pub(super) fn prepare(
     if !is_current(SERVER)? || !check(&certificate_path(dir, SERVER), |it| is_for(it, ip))? {
         let mut hosts = Vec::from(["localhost", "127.0.0.1", "::1"].map(String::from));
         hosts.extend(Some(ip.to_string()).filter(|it| !ip.is_unspecified() && !hosts.contains(it)));
-        let issued = authority.issue_node(NODE_NAME, NodeRole::ALL, hosts);
-        issued.map_err(ServerError::internal)?.write(dir, SERVER)?;
+        let issued = KeyPair::generate()
+            .and_then(|key| authority.issue_node(NODE_NAME, NodeRole::ALL, hosts, &key, now));
+        write(issued, SERVER)?;
     }
     for (name, role) in CLIENTS {
         if !is_current(name)? {
-            let issued = authority.issue_client(name, role).map_err(ServerError::internal)?;
-            issued.write(dir, name)?;
+            write(
+                KeyPair::generate().and_then(|key| authority.issue_client(name, role, &key, now)),
+                name,
+            )?;
         }
     }
-    Ok(authority)
+    Ok(DevAuthority { authority, clock })
 }
 
-fn open_authority(dir: &Path, clock: Arc<dyn Clock>) -> Result<Authority, ServerError> {
+/// Issues the certificates of `custos person add --out`.
+pub(super) struct DevAuthority {
+    authority: Authority,
+    clock: Arc<dyn Clock>,
+}
+
+impl CertificateAuthority for DevAuthority {
+    fn sign(&self, request_pem: &str, name: &str, role: Role) -> Result<SignedCertificate, String> {
+        let signed = self.authority.sign(request_pem, name, role, self.clock.now());
+        let (certificate_pem, fingerprint) =
+            signed.map_err(|error| format!("cannot sign the request: {error}"))?;
+        let ca_pem = self.authority.ca_pem().to_owned();
+        Ok(SignedCertificate { certificate_pem, ca_pem, fingerprint })
+    }
+}
+
+fn open_authority(dir: &Path, now: Timestamp) -> Result<Authority, ServerError> {
     let (path, key_path) = (certificate_path(dir, CA), key_path(dir, CA));
     let key = match durable_file::read_text(&key_path)? {
         Some(pem) => KeyPair::from_pem(&pem).map_err(|error| {
@@ -68,10 +92,9 @@ fn open_authority(dir: &Path, clock: Arc<dyn Clock>) -> Result<Authority, Server
             key
         }
     };
-    let now = clock.now();
     let is_current = check(&path, |certificate| is_valid(certificate, now))?;
     let ca_pem = if is_current { durable_file::read_text(&path)? } else { None };
-    let authority = Authority::new(key, ca_pem, clock).map_err(ServerError::internal)?;
+    let authority = Authority::new(key, ca_pem, now).map_err(ServerError::internal)?;
     if !is_current {
         durable_file::replace(&path, authority.ca_pem().as_bytes(), Readers::Everyone)?;
     }
@@ -106,7 +129,6 @@ fn check(path: &Path, is_good: impl Fn(&X509Certificate<'_>) -> bool) -> Result<
 mod tests {
     use std::{fs, os::unix::fs::PermissionsExt};
 
-    use custos_gateway::CertificateAuthority;
     use rcgen::CertificateParams;
 
     use super::*;
@@ -119,7 +141,7 @@ mod tests {
         }
     }
 
-    fn prepare_at(dir: &Path, ip: [u8; 4], days: u32) -> Result<Authority, ServerError> {
+    fn prepare_at(dir: &Path, ip: [u8; 4], days: u32) -> Result<DevAuthority, ServerError> {
         let now: Timestamp = "2026-03-01T08:00:00Z".parse().expect("valid");
         prepare(dir, IpAddr::from(ip), Arc::new(FixedClock(now.plus_days(days))))
     }

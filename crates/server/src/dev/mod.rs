@@ -57,11 +57,13 @@ pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
             ca: dir.join("tls/ca.pem"),
             certificate: dir.join("tls/server.pem"),
             key: dir.join("tls/server.key.pem"),
+            crl: None,
         },
         recovery_key_file: None,
         ledger_endpoints: Vec::new(),
         ledger: Some(LedgerConfig {
             cluster_name: CLUSTER_NAME.to_owned(),
+            development: true,
             policy: RecordsPolicy {
                 kinds: RecordsPolicy::kinds(RETENTION_DAYS, RETENTION_DAYS),
                 ..RecordsPolicy::standard()

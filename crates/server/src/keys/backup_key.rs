@@ -61,7 +61,10 @@ pub(crate) fn install(path: &Path, key: &BackupKey) -> Result<(), ServerError> {
         Some(found) if (found.id, &found.secret) == (key.id, &key.secret) => Ok(()),
         Some(found) => Err(other_key(path, &found, KekId(key.id))),
         None => {
-            path.parent().map(durable_file::create_dir).transpose()?;
+            path.parent()
+                .filter(|it| !it.as_os_str().is_empty())
+                .map(durable_file::create_dir)
+                .transpose()?;
             Kek { id: KekId(key.id), key: key.secret.clone() }.write(path, KIND)
         }
     }

@@ -74,7 +74,7 @@ impl Site {
 
     /// Starts a ledger that waits for three storage nodes.
     fn ledger(&self, name: &str, listen: &str) -> Node {
-        let rest = "profile = \"2+1\"\nexpect_nodes = 3";
+        let rest = "profile = \"2+1\"\nexpect_nodes = 3\ndevelopment = true";
         self.start(name, self.run(name, "\"ledger\"", listen, rest))
     }
 

@@ -1,8 +1,15 @@
-//! A server with the keys and certificates that `custosd` creates, from its start to its stop.
+//! A server with the keys and certificates that Custos creates, from its start to its stop.
 
-use std::{fs, path::Path, process::Command, time::Duration};
+use std::{
+    fs,
+    path::Path,
+    process::Command,
+    time::{Duration, SystemTime},
+};
 
+use custos_authority::{Directory, Subject};
 use custos_client::{Client, ClientConfig, ClientError};
+use custos_core::{NodeRole, Role, Timestamp};
 
 use crate::{
     node::{DEADLINE, Node, check_rejected, custosd, free_address},
@@ -12,6 +19,7 @@ use crate::{
 const CONFIG: &str = r#"
 roles = ["ledger", "storage", "gateway"]
 data_dir = "data"
+development = true
 listen = "${LISTEN}"
 metrics = "${METRICS}"
 shutdown_delay_seconds = 300
@@ -29,40 +37,28 @@ fn command(dir: &Path, line: &str) -> Command {
     command
 }
 
+#[allow(clippy::disallowed_methods, reason = "an authority dates its certificates")]
 fn provision(dir: &Path, listen: &str) {
-    for line in [
-        "key new kek",
-        "key new backup-key --kind backup",
-        "certificate authority --dir k",
-        "certificate node local --dir k --role ledger,storage,gateway --host 127.0.0.1",
-        &format!("certificate client me --dir k --role developer --endpoint https://{listen}"),
-    ] {
+    for line in ["key new kek", "key new backup-key --kind backup"] {
         assert!(command(dir, line).status().expect("starts").success(), "{line}");
     }
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).expect("after 1970");
+    let ca =
+        Directory { path: &dir.join("k"), now: Timestamp::from_millis(now.as_millis() as i64) };
+    let node = Subject::Node { roles: NodeRole::ALL.to_vec(), hosts: vec!["127.0.0.1".to_owned()] };
+    ca.init().and_then(|_| ca.issue("local", node, 1)).expect("issued");
+    ca.issue("me", Subject::Client(Role::Developer), 1).expect("issued");
+    ca.configure("me", &format!("https://{listen}")).expect("written");
 }
 
 #[test]
 fn no_command_replaces_a_key_by_mistake() {
     let dir = tempfile::tempdir().expect("tempdir");
     provision(dir.path(), "localhost:7400");
-    let keys = || {
-        ["kek", "k/ca.key.pem", "k/me.key.pem"].map(|it| fs::read(dir.path().join(it)).expect(it))
-    };
-    let before = keys();
-    for (line, message) in [
-        ("key new kek", "already exists"),
-        ("certificate authority --dir k", "already exists"),
-        ("certificate node me --dir k --role storage", "--renew"),
-        ("certificate node ca --dir k --role storage --renew", "NAME is"),
-        ("certificate node ca.key --dir k --role storage --renew", "NAME is"),
-        ("certificate node a --dir none --role storage", "check --dir"),
-        ("certificate node a --dir k --role storage --host a:1", "without a port"),
-        ("certificate client ./ca --dir k --role auditor --endpoint https://a:1", "NAME is"),
-        ("certificate client a --dir k --role system --endpoint https://a:1", "--role"),
-    ] {
-        check_rejected(command(dir.path(), line), 2, &[message]);
-    }
-    assert_eq!(keys(), before);
+    let key = || fs::read(dir.path().join("kek")).expect("exists");
+    let before = key();
+    check_rejected(command(dir.path(), "key new kek"), 2, &["already exists"]);
+    assert_eq!(key(), before);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -70,15 +66,6 @@ async fn a_client_waits_for_a_starting_server_and_is_served_by_a_stopping_one() 
     let dir = tempfile::tempdir().expect("tempdir");
     let (dir, listen, metrics) = (dir.path(), free_address(), free_address());
     provision(dir, &listen);
-    // The renewed certificate keeps its host, and comes from the second of two authorities.
-    let succeeds = |line| command(dir, line).status().expect("starts").success();
-    let renew = "certificate node local --dir k --role ledger,storage,gateway --renew";
-    assert!(succeeds("certificate authority --dir next"));
-    fs::rename(dir.join("next/ca.key.pem"), dir.join("k/ca.key.pem")).expect("moved");
-    check_rejected(command(dir, renew), 2, &["no certificate for ca.key.pem"]);
-    let both = ["k/ca.pem", "next/ca.pem"].map(|it| fs::read(dir.join(it)).expect(it));
-    fs::write(dir.join("k/ca.pem"), both.concat()).expect("written");
-    assert!(succeeds(renew));
     fs::write(dir.join("config"), CONFIG).expect("written");
     let config = ClientConfig::load(&dir.join("k/me.toml")).expect("valid");
     let call = async |time| Client::connect(&config)?.connect_for(time).cluster_status().await;

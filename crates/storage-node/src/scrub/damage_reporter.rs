@@ -69,6 +69,7 @@ impl DamageReporter {
 
     fn envelope(&self, command: Command) -> Envelope {
         Envelope {
+            signature: None,
             request_id: self.entropy.array(),
             actor: self.actor.clone(),
             entry_salt: self.entropy.array(),

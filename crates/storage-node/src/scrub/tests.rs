@@ -93,7 +93,8 @@ async fn the_scrub_waits_for_an_offline_bucket() {
 
 async fn submit(ledger: &MemoryLedger, number: u8, command: Command) {
     let actor = Actor::system();
-    let envelope = Envelope { request_id: [number; 16], actor, entry_salt: [0; 16], command };
+    let envelope =
+        Envelope { signature: None, request_id: [number; 16], actor, entry_salt: [0; 16], command };
     ledger.submit(envelope).await.expect("the ledger takes it");
 }
 

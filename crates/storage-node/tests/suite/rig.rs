@@ -184,7 +184,13 @@ pub(crate) async fn submit(ledger: &MemoryLedger, actor: &Actor, command: Comman
     static REQUESTS: AtomicU64 = AtomicU64::new(0);
     let mut request_id = [0xee; 16];
     request_id[..8].copy_from_slice(&REQUESTS.fetch_add(1, Ordering::Relaxed).to_le_bytes());
-    let envelope = Envelope { request_id, actor: actor.clone(), entry_salt: [0; 16], command };
+    let envelope = Envelope {
+        signature: None,
+        request_id,
+        actor: actor.clone(),
+        entry_salt: [0; 16],
+        command,
+    };
     ledger.submit(envelope).await.expect("accepted")
 }
 

@@ -10,7 +10,7 @@ mod verify;
 use sha2::{Digest, Sha256};
 
 pub use grow::GrowingTree;
-pub use prove::{Nodes, prove_consistency, prove_inclusion, root};
+pub use prove::{Levels, Nodes, prove_consistency, prove_inclusion, root};
 pub use verify::{MerkleError, verify_consistency, verify_inclusion};
 
 /// A SHA-256 value.

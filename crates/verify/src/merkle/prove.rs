@@ -1,9 +1,29 @@
-use super::{Hash, empty_root, node_hash};
+use super::{Hash, empty_root, leaf_hash, node_hash};
 
 /// Source of the hashes of complete subtrees.
 pub trait Nodes {
     /// Returns the hash over the leaves `index << level .. (index + 1) << level`, which all exist.
     fn node(&self, level: u8, index: u64) -> Hash;
+}
+
+/// A tree in memory: its levels, from the leaves up.
+pub struct Levels(Vec<Vec<Hash>>);
+
+impl<L: AsRef<[u8]>> FromIterator<L> for Levels {
+    fn from_iter<I: IntoIterator<Item = L>>(leaves: I) -> Self {
+        let leaves = leaves.into_iter().map(|it| leaf_hash(it.as_ref())).collect();
+        let parents = |level: &Vec<Hash>| {
+            let pairs = level.as_chunks().0.iter();
+            (level.len() > 1).then(|| pairs.map(|[a, b]| node_hash(a, b)).collect())
+        };
+        Self(std::iter::successors(Some(leaves), parents).collect())
+    }
+}
+
+impl Nodes for Levels {
+    fn node(&self, level: u8, index: u64) -> Hash {
+        self.0[usize::from(level)][index as usize]
+    }
 }
 
 /// Returns the Merkle tree hash of the first `size` leaves (RFC 6962 section 2.1).

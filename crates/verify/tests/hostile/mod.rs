@@ -9,7 +9,7 @@ use custos_verify::{
     Result,
     entry::{Entry, HistoryDigest, Leaf, private_commitment},
     key_set::KeySet,
-    merkle::{self, Hash, Nodes},
+    merkle::{self, Levels},
     note::{Checkpoint, KeyType, SigningKey},
     package::{CHECKPOINT, KEY_SETS, Trusted},
     receipt,
@@ -112,15 +112,6 @@ pub(crate) fn bytes(field: u64, value: &[u8]) -> Vec<u8> {
     [&varint(field << 3 | 2), &varint(value.len() as u64), value].concat()
 }
 
-/// The levels of a Merkle tree, from the leaves up.
-struct Levels(Vec<Vec<Hash>>);
-
-impl Nodes for Levels {
-    fn node(&self, level: u8, index: u64) -> Hash {
-        self.0[usize::from(level)][index as usize]
-    }
-}
-
 /// Verifies `golden` with a log that consists of [`pieces_of`], with correct indexes, commitments,
 /// proofs and signatures.
 pub(crate) fn verify_signed(golden: &Package, pieces: &[Vec<u8>]) -> Result<Report> {
@@ -152,12 +143,7 @@ pub(crate) fn verify_signed(golden: &Package, pieces: &[Vec<u8>]) -> Result<Repo
         entries.push(([number(1, 1), number(2, index), commitment, leaf].concat(), private));
     }
 
-    let leaves = entries.iter().map(|(leaf, _)| merkle::leaf_hash(leaf)).collect();
-    let parents = |level: &Vec<Hash>| {
-        let pairs = level.as_chunks().0.iter();
-        (level.len() > 1).then(|| pairs.map(|[a, b]| merkle::node_hash(a, b)).collect())
-    };
-    let tree = Levels(std::iter::successors(Some(leaves), parents).collect());
+    let tree: Levels = entries.iter().map(|(leaf, _)| leaf).collect();
     let file = package.0.get_mut(&golden.path("history.txt")).expect("exists");
     *file = file.split_inclusive(|it| *it == b'\n').take(2).flatten().copied().collect();
     for ((leaf, private), index) in entries.iter().zip(0..) {

@@ -47,7 +47,7 @@ macro_rules! command {
     // `[etag]` marks requests that have this field.
     (
         $command:ident($request:ident $([$etag:ident])?)
-        -> $response:ident { $($resource:ident: $kind:ident)? }
+        -> $response:ident { $($resource:ident: $kind:ident),* }
     ) => {
         impl CommandRequest for v1::$request {
             fn into_parts(self) -> Result<CommandParts, FieldError> {
@@ -66,7 +66,7 @@ macro_rules! command {
             fn response(log_index: LogIndex, revision: Option<&Revision>) -> v1::$response {
                 let _ = revision;
                 v1::$response {
-                    $($resource: revision.and_then(v1::$kind::from_revision),)?
+                    $($resource: revision.and_then(v1::$kind::from_revision),)*
                     log_index: log_index.0,
                 }
             }
@@ -84,7 +84,7 @@ macro_rules! command {
                 response: v1::$response,
             ) -> Result<(LogIndex, Option<Revision>), FieldError> {
                 let revision = Option::<Revision>::None
-                    $(.or(response.$resource.map(v1::$kind::into_revision).transpose()?))?;
+                    $(.or(response.$resource.map(v1::$kind::into_revision).transpose()?))*;
                 Ok((LogIndex(response.log_index), revision))
             }
         }
@@ -106,11 +106,11 @@ pub fn parse_request_id(text: &str) -> Result<[u8; 16], FieldError> {
 
 proto_message!(UpdateOrgUnit => v1::UpdateOrgUnitRequest {
 } required { org_unit } header { request_id, etag, update_mask });
-command!(UpdateOrgUnit(UpdateOrgUnitRequest [etag]) -> UpdateOrgUnitResponse { org_unit: OrgUnit });
+command!(UpdateOrgUnit(UpdateOrgUnitRequest [etag]) -> UpdateOrgUnitResponse { org_unit: OrgUnit, change: Change });
 
 proto_message!(UpdatePerson => v1::UpdatePersonRequest {
 } required { person } header { request_id, etag, update_mask });
-command!(UpdatePerson(UpdatePersonRequest [etag]) -> UpdatePersonResponse { person: Person });
+command!(UpdatePerson(UpdatePersonRequest [etag]) -> UpdatePersonResponse { person: Person, change: Change });
 
 proto_message!(UpdateRecorder => v1::UpdateRecorderRequest {
 } required { recorder } header { request_id, etag, update_mask });
@@ -118,11 +118,11 @@ command!(UpdateRecorder(UpdateRecorderRequest [etag]) -> UpdateRecorderResponse 
 
 proto_message!(UpdateStation => v1::UpdateStationRequest {
 } required { station } header { request_id, etag, update_mask });
-command!(UpdateStation(UpdateStationRequest [etag]) -> UpdateStationResponse { station: Station });
+command!(UpdateStation(UpdateStationRequest [etag]) -> UpdateStationResponse { station: Station, change: Change });
 
 proto_message!(UpdatePolicy => v1::UpdatePolicyRequest {
 } required { policy } header { request_id, etag });
-command!(UpdatePolicy(UpdatePolicyRequest [etag]) -> UpdatePolicyResponse { policy: RecordsPolicy });
+command!(UpdatePolicy(UpdatePolicyRequest [etag]) -> UpdatePolicyResponse { policy: RecordsPolicy, change: Change });
 
 proto_message!(ReportInvalidPolicy => v1::ReportInvalidPolicyRequest { error } header { request_id });
 command!(ReportInvalidPolicy(ReportInvalidPolicyRequest) -> ReportInvalidPolicyResponse {});
@@ -277,3 +277,18 @@ command!(CloseFinding(CloseFindingRequest [etag]) -> CloseFindingResponse { find
 proto_message!(ExportRecords => v1::ExportRecordsRequest {
     purpose,
 } required { filter } header { request_id });
+
+proto_message!(AddKey => v1::AddKeyRequest { key, holder, role } header { request_id });
+command!(AddKey(AddKeyRequest) -> AddKeyResponse { key: Key, change: Change });
+
+proto_message!(RevokeKey => v1::RevokeKeyRequest { key, holder, reason } header { request_id });
+command!(RevokeKey(RevokeKeyRequest) -> RevokeKeyResponse { key: Key });
+
+proto_message!(RecoverKey => v1::RecoverKeyRequest { signature, reason } header { request_id });
+command!(RecoverKey(RecoverKeyRequest) -> RecoverKeyResponse { key: Key });
+
+proto_message!(ApproveChange => v1::ApproveChangeRequest { change, request } header { request_id });
+command!(ApproveChange(ApproveChangeRequest) -> ApproveChangeResponse { change: Change });
+
+proto_message!(RejectChange => v1::RejectChangeRequest { change, reason } header { request_id });
+command!(RejectChange(RejectChangeRequest) -> RejectChangeResponse { change: Change });

@@ -60,6 +60,8 @@ get!(
     GetGrantRequest { grant } -> GetGrantResponse { grant: Grant },
     GetDispositionRequest { disposition } -> GetDispositionResponse { disposition: Disposition },
     GetFindingRequest { finding } -> GetFindingResponse { finding: ReviewFinding },
+    GetKeyRequest { key } -> GetKeyResponse { key: Key },
+    GetChangeRequest { change } -> GetChangeResponse { change: Change },
 );
 
 /// A request for a page of records of one kind.
@@ -137,6 +139,12 @@ list!(ListRecordersRequest -> ListRecordersResponse { recorders: Recorder }, |it
 });
 list!(ListStationsRequest -> ListStationsResponse { stations: Station }, |it, page| {
     Ok(ListPage { org_unit: it.org_unit, prefix: it.prefix, ..page })
+});
+list!(ListKeysRequest -> ListKeysResponse { keys: Key }, |it, page| {
+    Ok(work_list(page, it.recovered, RecordList::KeysRecovered))
+});
+list!(ListChangesRequest -> ListChangesResponse { changes: Change }, |it, page| {
+    Ok(work_list(page, it.pending, RecordList::ChangesPending))
 });
 list!(ListCasesRequest -> ListCasesResponse { cases: Case }, |it, page| {
     let page = match v1::ArchiveFilter::try_from(it.archive) {

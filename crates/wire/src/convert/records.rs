@@ -7,7 +7,7 @@ use crate::{FieldError, ProtoField, proto_enum, proto_message, proto_oneof, v1};
 
 proto_enum!(Role => v1::Role {
     Developer, Station, Playback, System, Officer, Auxiliary, Custodian, UnitHead, Reviewer,
-    Auditor, Administrator, Integration,
+    Auditor, Administrator, Integration, Operator, Backup,
 });
 proto_enum!(Classification => v1::Classification { Ordinary, Privacy, TradeSecret, StateSecret });
 proto_enum!(Stage => v1::Stage { Initiation, Investigation, Review, Service, Archiving });
@@ -28,9 +28,16 @@ proto_enum!(GrantScope => v1::GrantScope { View, Copy, Original });
 proto_enum!(GrantState => v1::GrantState { Pending, Approved, Denied, Revoked });
 proto_enum!(RecordKind => v1::RecordKind {
     OrgUnit, Person, Recorder, Station, Case, Evidence, Note, Relation, MediaCopy, Hold, Grant,
-    Disposition, Policy, Sample, Review, Finding,
+    Disposition, Policy, Sample, Review, Finding, Key, Change,
 });
+proto_enum!(ClusterMode => v1::ClusterMode { Development, Setup, Production });
+proto_enum!(ChangeState => v1::ChangeState { Pending, Approved, Rejected });
 
+proto_message!(SigningContext => v1::GetSigningContextResponse { audience, mode } required { time });
+proto_message!(Key => v1::Key { id, holder, role, valid_from, revoked } header { revision });
+proto_message!(Change => v1::Change {
+    id, request, command, key, state, decided,
+} required { proposed } header { revision });
 proto_message!(Attribution => v1::Attribution { actor, role, reason } required { at });
 proto_message!(ByteRange => v1::ByteRange { start, end });
 proto_message!(Descriptor => v1::Descriptor {
@@ -107,7 +114,7 @@ proto_message!(CaseReport => v1::CaseReport { case, stages, missing, missing_ite
 
 proto_oneof!(Record => v1::revision::Record {
     OrgUnit, Person, Recorder, Station, Case, Evidence, Note, Relation, MediaCopy, Hold, Grant,
-    Disposition, Policy, Sample, Review, Finding,
+    Disposition, Policy, Sample, Review, Finding, Key, Change,
 });
 
 /// A message that has one kind of record with its revision.
@@ -159,6 +166,8 @@ resources!(
     Sample(Sample),
     Review(Review),
     Finding(ReviewFinding),
+    Key(Key),
+    Change(Change),
 );
 
 impl ProtoField<v1::Revision> for Revision {

@@ -85,6 +85,8 @@ generate_values!(
     EvidenceId => source.id(),
     bool => any::<bool>(),
     u32 => any::<u32>(),
+    u8 => any::<u8>(),
+    ChangeState => one_of(ChangeState::ALL),
     u64 => any::<u64>(),
     i64 => any::<i64>(),
     Timestamp => times(),
@@ -259,6 +261,13 @@ generate_structs! {
     ReplyToFinding { finding, text }
     CloseFinding { finding, reason }
     ExportRecords { filter, purpose }
+    Key { id, holder, role, valid_from, revoked }
+    Change { id, request, command, proposed, key, state, decided }
+    AddKey { key, holder, role }
+    RevokeKey { key, holder, reason }
+    RecoverKey { signature, reason }
+    ApproveChange { change, request }
+    RejectChange { change, reason }
 }
 
 macro_rules! union {
@@ -273,7 +282,7 @@ impl Generate for Record {
             OrgUnit(OrgUnit), Person(Person), Recorder(Recorder), Station(Station), Case(Case),
             Evidence(EvidenceMetadata), Note(Note), Relation(Relation), MediaCopy(MediaCopy),
             Hold(Hold), Grant(Grant), Disposition(Disposition), Policy(RecordsPolicy),
-            Sample(Sample), Review(Review), Finding(ReviewFinding),
+            Sample(Sample), Review(Review), Finding(ReviewFinding), Key(Key), Change(Change),
         })
     }
 }
@@ -328,6 +337,11 @@ pub(crate) fn records_commands(source: &Source) -> BoxedStrategy<RecordsCommand>
         ReplyToFinding,
         CloseFinding,
         ExportRecords,
+        AddKey,
+        RevokeKey,
+        RecoverKey,
+        ApproveChange,
+        RejectChange,
     )
 }
 

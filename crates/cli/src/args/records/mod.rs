@@ -1,5 +1,6 @@
 //! Commands that read or change records.
 
+mod approval;
 mod case;
 mod dispose;
 mod evidence;
@@ -15,6 +16,7 @@ use clap::{
     builder::{PossibleValuesParser, TypedValueParser},
 };
 
+pub(crate) use approval::{ApproveArgs, ChangeCommand, KeyCommand};
 pub(crate) use case::{CaseCommand, CaseOpenArgs, CaseUpdateArgs};
 pub(crate) use dispose::DisposeCommand;
 pub(crate) use evidence::{
@@ -59,6 +61,14 @@ pub(crate) enum RecordsCommands {
     /// Manage collection stations
     #[command(subcommand)]
     Station(StationCommand),
+    /// Register and revoke the keys of people and services
+    #[command(subcommand)]
+    Key(KeyCommand),
+    /// List and reject changes that wait for a second administrator
+    #[command(subcommand)]
+    Change(ChangeCommand),
+    /// Read and sign changes, dispositions and releases of holds
+    Approve(ApproveArgs),
     /// Open, change, close and archive cases
     #[command(subcommand)]
     Case(CaseCommand),

@@ -104,7 +104,7 @@ pub(crate) struct PersonAddArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ConfigArgs {
-    /// Create a key and a certificate, and write a configuration file for `custos --config`
+    /// With `custosd dev`: create a key and a certificate, and write a configuration file for `custos --config`
     /// with its PEM files beside it; in a directory, the file is client.toml
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,

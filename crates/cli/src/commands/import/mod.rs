@@ -7,7 +7,7 @@ use std::collections::{HashMap, HashSet};
 use custos_client::ClientError;
 use custos_core::{
     ErrorKind, LogIndex,
-    records::{RecordKind, RecordsCommand, Revision},
+    records::{Record, RecordKind, RecordsCommand, Revision},
 };
 use custos_wire::{
     PublicCommand,
@@ -113,13 +113,17 @@ async fn execute(
     step: Step,
     existing: Option<&Revision>,
 ) -> Result<Outcome, ClientError> {
-    Ok(match step {
-        Step::Add(command) => Outcome::Added(Some(submit(session, command, existing).await?)),
-        Step::Change { command, columns } => {
-            Outcome::Changed { columns, entry: Some(submit(session, command, existing).await?) }
-        }
-        Step::Same => Outcome::Same,
-        Step::Cannot(fault) => Outcome::Cannot(fault),
+    let (command, columns) = match step {
+        Step::Add(command) => (command, None),
+        Step::Change { command, columns } => (command, Some(columns)),
+        Step::Same => return Ok(Outcome::Same),
+        Step::Cannot(fault) => return Ok(Outcome::Cannot(fault)),
+    };
+    let (entry, revision) = submit(session, command, existing).await?;
+    Ok(match (revision.map(|it| it.record), columns) {
+        (Some(Record::Change(change)), _) => Outcome::Proposed { change: change.id, entry },
+        (_, Some(columns)) => Outcome::Changed { columns, entry: Some(entry) },
+        (_, None) => Outcome::Added(Some(entry)),
     })
 }
 
@@ -127,17 +131,16 @@ async fn submit(
     session: &Session<'_>,
     command: RecordsCommand,
     existing: Option<&Revision>,
-) -> Result<LogIndex, ClientError> {
+) -> Result<(LogIndex, Option<Revision>), ClientError> {
     async fn execute(
         session: &Session<'_>,
         command: impl PublicCommand,
         existing: Option<&Revision>,
-    ) -> Result<LogIndex, ClientError> {
-        let executed = match existing {
+    ) -> Result<(LogIndex, Option<Revision>), ClientError> {
+        match existing {
             Some(revision) => session.client.execute_on(revision, command).await,
             None => session.client.execute(command).await,
-        };
-        executed.map(|(entry, _)| entry)
+        }
     }
     match command {
         RecordsCommand::UpdateOrgUnit(it) => execute(session, it, existing).await,

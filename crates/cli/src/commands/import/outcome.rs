@@ -16,7 +16,15 @@ use crate::{
 #[derive(Debug)]
 pub(super) enum Outcome {
     Added(Option<LogIndex>),
-    Changed { columns: Vec<&'static str>, entry: Option<LogIndex> },
+    Changed {
+        columns: Vec<&'static str>,
+        entry: Option<LogIndex>,
+    },
+    /// A second administrator must approve it.
+    Proposed {
+        change: String,
+        entry: LogIndex,
+    },
     Same,
     Cannot(Fault),
     Rejected(ClientError),
@@ -45,6 +53,7 @@ struct Summary {
     dry_run: bool,
     added: u64,
     changed: u64,
+    proposed: u64,
     same: u64,
     rejected: u64,
     bad: u64,
@@ -123,6 +132,11 @@ impl<'a> Outcomes<'a> {
                 (object.outcome, object.columns, object.log_index) = ("changed", columns, entry);
                 Some(text)
             }
+            Outcome::Proposed { change, entry } => {
+                summary.proposed += 1;
+                (object.outcome, object.log_index) = ("proposed", Some(entry));
+                Some(format!("proposed as {change}; custody entry {entry}"))
+            }
             Outcome::Same => {
                 summary.same += 1;
                 object.outcome = "same";
@@ -152,7 +166,7 @@ impl<'a> Outcomes<'a> {
     /// Prints the summary, and fails if a line was rejected.
     pub(super) fn finish(self) -> Result<()> {
         self.print_summary()?;
-        let Summary { added, changed, same, rejected, dry_run, .. } = self.summary;
+        let Summary { added, changed, proposed, same, rejected, dry_run, .. } = self.summary;
         if rejected == 0 {
             return Ok(());
         }
@@ -161,17 +175,22 @@ impl<'a> Outcomes<'a> {
             (false, 1) => "was",
             (false, _) => "were",
         };
-        let total = added + changed + same + rejected;
+        let total = added + changed + proposed + same + rejected;
         Err(CliError::RejectedLines { path: self.path.to_owned(), rejected, total, were })
     }
 
     pub(super) fn print_summary(&self) -> Result<()> {
         let Summary { file, added, changed, same, rejected, .. } = &self.summary;
         let would = self.would;
-        let line = format!(
+        let mut line = format!(
             "{file}: {added} {would}added, {changed} {would}changed, {same} unchanged, \
              {rejected} {would}rejected"
         );
+        if let count @ 1.. = self.summary.proposed {
+            line = format!(
+                "{line}, {count} proposed; another administrator must run `custos approve --all`"
+            );
+        }
         self.console.print(&self.summary, [printable::line(&line)])
     }
 

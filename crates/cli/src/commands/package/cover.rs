@@ -29,6 +29,7 @@ const CHINESE: &str = "\
     disposition-proposed=提议销毁 disposition-approved=批准销毁 disposition-cancelled=取消销毁 \
     disposition-executed=执行销毁 link-created=创建链接 link-revoked=撤销链接 \
     legal-review-recorded=法制审核 sample-ordered=发起抽查 sample-drawn=抽取样本 reviewed=评查 \
+    change-proposed=提出变更 change-approved=批准变更 change-rejected=驳回变更 \
     read-back=回读校验 finding-opened=提出问题 finding-answered=答复问题 finding-escalated=问题上报 finding-closed=问题办结 \
     kind=类别 captured-at=记录开始时间 captured-until=记录结束时间 recorder=记录仪 officers=执法人员 case=案件 \
     stage=环节 location=地点 note=说明 file-name=文件名 media-type=媒体类型 recording=录制编号 sequence=分段序号 \
@@ -121,6 +122,7 @@ fn cautions(item: &Item) -> Vec<(&'static str, String)> {
         Caution::Recovered => {
             "该证据系系统恢复后找回，此前的记录已丢失；上传人及所列信息仅为网关所述。"
         }
+        Caution::ReadBackFailed => "回读校验未通过：有网关报告所存内容与封存内容不符，见监管记录。",
         Caution::Clip(_) => "本证据包仅含该记录的片段；所列字节数与哈希值属于完整记录。",
     };
     item.cautions().into_iter().map(|it| (in_chinese(it), it.to_string())).collect()

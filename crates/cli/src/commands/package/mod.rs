@@ -117,7 +117,9 @@ async fn copy_clip(
     draft: &mut Draft,
 ) -> Result<LogIndex> {
     let request = Client::clip_request(grant.to_owned(), args.purpose.clone());
-    let first = session.client.call(request.clone()).await?;
+    let statement =
+        custos_wire::statement::view(id, GrantScope::Copy, Some(grant), args.purpose.as_deref());
+    let first = session.client.call_signed(request.clone(), &statement).await?;
     draft.write(&format!("data/{id}/{}", clip::LAYOUT), first.layout.as_bytes())?;
     draft.write(&format!("data/{id}/{}", clip::PROOF), &first.proof)?;
     let extension = Some(first.extension.as_str()).filter(|it| package::is_extension(it));

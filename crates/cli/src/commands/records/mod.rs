@@ -1,5 +1,6 @@
 //! Commands that read or change records.
 
+mod approval;
 mod case;
 mod evidence;
 mod grant;
@@ -18,7 +19,7 @@ use custos_wire::{GetRequest, ListRequest, PublicCommand, Resource};
 use futures::TryStreamExt;
 use serde_json::json;
 
-pub(super) use self::policy::check as check_policy;
+pub(super) use self::{approval::administrators, policy::check as check_policy};
 use super::Session;
 use crate::{args::RecordsCommands, error::Result, printable, records, table};
 
@@ -28,6 +29,9 @@ pub(super) async fn run(session: &Session<'_>, command: RecordsCommands) -> Resu
         RecordsCommands::Person(command) => register::person(session, command).await,
         RecordsCommands::Recorder(command) => register::recorder(session, command).await,
         RecordsCommands::Station(command) => register::station(session, command).await,
+        RecordsCommands::Key(command) => approval::key(session, command).await,
+        RecordsCommands::Change(command) => approval::change(session, command).await,
+        RecordsCommands::Approve(args) => approval::approve(session, args).await,
         RecordsCommands::Case(command) => case::run(session, command).await,
         RecordsCommands::Evidence(command) => evidence::run(session, command).await,
         RecordsCommands::Volume(command) => review::volume(session, command).await,
@@ -67,7 +71,13 @@ impl Session<'_> {
 
     fn print_executed(&self, (entry, record): (LogIndex, Option<Revision>)) -> Result<()> {
         match record {
-            Some(record) => self.console.print(&record, [summary(&record)]),
+            Some(record) => {
+                let request = match &record.record {
+                    Record::Change(it) => Some(printable::line(&format!("  {}", it.request))),
+                    _ => None,
+                };
+                self.console.print(&record, [summary(&record)].into_iter().chain(request))
+            }
             None => {
                 let line = format!("done; custody entry {entry}");
                 self.console.print(&json!({"log_index": entry}), [line])

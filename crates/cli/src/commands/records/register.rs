@@ -3,8 +3,8 @@ use std::path::Path;
 use custos_core::{
     Role,
     records::{
-        OrgUnit, Person, Record, RecordKind, Recorder, Revision, Station, UpdateOrgUnit,
-        UpdatePerson, UpdateRecorder, UpdateStation,
+        ClusterMode, OrgUnit, Person, Record, RecordKind, Recorder, Revision, Station,
+        UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
 };
 use custos_wire::{
@@ -194,6 +194,12 @@ impl Session<'_> {
         identity: Option<(&Path, Role)>,
     ) -> Result<()> {
         let id = record.id();
+        if identity.is_some()
+            && self.client.signing_context().await?.mode != ClusterMode::Development
+        {
+            let reason = "needs `custosd dev`; use `custos ca issue` or your own authority, and run `custos key add`".to_owned();
+            return Err(CliError::Argument { argument: "--out", reason });
+        }
         let identity = identity.map(|(out, role)| Identity::prepare(out, id, role)).transpose()?;
         let revision = match self.find::<R>(id).await? {
             None => self.submit(self.client.execute(command)).await?.1.ok_or_else(other_kind)?,

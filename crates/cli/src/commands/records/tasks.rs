@@ -200,6 +200,8 @@ fn pages_of(
             client.list(ListFindingsRequest { org_unit, open: true, page_size, page_token })
         }
         RecordList::All
+        | RecordList::ChangesPending
+        | RecordList::KeysRecovered
         | RecordList::GrantsNewest
         | RecordList::FindingsNewest
         | RecordList::SamplesNewest => unreachable!("`--list` does not accept it"),
@@ -209,6 +211,8 @@ fn pages_of(
 fn heading(list: RecordList) -> &'static str {
     match list {
         RecordList::All
+        | RecordList::ChangesPending
+        | RecordList::KeysRecovered
         | RecordList::GrantsNewest
         | RecordList::FindingsNewest
         | RecordList::SamplesNewest => "All",

@@ -89,6 +89,8 @@ scenarios! {
             agency.execute(&officer(), records(place())).expect("placed");
         };
         officer: place() => LimitExceeded I10 target;
+        // It belongs to no agency.
+        developer: place() => done;
         officer: hold(of_case("C-1")) => done;
         head: release("H7") => done;
         officer: place() => done;

@@ -154,6 +154,11 @@ impl Model {
             | RecordsCommand::CreateFinding(_)
             | RecordsCommand::ReplyToFinding(_)
             | RecordsCommand::CloseFinding(_)
+            | RecordsCommand::AddKey(_)
+            | RecordsCommand::RevokeKey(_)
+            | RecordsCommand::RecoverKey(_)
+            | RecordsCommand::ApproveChange(_)
+            | RecordsCommand::RejectChange(_)
             | RecordsCommand::ExportRecords(_) => crate::request::not_modelled(),
             RecordsCommand::CreateCase(it) => {
                 (Record::Case(self.do_create_case(it)), CustodyAction::CaseOpened)

@@ -72,7 +72,12 @@ impl Permission {
         };
         let column = match role {
             Role::Developer => return Anywhere,
-            Role::System | Role::Station | Role::Playback | Role::Integration => return Never,
+            Role::System
+            | Role::Station
+            | Role::Playback
+            | Role::Integration
+            | Role::Operator
+            | Role::Backup => return Never,
             Role::Officer => 0,
             Role::Auxiliary => 1,
             Role::Custodian => 2,

@@ -1,0 +1,91 @@
+//! The signature of a person over a request: a JSON Web Signature (RFC 7515) in compact form, with
+//! the public key in its header. `docs/approvals.md` describes it.
+
+use aws_lc_rs::signature::{
+    ECDSA_P256_SHA256_FIXED, ECDSA_P384_SHA384_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256,
+    UnparsedPublicKey, VerificationAlgorithm,
+};
+use data_encoding::BASE64URL_NOPAD;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use crate::{Invalid, Result, ensure, merkle::Hash};
+
+/// Longest signature, including its payload.
+pub const BYTES_MAX: usize = 24 << 10;
+/// How long new signatures are valid.
+const VALID_SECONDS: i64 = 3600;
+const TYPE: &str = "custos-approval+jwt";
+
+/// What a valid signature says.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Approval {
+    /// SHA-256 of the public key.
+    pub key: Hash,
+    /// SHA-256 of header and payload. Unlike the signature, nobody else can vary them.
+    pub id: Hash,
+    /// The origin of the custody log.
+    pub audience: String,
+    /// Seconds since 1970.
+    pub expires: i64,
+    /// The request.
+    pub request: Value,
+}
+
+/// Returns header and payload, to which the signer appends a dot and the signature. `public_key` is
+/// a `SubjectPublicKeyInfo`, and `now_ms` is cluster time.
+#[must_use]
+pub fn signing_input(
+    (algorithm, public_key): (&str, &[u8]),
+    (audience, now_ms): (&str, i64),
+    nonce: [u8; 16],
+    request: &Value,
+) -> String {
+    let header =
+        json!({ "alg": algorithm, "typ": TYPE, "spki": BASE64URL_NOPAD.encode(public_key) });
+    let (exp, jti) = (now_ms / 1000 + VALID_SECONDS, BASE64URL_NOPAD.encode(&nonce));
+    let payload = json!({ "aud": audience, "exp": exp, "jti": jti, "request": request });
+    [header, payload].map(|it| BASE64URL_NOPAD.encode(it.to_string().as_bytes())).join(".")
+}
+
+impl Approval {
+    /// Verifies a signature with the key in its header. The caller must check whose key that is.
+    ///
+    /// # Errors
+    /// It is malformed or wrong.
+    pub fn verify(text: &str) -> Result<Self> {
+        ensure(text.len() <= BYTES_MAX, "is longer than 24 KiB")?;
+        let malformed = || Invalid::new("is not a JSON Web Signature in compact form");
+        let decode = |it: &str| BASE64URL_NOPAD.decode(it.as_bytes()).map_err(|_| malformed());
+        let parse = |it| serde_json::from_slice::<Value>(&decode(it)?).map_err(|_| malformed());
+        let (input, signature) = text.rsplit_once('.').ok_or_else(malformed)?;
+        let (header, payload) = input.split_once('.').ok_or_else(malformed)?;
+        let header = parse(header)?;
+        let is_known = header["typ"] == TYPE && header.get("crit").is_none();
+        ensure(is_known, format_args!("must have the `typ` {TYPE}, and no `crit`"))?;
+        let algorithm: &dyn VerificationAlgorithm = match header["alg"].as_str() {
+            Some("ES256") => &ECDSA_P256_SHA256_FIXED,
+            Some("ES384") => &ECDSA_P384_SHA384_FIXED,
+            Some("EdDSA") => &ED25519,
+            Some("RS256") => &RSA_PKCS1_2048_8192_SHA256,
+            _ => return Err(Invalid::new("must have the `alg` ES256, ES384, EdDSA or RS256")),
+        };
+        let key = decode(header["spki"].as_str().unwrap_or_default())?;
+        let verified =
+            UnparsedPublicKey::new(algorithm, &key).verify(input.as_bytes(), &decode(signature)?);
+        ensure(verified.is_ok(), "does not verify with the key in `spki`")?;
+        let payload = parse(payload)?;
+        let (Some(audience), Some(expires), true) =
+            (payload["aud"].as_str(), payload["exp"].as_i64(), payload["request"].is_object())
+        else {
+            return Err(Invalid::new("must have the claims `aud`, `exp` and `request`"));
+        };
+        Ok(Self {
+            key: Sha256::digest(key).into(),
+            id: Sha256::digest(input).into(),
+            audience: audience.to_owned(),
+            expires,
+            request: payload["request"].clone(),
+        })
+    }
+}

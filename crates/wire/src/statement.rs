@@ -1,0 +1,143 @@
+//! The canonical form of the requests that need a signature (`docs/approvals.md`). Clients sign it,
+//! and the ledger compares it with the command that it executes.
+
+use custos_core::{
+    Blake3Hash, EvidenceId, UploadKey,
+    records::{GrantScope, RecordsCommand},
+};
+use serde_json::json;
+
+/// A JSON object.
+pub type Statement = serde_json::Value;
+
+/// The gRPC metadata that has the signature.
+pub const METADATA: &str = "custos-signature";
+/// Purpose of the view with which a gateway reads an upload back.
+pub const READ_BACK: &str = "read back after the upload";
+/// Purpose of the view with which a gateway finds the bytes of a clip.
+pub const CLIP_INDEX: &str = "read the index for a clip";
+
+/// Returns `None` for a command that needs no signature.
+#[must_use]
+pub fn of_records(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
+    use RecordsCommand as C;
+    let mut statement = match command {
+        C::UpdateOrgUnit(it) => json!({ "command": "update_org_unit", "org_unit": it.org_unit }),
+        C::UpdatePerson(it) => json!({ "command": "update_person", "person": it.person }),
+        C::UpdateRecorder(it) => json!({ "command": "update_recorder", "recorder": it.recorder }),
+        C::UpdateStation(it) => json!({ "command": "update_station", "station": it.station }),
+        C::UpdatePolicy(it) => json!({ "command": "update_policy", "policy": it.policy }),
+        C::AddKey(it) => {
+            json!({ "command": "add_key", "key": it.key, "holder": it.holder, "role": it.role })
+        }
+        C::RevokeKey(it) => {
+            json!({ "command": "revoke_key", "key": it.key, "holder": it.holder, "reason": it.reason })
+        }
+        C::RecoverKey(it) => json!({ "command": "recover_key", "reason": it.reason }),
+        C::ApproveChange(it) => {
+            json!({ "command": "approve_change", "change": it.change, "request": it.request })
+        }
+        C::RejectChange(it) => {
+            json!({ "command": "reject_change", "change": it.change, "reason": it.reason })
+        }
+        C::AssignEvidence(it) => json!({
+            "command": "assign_evidence", "evidence": it.evidence, "case": it.case,
+            "stage": it.stage, "reason": it.reason,
+        }),
+        C::UpdateCase(it) if !it.add_officers.is_empty() => json!({
+            "command": "update_case", "case": it.case, "add_officers": it.add_officers,
+            "reason": it.reason,
+        }),
+        C::ConfirmClock(it) => json!({ "command": "confirm_clock", "reason": it.reason }),
+        C::ReleaseHold(it) => {
+            json!({ "command": "release_hold", "hold": it.hold, "reason": it.reason })
+        }
+        C::ApproveGrant(it) => json!({
+            "command": "approve_grant", "grant": it.grant, "reason": it.reason,
+            "valid_until_ms": it.valid_until.map(|it| it.as_millis()), "max_uses": it.max_uses,
+        }),
+        C::CreateDisposition(it) => {
+            json!({ "command": "create_disposition", "evidence": it.evidence, "reason": it.reason })
+        }
+        C::ApproveDisposition(it) => json!({
+            "command": "approve_disposition", "disposition": it.disposition, "reason": it.reason,
+        }),
+        C::ExecuteDisposition(it) => {
+            json!({ "command": "execute_disposition", "disposition": it.disposition })
+        }
+        _ => return None,
+    };
+    if let Some(revision) = expected_revision {
+        statement["etag"] = revision.to_string().into();
+    }
+    Some(statement)
+}
+
+/// Returns what a client signs for a command. For a clip, that is the view of its index.
+#[must_use]
+pub fn of_request(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
+    match command {
+        RecordsCommand::CreateGrant(it) if it.clip.is_some() => {
+            Some(view(*it.evidence.first()?, GrantScope::View, None, Some(CLIP_INDEX)))
+        }
+        _ => of_records(command, expected_revision),
+    }
+}
+
+/// It has no range, because a view gives the gateway the key of the whole evidence.
+#[must_use]
+pub fn view(
+    evidence: EvidenceId,
+    scope: GrantScope,
+    grant: Option<&str>,
+    purpose: Option<&str>,
+) -> Statement {
+    json!({
+        "command": "view", "evidence": evidence, "scope": scope, "grant": grant, "purpose": purpose,
+    })
+}
+
+#[must_use]
+pub fn create_link(
+    evidence: EvidenceId,
+    grant: Option<&str>,
+    purpose: &str,
+    valid_seconds: u32,
+) -> Statement {
+    json!({
+        "command": "create_link", "evidence": evidence, "grant": grant,
+        "purpose": purpose, "valid_seconds": valid_seconds,
+    })
+}
+
+#[must_use]
+pub fn sign_in() -> Statement {
+    json!({ "command": "sign_in" })
+}
+
+#[must_use]
+pub fn abort_upload(evidence: EvidenceId) -> Statement {
+    json!({ "command": "abort_upload", "evidence": evidence })
+}
+
+/// For an uploader, who has the evidence ID only from a gateway: it also names the content.
+#[must_use]
+pub fn read_back(evidence: EvidenceId, blake3: Blake3Hash) -> Statement {
+    let mut statement = view(evidence, GrantScope::View, None, Some(READ_BACK));
+    statement["blake3"] = blake3.to_string().into();
+    statement
+}
+
+/// For the same reason, this also names the upload.
+#[must_use]
+pub fn abort_own_upload(evidence: EvidenceId, upload_key: UploadKey) -> Statement {
+    let mut statement = abort_upload(evidence);
+    statement["upload_key"] = upload_key.to_string().into();
+    statement
+}
+
+/// Returns what the recovery key signs to register the key of an administrator.
+#[must_use]
+pub fn key_recovery(audience: &str, holder: &str, key: &str) -> Vec<u8> {
+    format!("custos key recovery\n{audience}\n{holder}\n{key}\n").into_bytes()
+}
