@@ -45,6 +45,7 @@ impl Identity {
             None => Ok(None),
         };
         if let Some(manifest) = Manifest::load(dir)? {
+            Manifest::remove_draft(dir)?;
             check_profile(&manifest, dir, config)?;
             let kek = match (gateway, manifest.key_id) {
                 (Some(gateway), Some(id)) => Some(known_key(gateway, id, load_key()?)?),
@@ -224,6 +225,16 @@ mod tests {
         assert_eq!(second.kek.map(|kek| kek.id()), manifest.key_id);
         manifest.save(case.data_dir.path()).expect("saved");
         assert_eq!(case.establish().expect("starts").stage, Stage::Initialized);
+    }
+
+    #[test]
+    fn a_draft_that_a_crash_has_left_beside_the_manifest_is_removed() {
+        let case = Case::new();
+        case.initialize();
+        let dir = case.data_dir.path();
+        Manifest::load(dir).expect("readable").expect("exists").save_draft(dir).expect("saved");
+        assert_eq!(case.establish().expect("starts").stage, Stage::Initialized);
+        assert_eq!(Manifest::load_draft(dir).expect("readable"), None);
     }
 
     #[test]

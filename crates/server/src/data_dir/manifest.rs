@@ -67,6 +67,10 @@ impl Manifest {
     /// Writes the manifest and removes the draft.
     pub(crate) fn save(&self, dir: &Path) -> Result<(), ServerError> {
         durable_file::replace(&dir.join(MANIFEST_FILE), self.text().as_bytes(), Readers::Everyone)?;
+        Self::remove_draft(dir)
+    }
+
+    pub(crate) fn remove_draft(dir: &Path) -> Result<(), ServerError> {
         durable_file::remove(&dir.join(DRAFT))
     }
 
