@@ -66,7 +66,8 @@ pub struct MessageReader {
 }
 
 impl MessageReader {
-    pub(crate) fn new(body: Body) -> Self {
+    #[must_use]
+    pub fn new(body: Body) -> Self {
         Self { body: Some(body.into()), unparsed: Bytes::new(), parser: Parser::default() }
     }
 

@@ -34,7 +34,7 @@ const LAYERS: &[&[&str]] = &[
 ];
 
 /// Packages that may import everything, and that no other package may import.
-const ON_TOP: &[&str] = &["custos-tests", "custos-bench"];
+const ON_TOP: &[&str] = &["custos-tests", "custos-fuzz", "custos-bench"];
 
 /// The dependencies of a package on other packages of the workspace.
 #[derive(Debug)]

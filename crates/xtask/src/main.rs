@@ -49,7 +49,8 @@ cargo xtask COMMAND
                     Simulate 10,000 crashes of the shard store, 1,000 faulty runs of the ledger,
                     and 10,000 command sequences against its model, starting with seed N; --long
                     runs 10 to 100 times as many, which takes hours. Also fails repair at each step
-  fuzz [SECONDS]    Fuzz the verifier of receipts and packages, for 300 seconds by default
+  fuzz [SECONDS] [TARGET...]
+                    Fuzz each parser, for 60 seconds by default, and update its corpus
   image [--name NAME:TAG] [--output FILE] [--binaries DIR]
                     Build the container image, without a container engine, and write it to
                     target/custos-image.tar; --binaries takes the programs from DIR instead

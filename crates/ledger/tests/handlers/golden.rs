@@ -178,3 +178,17 @@ fn the_bytes_of_repair_stay() {
     let stored = state(&world, |key| matches!(key, 0x08 | 0x52 | 0x62..=0x65));
     check("repair.txt", &(envelopes(&commands) + &stored + &root(&world)));
 }
+
+/// The fuzz targets of the ledger start from the states of these histories.
+#[test]
+fn the_bytes_of_whole_histories_stay() {
+    let records = crate::records_golden::applied();
+    let worlds = [evidence(), cluster(), backups(), crate::repair::every_command(), records];
+    let mut text = String::new();
+    for (world, _) in worlds {
+        for (stamp, envelope) in world.history {
+            line(&mut text, &stamp.as_millis().to_string(), &envelope.encode());
+        }
+    }
+    check("histories.txt", &text);
+}

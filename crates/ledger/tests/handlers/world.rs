@@ -43,12 +43,15 @@ pub(crate) struct World {
     pub(crate) kv: MemoryKv,
     pub(crate) now: Timestamp,
     commands: u64,
+    /// The accepted commands, with their time stamps.
+    pub(crate) history: Vec<(Timestamp, Envelope)>,
 }
 
 impl World {
     /// A ledger without a cluster.
     pub(crate) fn new() -> Self {
-        Self { kv: MemoryKv::new(), now: Timestamp::from_millis(START_MS), commands: 0 }
+        let now = Timestamp::from_millis(START_MS);
+        Self { kv: MemoryKv::new(), now, commands: 0, history: Vec::new() }
     }
 
     /// A new cluster whose policy accepts incomplete descriptors.
@@ -96,6 +99,7 @@ impl World {
             assert_eq!(check_successor(&before, &self.kv), Ok(()), "{envelope:?}");
         }
         if let Ok(outcome) = &done {
+            self.history.push((self.now, envelope.clone()));
             let may_release =
                 matches!(outcome, Outcome::UploadOpen { .. } | Outcome::ViewRecorded(_));
             assert!(may_release || !has_wrapped_key(&outcome.encode()), "I8: {outcome:?}");
