@@ -25,7 +25,9 @@ printf '[Service]\nEnvironment=CUSTOS_NAME=%s\n' "$host" >"$files/name.conf"
 
 cat >"$files/run" <<'EOF'
 for key in $(ls keys); do
-    if [ -e "/etc/custos/keys/$key" ] && ! cmp -s "keys/$key" "/etc/custos/keys/$key"; then
+    # `custosd key add` appends to the file.
+    old=/etc/custos/keys/$key
+    if [ -e "$old" ] && ! cmp -s -n "$(wc -c <"$old")" "keys/$key" "$old"; then
         echo "error: /etc/custos/keys/$key has another key; use the key directory of this cluster" >&2
         exit 3
     fi

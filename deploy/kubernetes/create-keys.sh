@@ -20,7 +20,9 @@ read_secret() { # SECRET FILE
 }
 check() { # SECRET FILE
     stored=$(read_secret "$@")
-    if [ -n "$stored" ] && ! echo "$stored" | base64 -d | cmp -s - "$dir/$2"; then
+    # `custosd key add` appends to the file.
+    bytes=$(echo "$stored" | base64 -d | wc -c)
+    if [ -n "$stored" ] && ! echo "$stored" | base64 -d | cmp -s -n "$bytes" - "$dir/$2"; then
         echo "error: $dir/$2 is missing or differs from the Secret $1; use the directory of this cluster" >&2
         exit 3
     fi

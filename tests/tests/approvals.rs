@@ -1,22 +1,31 @@
-//! A cluster outside development mode: its setup, and attacks on approvals. `approvals.py` plays all
-//! parties, with a gRPC client and a signer that share no code with Custos.
+//! A cluster outside development mode. The scripts play all parties, with a gRPC client and a signer
+//! that share no code with Custos.
 
 use std::{path::Path, process::Command};
 
 use custos_tests::{Scratch, free_address, program, tool_dir};
 
-#[test]
-fn i8_neither_a_gateway_nor_one_person_nor_a_stolen_key_weakens_protection() {
+fn play(name: &str) {
     let Some(python) = tool_dir("CUSTOS_PYTHON_DIR") else { return };
     let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
-    let scratch = Scratch::new("approvals");
+    let scratch = Scratch::new(name);
     let status = Command::new(python.join("python"))
-        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/approvals.py"))
+        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/{name}.py")))
         .args([program("custosd"), program("custos"), drivers])
-        .args([(); 2].map(|()| free_address().port().to_string()))
+        .args([(); 6].map(|()| free_address().port().to_string()))
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("GRPC_ENABLE_FORK_SUPPORT", "0")
         .current_dir(scratch.path())
         .status();
     assert!(status.expect("python starts").success());
+}
+
+#[test]
+fn i8_neither_a_gateway_nor_one_person_nor_a_stolen_key_weakens_protection() {
+    play("approvals");
+}
+
+#[test]
+fn keys_rotate_under_load_and_quotas_and_single_sign_on_work() {
+    play("keys");
 }

@@ -97,6 +97,7 @@ def sample(message):
         value = VALUES.get(field.name, {
             field.TYPE_BYTES: os.urandom(LENGTHS.get(field.name, 16)), field.TYPE_STRING: "x",
         }.get(field.type, 1))
+        value = 1 if field.enum_type and field.name == "role" else value
         getattr(message, field.name).append(value) if repeated else setattr(message, field.name, value)
     return message
 
@@ -113,6 +114,8 @@ def every_ledger_command():
             sample(envelope.records.create_case)
         if field.name == "repair":
             sample(envelope.repair.begin_moves)
+        if field.name == "maintenance":
+            envelope.maintenance.rewrap_keys.SetInParent()
         if field.name == "token":
             sample(envelope.token.revoke_link)
         request = ledger_service.SubmitRequest(envelope=envelope.SerializeToString())

@@ -135,9 +135,10 @@ def install(to, writes=(), index=100_000, name=None, replaced=None, pieces_from=
 def forged_snapshots():
     """A complete snapshot in the member's own name must continue the state of the receiver."""
     for to in VICTIMS:
-        # Everything, the evidence, the data keys, the custody log, the records.
-        for first, last in ((0x01, 0xFE), (0x10, 0x10), (0x13, 0x13), (0x30, 0x34), (0x70, 0x71)):
-            key = 0x10 if first == 0x13 else first  # a data key is checked with its evidence
+        # Everything, the origin, the key-encryption keys, the evidence, the data keys, the custody log, the records.
+        for first, last in ((0x01, 0xFE), (0x01, 0x01), (0x0F, 0x0F), (0x10, 0x10), (0x13, 0x13), (0x30, 0x34), (0x70, 0x71)):
+            # The key-encryption keys are checked first, and a data key with its evidence.
+            key = {0xFE: 0x0F, 0x13: 0x10}.get(last, first)
             rejected(f"does not continue the state of this member: key {key:02x}", install(to, [delete(first, last)]))
     rejected("does not decode", install(1, [put(b"\x01\x02", b"\xff")]))
     rejected("open database", install(1, replaced={"CURRENT": b"garbage"}))

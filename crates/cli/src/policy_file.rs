@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use custos_core::{
-    EvidenceKind, Rule, Stage,
+    EvidenceKind, Role, Rule, Stage,
     records::{
         CaseFilePolicy, CaseType, CaseTypePolicy, Classification, ClassificationPolicy, HoldReason,
-        IncompleteDescriptor, KindPolicy, RecordsPolicy, SupervisionPolicy,
+        IncompleteDescriptor, KindPolicy, Quota, RecordsPolicy, RoleMapping, SignOnPolicy,
+        SupervisionPolicy,
     },
 };
 use serde::Deserialize;
@@ -30,6 +31,31 @@ struct PolicyFile {
     case_types: BTreeMap<CaseType, CaseTypeTable>,
     case_files: CaseFilePolicy,
     supervision: SupervisionPolicy,
+    backup_days: Option<u32>,
+    #[serde(default)]
+    quotas: QuotaTables,
+    sign_on: Option<SignOnTable>,
+}
+
+/// MiB per day, by ID.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct QuotaTables {
+    stations: BTreeMap<String, u32>,
+    units: BTreeMap<String, u32>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SignOnTable {
+    issuer: String,
+    client_id: String,
+    #[serde(default)]
+    scopes: Vec<String>,
+    name_claim: String,
+    role_claim: String,
+    /// By group.
+    roles: BTreeMap<String, Role>,
 }
 
 #[derive(Deserialize)]
@@ -41,6 +67,10 @@ struct CaseTypeTable {
     audio_visual: Vec<Stage>,
     #[serde(default)]
     retention_days: u32,
+}
+
+fn quotas(table: BTreeMap<String, u32>) -> Vec<Quota> {
+    table.into_iter().map(|(id, mib_per_day)| Quota { id, mib_per_day }).collect()
 }
 
 fn all_stages() -> Vec<Stage> {
@@ -101,6 +131,17 @@ pub(crate) fn parse(text: &str) -> Result<RecordsPolicy, PolicyFileError> {
         dual_approval_reasons: file.dual_approval_reasons,
         case_files: file.case_files,
         supervision: file.supervision,
+        backup_days: file.backup_days.unwrap_or(RecordsPolicy::standard().backup_days),
+        station_quotas: quotas(file.quotas.stations),
+        unit_quotas: quotas(file.quotas.units),
+        sign_on: file.sign_on.map(|it| SignOnPolicy {
+            issuer: it.issuer,
+            client_id: it.client_id,
+            scopes: it.scopes,
+            name_claim: it.name_claim,
+            role_claim: it.role_claim,
+            roles: it.roles.into_iter().map(|(group, role)| RoleMapping { group, role }).collect(),
+        }),
     })
 }
 

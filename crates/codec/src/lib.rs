@@ -19,6 +19,7 @@ mod encoder;
 mod erasure;
 mod field_reader;
 mod format_error;
+pub mod kek;
 mod key_wrap;
 mod layout;
 mod manifest;

@@ -6,8 +6,9 @@ use custos_core::{Blake3Hash, units::FRAME_BYTES};
 use crate::{
     ChainingValue, ProofError,
     chaining_value::CV_BYTES,
+    partial_frame::read_partial_frame,
     subtree::{Subtree, clamp, frames_of},
-    tree::{EMPTY_BLAKE3, frame_cv, frame_root, parent_cv, parent_root},
+    tree::{EMPTY_BLAKE3, frame_cv, frame_root, parent_cv, parent_root, root_hash, subtree_cv},
 };
 
 const PARENT_BYTES: usize = 2 * CV_BYTES;
@@ -73,7 +74,8 @@ impl RangeVerifier {
     }
 
     /// Verifies the next frame, and returns the part of it that is in the range. `parents` are from
-    /// [`RangeProver::parents_before`], `data` is the whole frame.
+    /// [`RangeProver::parents_before`], `data` is the whole frame or a
+    /// [partial one](crate::write_partial_frame).
     ///
     /// [`RangeProver::parents_before`]: crate::RangeProver::parents_before
     ///
@@ -85,13 +87,9 @@ impl RangeVerifier {
         }
         let verified = self.verify(parents, &data);
         self.has_failed = verified.is_err();
-        verified?;
-        let start = self.next * FRAME_BYTES as u64;
+        let in_range = verified?;
         self.next += 1;
-        let within = |at: u64| {
-            usize::try_from(at.saturating_sub(start)).map_or(data.len(), |at| at.min(data.len()))
-        };
-        Ok(data.slice(within(self.range.start)..within(self.range.end)))
+        Ok(data.slice(in_range))
     }
 
     /// Completes the verification.
@@ -115,7 +113,8 @@ impl RangeVerifier {
         Ok(())
     }
 
-    fn verify(&mut self, parents: &[u8], data: &Bytes) -> Result<(), ProofError> {
+    /// Returns the position of the bytes that are in the range.
+    fn verify(&mut self, parents: &[u8], data: &Bytes) -> Result<Range<usize>, ProofError> {
         let frame = self.next;
         if frame >= self.frames.end {
             return Err(ProofError::PastRange { frame });
@@ -128,12 +127,25 @@ impl RangeVerifier {
         let offset = frame * FRAME_BYTES as u64;
         let expected =
             usize::try_from((self.size - offset).min(FRAME_BYTES as u64)).expect("at most a frame");
-        check_len(frame, "data", expected, data.len())?;
-        let is_genuine = match leaf.hash {
-            NodeHash::Root(root) => frame_root(data) == root,
-            NodeHash::Inner(cv) => frame_cv(data, offset) == cv,
+        let is_whole = data.len() == expected
+            && match leaf.hash {
+                NodeHash::Root(root) => frame_root(data) == root,
+                NodeHash::Inner(cv) => frame_cv(data, offset) == cv,
+            };
+        if is_whole {
+            let within = |at: u64| at.saturating_sub(offset).min(expected as u64) as usize;
+            return Ok(within(self.range.start)..within(self.range.end));
+        }
+        let Some((pieces, in_range)) = read_partial_frame(data, (offset, expected), &self.range)
+        else {
+            check_len(frame, "data", expected, data.len())?;
+            return Err(ProofError::Frame { frame });
         };
-        if is_genuine { Ok(()) } else { Err(ProofError::Frame { frame }) }
+        let is_genuine = match leaf.hash {
+            NodeHash::Root(root) => pieces.len() > 1 && root_hash(&pieces) == root,
+            NodeHash::Inner(cv) => subtree_cv(&pieces) == cv,
+        };
+        if is_genuine { Ok(in_range) } else { Err(ProofError::Frame { frame }) }
     }
 
     /// Verifies parents down to the leaf of the next frame, and returns their number of bytes.

@@ -76,12 +76,12 @@ fn private_of(secret: &[u8; 32]) -> PrivateKey {
     PrivateKey::from_private_key(&X25519, secret).expect("any 32 bytes are a key")
 }
 
-fn public_of(secret: &[u8; 32]) -> [u8; 32] {
+pub(crate) fn public_of(secret: &[u8; 32]) -> [u8; 32] {
     let public = private_of(secret).compute_public_key().expect("any 32 bytes are a key");
     public.as_ref().try_into().expect("a public key has 32 bytes")
 }
 
-fn agree(secret: &[u8; 32], public: &[u8; 32]) -> Option<Secret> {
+pub(crate) fn agree(secret: &[u8; 32], public: &[u8; 32]) -> Option<Secret> {
     let public = UnparsedPublicKey::new(&X25519, public);
     let copy = |shared: &[u8]| shared.try_into().map(Zeroizing::new).map_err(drop);
     agreement::agree(&private_of(secret), public, (), copy).ok()

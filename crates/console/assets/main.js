@@ -1,19 +1,21 @@
 // Starts what a page needs.
 
 import { refresh, showFailure, startForms } from './forms.js';
-import { keepProven, prove, signIn } from './session.js';
+import { beginSignOn, completeSignOn, keepProven, prove, signIn } from './session.js';
 import { localize } from './times.js';
 
 const element = (id) => document.getElementById(id);
 
 function startSignIn(form) {
   const link = location.hash.slice(1);
+  const response = new URLSearchParams(location.search);
+  const isStarted = Boolean(link) || response.has('state');
   history.replaceState(null, '', location.pathname);
   addEventListener('hashchange', () => location.reload());
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
     try {
-      await signIn(link);
+      await (link ? signIn(link) : completeSignOn(response));
       location.replace('/search');
     } catch (failure) {
       showFailure(form, failure);
@@ -21,9 +23,13 @@ function startSignIn(form) {
       element('how-to-sign-in').hidden = false;
     }
   });
-  element('signing-in').hidden = !link;
-  element('how-to-sign-in').hidden = Boolean(link);
-  if (link && !form.querySelector('button')) form.requestSubmit();
+  element('sign-on')?.addEventListener('submit', (event) => {
+    event.preventDefault();
+    beginSignOn().catch((failure) => showFailure(event.target, failure));
+  });
+  element('signing-in').hidden = !isStarted;
+  element('how-to-sign-in').hidden = isStarted;
+  if (isStarted && !(link && form.querySelector('button'))) form.requestSubmit();
 }
 
 // The proof of the session is too old. A new one is tried once.

@@ -64,10 +64,46 @@ export async function keepProven() {
   if (csrf && Math.abs(Date.now() - provenAt) > PROOF_RENEWAL_MS) await prove();
 }
 
+function base64url(buffer) {
+  const base64 = btoa(String.fromCharCode(...new Uint8Array(buffer)));
+  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
+function newPair() {
+  return crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign']);
+}
+
 export async function signIn(link) {
-  const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign']);
+  await startSession(await newPair(), { link });
+}
+
+// Leaves for the provider of single sign-on. The nonce binds its token to a new key of this browser.
+export async function beginSignOn() {
+  const { url } = await (await request('/sign-on')).json();
+  const pair = await newPair();
+  const [state, verifier] = [0, 1].map(() => hex(crypto.getRandomValues(new Uint8Array(32))));
+  await keys((store) => store.put({ pair, state, verifier }, 'sign-on'));
+  const hash = async (bytes) => base64url(await crypto.subtle.digest('SHA-256', bytes));
+  const nonce = await hash(await crypto.subtle.exportKey('raw', pair.publicKey));
+  const challenge = await hash(new TextEncoder().encode(verifier));
+  location.assign(`${url}&${new URLSearchParams({ state, nonce, code_challenge: challenge })}`);
+}
+
+// `response` is the query with which the provider has sent the browser back.
+export async function completeSignOn(response) {
+  const begun = await keys((store) => store.get('sign-on'));
+  const isOwn = begun && begun.state === response.get('state');
+  if (!isOwn || !response.get('code')) {
+    const detail = isOwn ? response.get('error_description') ?? response.get('error') : undefined;
+    throw new Failure({ code: 'SIGN_ON', message: document.getElementById('sign-in').dataset.failed, detail }, 403);
+  }
+  await keys((store) => store.delete('sign-on'));
+  await startSession(begun.pair, { code: response.get('code'), verifier: begun.verifier });
+}
+
+async function startSession(pair, fields) {
   const key = hex(await crypto.subtle.exportKey('raw', pair.publicKey));
-  await post('/sign-in', { link, key, proof: await proofBy(pair.privateKey) });
+  await post('/sign-in', { ...fields, key, proof: await proofBy(pair.privateKey) });
   await keys((store) => store.put(pair.privateKey, 'session'));
   await prove();
   sessionStorage.clear();
@@ -101,6 +137,5 @@ export async function act(name, fields) {
   const result = await send(['sign', '1']);
   if (!result.sign) return result;
   const signature = await sign(await keys((store) => store.get('session')), result.sign);
-  const base64 = btoa(String.fromCharCode(...new Uint8Array(signature)));
-  return send(['signature', `${result.sign}.${base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')}`]);
+  return send(['signature', `${result.sign}.${base64url(signature)}`]);
 }

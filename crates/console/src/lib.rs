@@ -15,9 +15,13 @@ mod page;
 mod pages;
 mod range;
 mod session;
+mod sign_on;
 mod throughput;
 
-use std::sync::Arc;
+use std::{
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+};
 
 use axum::{
     Router,
@@ -32,6 +36,7 @@ use custos_core::{
     records::{Record, RecordKind, RecordsPolicy},
 };
 use custos_gateway::Gateway;
+use custos_transport::WebClient;
 
 use crate::{failure::Failure, page::Page, throughput::Throughput};
 
@@ -45,6 +50,8 @@ pub struct ConsoleOptions {
     pub url: String,
     /// URL of map tiles with `{z}`, `{x}` and `{y}`. Without it, a GPS track has no background.
     pub tile_url: Option<String>,
+    /// Has the secret of the client at the provider of single sign-on, if that needs one.
+    pub client_secret_file: Option<PathBuf>,
 }
 
 /// The console of a gateway. Clones share their state.
@@ -53,13 +60,20 @@ pub struct Console {
     gateway: Gateway,
     options: Arc<ConsoleOptions>,
     throughput: Arc<Throughput>,
+    /// For the provider of single sign-on.
+    web: Arc<OnceLock<WebClient>>,
 }
 
 impl Console {
     /// Creates a console.
     #[must_use]
     pub fn new(gateway: Gateway, options: ConsoleOptions) -> Self {
-        Self { gateway, options: Arc::new(options), throughput: Arc::default() }
+        Self {
+            gateway,
+            options: Arc::new(options),
+            throughput: Arc::default(),
+            web: Arc::default(),
+        }
     }
 
     /// Samples the throughput of the gateway for its plots. Never returns.
@@ -90,6 +104,8 @@ impl Console {
             .route_layer(from_fn_with_state(self.clone(), session::require));
         Router::new()
             .route("/sign-in", get(session::sign_in_page).post(session::sign_in))
+            .route("/sign-on", get(sign_on::authorization))
+            .route("/sign-on/logout", post(sign_on::logout))
             .route("/share/{secret}", get(pages::share::show).post(pages::share::enter_code))
             .route("/links/{secret}/{resource}", get(links::serve))
             .route("/assets/{version}/{name}", get(assets::serve))

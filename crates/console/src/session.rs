@@ -148,6 +148,7 @@ struct SignInPage {
     page: Page,
     /// A link must not replace this person's session unnoticed.
     current: Option<String>,
+    has_provider: bool,
 }
 
 pub(crate) async fn sign_in_page(
@@ -156,7 +157,8 @@ pub(crate) async fn sign_in_page(
     headers: HeaderMap,
 ) -> Response {
     let current = console.session(&headers).await.ok().map(|(token, _)| token.owner.name);
-    render(&SignInPage { page, current })
+    let has_provider = console.gateway.sign_on_state().await.is_ok_and(|it| it.policy.is_some());
+    render(&SignInPage { page, current, has_provider })
 }
 
 /// Starts a session. Its secret is always new, so nobody can choose it in advance.
@@ -175,8 +177,16 @@ pub(crate) async fn sign_in(
         .ok_or_else(|| WireError::invalid("key", "is not a public key"))?;
     // A key that cannot sign must not use up the link.
     verify_proof(&form.text("proof"), &key, console.gateway.now()).ok_or(Failure::ProofMissing)?;
-    let secret = console.gateway.sign_in(&form.text("link"), key).await;
-    let secret = secret.map_err(|it| Failure::from(it).rejected_as(Failure::LinkEnded))?;
+    let secret = match form.optional("code") {
+        Some(code) => {
+            let id_token = console.id_token(&code, &form.text("verifier")).await?;
+            console.gateway.sign_on(id_token, key).await?
+        }
+        None => {
+            let secret = console.gateway.sign_in(&form.text("link"), key).await;
+            secret.map_err(|it| Failure::from(it).rejected_as(Failure::LinkEnded))?
+        }
+    };
     if let Ok((old, _)) = console.session(&headers).await {
         // If this fails, the old session ends when it is idle.
         let _ = console.gateway.change_token(&old.owner, SignOut { session: Some(old.id) }).await;

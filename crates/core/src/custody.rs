@@ -172,6 +172,8 @@ named_enum!(
         Gateway = "gateway",
         ClipLayout = "clip-layout",
         Package = "package",
+        Delivered = "delivered",
+        Issuer = "issuer",
     }
 );
 

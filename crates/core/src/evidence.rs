@@ -113,6 +113,8 @@ pub struct ViewSession {
     pub record: EvidenceRecord,
     /// Data key, encrypted with a key of the key ring.
     pub wrapped_key: Vec<u8>,
+    /// The grant is for a part of the evidence, so frames must not exceed the range.
+    pub is_limited: bool,
 }
 
 /// Confirms that evidence is sealed. The recorder can then be erased.

@@ -18,6 +18,7 @@ mod evidence;
 pub mod feed;
 pub mod health;
 mod ids;
+pub mod keys;
 pub mod limits;
 pub mod media;
 mod named;
@@ -66,7 +67,7 @@ pub use shard::{
 pub use status::{
     ClusterStatus, ConfiguredDisk, DamagedShard, DiskKind, DiskReport, DiskStatus,
     LedgerMemberReport, LedgerMemberStatus, NodeReport, NodeStatus, PlacementGroupSummary,
-    RaftRole, RaftVote, ScrubChange, ScrubStatus, UnregisteredDisk,
+    QuotaUse, RaftRole, RaftVote, ScrubChange, ScrubStatus, UnregisteredDisk,
 };
 pub use time::Timestamp;
 pub use units::ChunkSize;

@@ -6,6 +6,7 @@ use serde::Serialize;
 use crate::{
     DiskGeneration, DiskId, DiskState, Epoch, ErasureProfile, EvidenceId, FailureDomain, Fullness,
     LedgerMemberId, LedgerMemberState, LogIndex, NodeId, RunId, Timestamp,
+    keys::KeyStatus,
     named::named_enum,
     records::ClockState,
     repair::{DiskRepairReport, RepairStatus},
@@ -29,6 +30,20 @@ pub struct ClusterStatus {
     /// Error of the last attempt to query the members.
     pub ledger_unreachable: Option<String>,
     pub repair: RepairStatus,
+    /// The version of the protocols that all servers use.
+    pub protocol: u32,
+    pub keys: KeyStatus,
+    /// The quotas of which something was used today.
+    pub quotas: Vec<QuotaUse>,
+}
+
+/// What a station or unit has uploaded today.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct QuotaUse {
+    /// `station/ID` or `org-unit/ID`.
+    pub record: String,
+    pub bytes: u64,
+    pub bytes_max: u64,
 }
 
 impl ClusterStatus {

@@ -6,14 +6,16 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, Outcome,
+    sign_on::{GetSignOn, SignOnState},
     tokens::{
-        CreateLink, CreateSignInLink, GetToken, LinkTarget, OpenLink, SESSION_KEY_BYTES, SignIn,
-        TokenAccess, TokenKind, id_of, public_key_info,
+        CreateLink, CreateSignInLink, EndSignOn, GetToken, LinkTarget, OpenLink, SESSION_KEY_BYTES,
+        SignIn, SignOn, TokenAccess, TokenKind, id_of, public_key_info,
     },
 };
 use custos_verify::approval;
 use custos_wire::statement::Statement;
 use data_encoding::BASE64URL_NOPAD;
+use sha2::{Digest, Sha256};
 
 use crate::{Gateway, GatewayError};
 
@@ -64,6 +66,47 @@ impl Gateway {
         let command = SignIn { link: token.id, session: id_of(&secret), key };
         self.submit(&token.owner, command.into()).await?;
         Ok(secret)
+    }
+
+    /// Returns what the ledger knows about single sign-on.
+    ///
+    /// # Errors
+    /// If it does not respond.
+    pub async fn sign_on_state(&self) -> Result<SignOnState, GatewayError> {
+        Ok(*self.read(GetSignOn).await?)
+    }
+
+    /// Starts a session with an ID token that is bound to `key`. Returns its secret.
+    ///
+    /// # Errors
+    /// If the token is not valid, or the person may not sign in with it.
+    pub async fn sign_on(
+        &self,
+        id_token: String,
+        key: [u8; SESSION_KEY_BYTES],
+    ) -> Result<String, GatewayError> {
+        let state = self.sign_on_state().await?;
+        let name = state.verify(&id_token, self.now())?.person(&key)?.to_owned();
+        let found = self.read(RecordName { kind: RecordKind::Person, id: name.clone() }).await?;
+        let Some(Record::Person(person)) = found.map(|it| it.record) else {
+            let (code, reason) =
+                (RejectionCode::ActorNotRegistered, format!("{name} is not a registered person"));
+            return Err(Rejection::new(code, Rule::R26, "actor", reason).into());
+        };
+        let fingerprint = Sha256::digest(public_key_info(&key)).into();
+        let (actor, secret) = (Actor { name, role: person.role, fingerprint }, self.new_secret());
+        self.submit(&actor, SignOn { id_token, session: id_of(&secret), key }.into()).await?;
+        Ok(secret)
+    }
+
+    /// Ends all sessions of the person that a logout token names.
+    ///
+    /// # Errors
+    /// If the token is not valid.
+    pub async fn end_sign_on(&self, logout_token: String) -> Result<(), GatewayError> {
+        // Anybody can call this, and must not cause a command.
+        self.sign_on_state().await?.verify(&logout_token, self.now())?.check_logout()?;
+        self.submit(&Actor::system(), EndSignOn { logout_token }.into()).await.map(drop)
     }
 
     /// Creates a link for playback. It gets a code if its grant is for an external party, and the

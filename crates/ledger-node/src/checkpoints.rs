@@ -174,9 +174,12 @@ impl Checkpoints {
 
     /// Commits signatures, and waits until this member has applied them.
     pub(crate) async fn submit(&self, publication: Publication) -> Result<(), LedgerError> {
+        self.submit_command(Command::Publish(publication)).await
+    }
+
+    pub(crate) async fn submit_command(&self, command: Command) -> Result<(), LedgerError> {
         let Shared { store, entropy, .. } = &*self.0;
         let (request_id, entry_salt) = (entropy.array(), entropy.array());
-        let command = Command::Publish(publication);
         store
             .submit(Envelope {
                 signature: None,

@@ -12,6 +12,7 @@ mod bootstrap;
 mod checkpoints;
 mod endorser;
 mod indexed_ledger;
+mod provider;
 mod raft_admin;
 mod raft_service;
 mod service;

@@ -4,7 +4,7 @@ use custos_core::{
     Actor, Epoch, LedgerMemberId, NodeRole, Rejection, RejectionCode, Rule,
     limits::GRPC_MESSAGE_BYTES_MAX,
 };
-use custos_ledger::{Command, Envelope, GetClusterMap, Query};
+use custos_ledger::{Command, Envelope, GetClusterMap, Query, maintenance::MaintenanceCommand};
 use custos_ports::{Ledger, LedgerError, LedgerExt};
 use custos_remote::{
     access::{self, Authorized},
@@ -64,8 +64,10 @@ impl LedgerHandler {
         let node = node_of(caller, access::submitters(&envelope.command))?;
         // The caller can have started the request before its revocation.
         check_not_revoked(caller, &self.group.store.revocations())?;
-        let is_report =
-            matches!(envelope.command, Command::AdoptKey { .. } | Command::RecordRejection { .. });
+        let is_report = match &envelope.command {
+            Command::Maintenance(it) => !matches!(**it, MaintenanceCommand::ChargeUpload(_)),
+            other => matches!(other, Command::AdoptKey { .. } | Command::RecordRejection { .. }),
+        };
         if is_report || node.role == NodeRole::Storage {
             envelope.actor = Actor { name: node.name.clone(), ..Actor::system() };
         }

@@ -7,7 +7,10 @@ use custos_core::{
     records::{GrantScope, RecordsCommand, RecordsPolicy, Revision},
 };
 
-use crate::{proofs::Publication, repair::RepairCommand, tokens::TokenCommand};
+use crate::{
+    maintenance::MaintenanceCommand, proofs::Publication, repair::RepairCommand,
+    tokens::TokenCommand,
+};
 
 /// Longest wrapped data key: 256 bytes.
 pub const WRAPPED_KEY_BYTES_MAX: usize = 256;
@@ -213,6 +216,8 @@ pub enum Command {
         /// 8 random bytes that identify the key and reveal nothing about it.
         key_id: [u8; 8],
     },
+    /// A command that a server sends by itself.
+    Maintenance(Box<MaintenanceCommand>),
     /// Admits a ledger node at each start. The first one gets [`LedgerMemberId`] 1. A known token
     /// identifies a member, whose name and endpoint are updated.
     AdmitLedgerMember {
@@ -332,7 +337,11 @@ pub enum Outcome {
         session: Box<UploadSession>,
         /// Its data key, encrypted with the key-encryption key.
         wrapped_key: Vec<u8>,
+        /// The gateway must send [`ChargeUpload`](crate::maintenance::ChargeUpload).
+        has_quota: bool,
     },
+    /// The [`MaintenanceCommand`] was executed.
+    Maintained,
     /// The upload with this key is already sealed.
     AlreadySealed(Box<EvidenceRecord>),
     /// The evidence is sealed.

@@ -15,12 +15,14 @@ pub mod feed;
 mod handlers;
 pub mod holdings;
 mod kv;
+pub mod maintenance;
 pub mod proofs;
 mod proto;
 mod queries;
 mod query;
 mod records_query;
 pub mod repair;
+pub mod sign_on;
 mod stored;
 pub mod tokens;
 

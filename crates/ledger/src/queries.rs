@@ -17,7 +17,9 @@ use custos_core::{
 
 use crate::{
     feed::Position,
+    maintenance::{GetMaintenance, MaintenanceStatus},
     proofs::{ProofQuery, ProofResponse},
+    sign_on::{GetSignOn, SignOnState},
     tokens::{GetPermissions, GetToken, ListLinks, Permission, Token, TokenAccess},
 };
 
@@ -78,6 +80,8 @@ ledger_queries! {
     GetStatistics => Statistics(Box<Statistics>) = Query::Statistics;
     ListCounted => Counted(CountedPage) = Query::Counted;
     GetToken => Token(Box<TokenAccess>) = Query::Token;
+    GetMaintenance => Maintenance(MaintenanceStatus) = |GetMaintenance| Query::Maintenance;
+    GetSignOn => SignOn(Box<SignOnState>) = |GetSignOn| Query::SignOn;
     ListLinks => Links(Vec<Token>) = |ListLinks| Query::Links;
     GetPermissions => Permissions(Vec<Permission>) = Query::Permissions;
     RecordsQuery => Records(Box<RecordsResponse>) = Query::Records;
@@ -399,6 +403,10 @@ pub enum Query {
     Counted(ListCounted),
     /// See [`GetToken`].
     Token(GetToken),
+    /// See [`GetMaintenance`].
+    Maintenance,
+    /// See [`GetSignOn`].
+    SignOn,
     /// See [`ListLinks`].
     Links,
     /// See [`GetPermissions`].
@@ -460,6 +468,10 @@ pub enum QueryResponse {
     Counted(CountedPage),
     /// For [`Query::Token`].
     Token(Box<TokenAccess>),
+    /// For [`Query::Maintenance`].
+    Maintenance(MaintenanceStatus),
+    /// For [`Query::SignOn`].
+    SignOn(Box<SignOnState>),
     /// For [`Query::Links`].
     Links(Vec<Token>),
     /// For [`Query::Permissions`].
@@ -475,6 +487,8 @@ pub struct ClusterInfo {
     pub origin: String,
     /// Cluster time, and what two persons must confirm.
     pub clock: ClockState,
+    /// The version of the protocols that all servers use (ADR 31).
+    pub protocol: u32,
 }
 
 /// Proof that one log is a prefix of another.

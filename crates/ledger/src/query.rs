@@ -12,7 +12,8 @@ use crate::{
     ClusterInfo, DamagePage, EntryPage, EvidencePage, GroupItem, GroupPage, KvRead, ListDamage,
     ListEntries, ListEvidence, Query, QueryResponse, ShardPolicy, custody, feed,
     handlers::{
-        context::metadata_of, moves::known_group, proving, reading::Reader, reject, tokens,
+        context::metadata_of, maintenance, moves::known_group, proving, reading::Reader, reject,
+        sign_on, tokens,
     },
     records_query::{self, READ_MAX},
     stored::{
@@ -54,7 +55,7 @@ fn respond(
     Ok(match query {
         Query::Cluster => QueryResponse::Cluster(cluster::origin(kv).map(|origin| {
             let clock = clock::load(kv).expect("the clock is stored with the cluster");
-            ClusterInfo { origin, clock: clock.into() }
+            ClusterInfo { origin, clock: clock.into(), protocol: cluster::protocol(kv) }
         })),
         Query::Evidence(id) if reader.is_none() => QueryResponse::Evidence(sealed(kv, *id)),
         Query::EvidenceSummary(id) => {
@@ -107,6 +108,8 @@ fn respond(
             QueryResponse::List(list_evidence(kv, page, reader))
         }
         Query::Changes(page) => QueryResponse::Changes(feed::batch(kv, required_reader()?, page)?),
+        Query::Maintenance => QueryResponse::Maintenance(maintenance::status(kv)),
+        Query::SignOn => QueryResponse::SignOn(Box::new(sign_on::state(kv))),
         Query::Links => QueryResponse::Links(tokens::links_of(kv, required_reader()?.actor())),
         Query::Permissions(query) => {
             QueryResponse::Permissions(required_reader()?.permissions(kv, query)?)

@@ -10,7 +10,7 @@ use custos_core::{
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 
 use crate::{
-    KvRead,
+    CustodyLeaf, KvRead,
     handlers::{
         case_report,
         context::{is_within, known, known_case, metadata_of, sealed},
@@ -20,7 +20,7 @@ use crate::{
     },
     query::{PAGE_BYTES_MAX, encoded_bytes, page_items},
     stored::{
-        clock,
+        clock, custody_log,
         evidence::{self, EvidenceLifecycle},
         listing::{self, Listing},
         record_index::{self, SecondaryIndex},
@@ -92,7 +92,12 @@ pub(crate) fn respond(
         RecordsQuery::Clock(_) => RecordsResponse::Clock(clock.into()),
         RecordsQuery::DestructionRecord(name) => match evidence::load(kv, name.evidence) {
             Some(EvidenceLifecycle::Destroyed(destroyed)) => {
-                RecordsResponse::DestructionRecord(destroyed.destruction_record(name.evidence))
+                let days = policy::backup_days_since(kv, destroyed.destruction_index);
+                let mut record = destroyed.destruction_record(name.evidence, days);
+                // After an unconfirmed step of the clock, the evidence has a later time than its entry proves.
+                let leaf = custody_log::leaf(kv, record.seal_index).expect("the seal has an entry");
+                record.sealed_at = CustodyLeaf::decode(&leaf).expect("a stored leaf").time;
+                RecordsResponse::DestructionRecord(record)
             }
             _ => {
                 let reason = format!("{} was not destroyed", name.evidence);

@@ -152,6 +152,22 @@ token_commands! {
         key: [u8; SESSION_KEY_BYTES],
     }
 
+    /// Starts a session of the actor with the token of a provider of single sign-on.
+    SignOn {
+        /// Its `nonce` must be that of `key`.
+        id_token: String,
+        /// ID of the new session.
+        session: TokenId,
+        /// Public key of the browser.
+        key: [u8; SESSION_KEY_BYTES],
+    }
+
+    /// Ends all sessions of the person who has signed out at the provider.
+    EndSignOn {
+        /// Names the account.
+        logout_token: String,
+    }
+
     /// Records that a session is in use.
     RenewSession {
         /// Session ID.

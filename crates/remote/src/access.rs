@@ -6,7 +6,7 @@ use custos_core::{
     NodeRole::{self, Gateway, Ledger, Storage},
     PlacementGroupId, Rule,
 };
-use custos_ledger::{Command, Query};
+use custos_ledger::{Command, Query, maintenance::MaintenanceCommand};
 use custos_wire::WireError;
 use tonic::Extensions;
 
@@ -61,6 +61,13 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         Command::RetireLedgerMember { .. } => &[],
         // The member that has collected the signatures submits it.
         Command::Publish(_) => &[],
+        Command::Maintenance(command) => match &**command {
+            // Members of the ledger submit these themselves.
+            MaintenanceCommand::PublishProvider(_) => &[],
+            MaintenanceCommand::ReportProcess(it) if it.is_ledger_member => &[],
+            MaintenanceCommand::ReportProcess(it) if it.kek.is_none() => &[Storage],
+            _ => &[Gateway],
+        },
         Command::AdmitLedgerMember { .. } => &[Ledger],
         Command::RegisterNode { .. } | Command::RegisterDisks { .. } => &[Storage],
         Command::ReportDamage { .. }
@@ -96,7 +103,7 @@ pub fn is_about_own_node(map: &ClusterMap, name: &str, command: &Command) -> boo
             given == name && (map.node(*node_id).is_none() || is_own(*node_id))
         }
         Command::RegisterDisks { node_id, .. } => is_own(*node_id),
-        Command::RecordRejection { .. } => true,
+        Command::RecordRejection { .. } | Command::Maintenance(_) => true,
         Command::ReportDamage { disk_id, .. } | Command::ReportRepair { disk_id, .. } => {
             map.disk(*disk_id).is_some_and(|disk| is_own(disk.node_id))
         }
@@ -133,6 +140,8 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Changes(_)
         | Query::Token(_)
         | Query::Links
+        | Query::Maintenance
+        | Query::SignOn
         | Query::Permissions(_)
         | Query::Search(_)
         | Query::Statistics(_)

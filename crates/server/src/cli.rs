@@ -6,7 +6,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use custos_core::ErasureProfile;
 
-use crate::config::LogFormat;
+use crate::{config::LogFormat, keys::KeyService};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -71,8 +71,14 @@ const KEY_NOTES: &str = "\
 Examples:
   custosd key new keys/gateway-key
   custosd key new keys/backup-key --kind backup
+  custosd key add keys/gateway-key
+      Add the next key. Copy the file to all gateways, then run `custos kek rotate`.
+  custosd key copy keys/gateway-key encrypted --service https://vault:8200/v1/transit/keys/custos
+      Encrypt the file with Vault or OpenBao; set VAULT_ADDR, and VAULT_TOKEN_FILE or VAULT_TOKEN.
+  custosd key copy keys/gateway-key encrypted --service arn:aws:kms:REGION:ACCOUNT:key/ID
+      Encrypt it with AWS KMS, with the usual credentials of AWS.
 
-An existing file is never replaced.";
+No command removes a key from a file. docs/keys.md describes the rotation.";
 
 /// The server of Custos, a distributed, write-once store for video evidence.
 #[derive(Debug, Parser)]
@@ -97,8 +103,8 @@ pub(crate) enum Command {
     /// Work with a configuration file
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Create encryption keys
-    #[command(subcommand)]
+    /// Create and encrypt key files
+    #[command(subcommand, after_help = KEY_NOTES)]
     Key(KeyCommand),
     /// Print shell completions
     Completions {
@@ -196,6 +202,31 @@ pub(crate) enum KeyCommand {
         /// Use of the key
         #[arg(long, value_enum, default_value = "gateway")]
         kind: KeyKind,
+        /// Encrypt the key file of the gateways with this key of Vault, OpenBao or AWS KMS
+        #[arg(long, value_name = "URL|ARN")]
+        service: Option<KeyService>,
+    },
+    /// Add a key-encryption key to a key file, for a rotation
+    #[command(after_help = KEY_NOTES)]
+    Add {
+        /// Key file of the gateways
+        file: PathBuf,
+    },
+    /// List the IDs and fingerprints of the keys in a key file
+    Show {
+        /// Key file of the gateways
+        file: PathBuf,
+    },
+    /// Copy a key file, and encrypt or decrypt it
+    #[command(after_help = KEY_NOTES)]
+    Copy {
+        /// Key file of the gateways
+        from: PathBuf,
+        /// File to create
+        to: PathBuf,
+        /// Encrypt the copy with this key of Vault, OpenBao or AWS KMS [default: plain text]
+        #[arg(long, value_name = "URL|ARN")]
+        service: Option<KeyService>,
     },
 }
 

@@ -63,7 +63,11 @@ impl ConsoleServer {
         }
         Ok(Self {
             listener,
-            options: ConsoleOptions { url, tile_url: config.tile_url.clone() },
+            options: ConsoleOptions {
+                url,
+                tile_url: config.tile_url.clone(),
+                client_secret_file: config.client_secret_file.clone(),
+            },
             tls,
         })
     }

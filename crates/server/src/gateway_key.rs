@@ -3,19 +3,41 @@
 use std::{path::Path, sync::Arc};
 
 use custos_core::ErrorKind;
-use custos_ledger::Command;
-use custos_ports::{Entropy, Ledger, LedgerError};
+use custos_ledger::{Command, maintenance::GetMaintenance};
+use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
 
 use crate::{
     ServerError,
     data_dir::create_key,
     durable_file,
     entropy::system_envelope,
-    keys::{Kek, KekId},
+    keys::{KekId, KeyFile, LocalKeyRing},
     waiting::wait_for,
 };
 
-/// Returns the key of the cluster: `kek` if it is the right one, or a new key if the cluster has
+/// Returns a key ring that has all keys of the cluster.
+pub(crate) async fn key_ring(
+    ledger: &dyn Ledger,
+    path: &Path,
+    file: KeyFile,
+    entropy: &Arc<dyn Entropy>,
+) -> Result<LocalKeyRing, ServerError> {
+    let status = wait_for("the keys of the cluster", || ledger.read(GetMaintenance), is_retryable);
+    let ring = LocalKeyRing::new(file, entropy.clone());
+    ring.follow(&status.await?.keys.keks, None).map_err(|id| lacking(path, &id))?;
+    Ok(ring)
+}
+
+pub(crate) fn lacking(path: &Path, id: &str) -> ServerError {
+    let message = format!(
+        "key file {} lacks key {id}, with which this cluster encrypts: copy the key file of \
+         another gateway, or restore it",
+        path.display()
+    );
+    ServerError::new(ErrorKind::Integrity, message)
+}
+
+/// Returns the key file of the cluster: `kek` if it is the right one, or a new key if the cluster has
 /// none.
 ///
 /// A new key is written beside the key file, registered in the ledger, and only then renamed. If
@@ -24,9 +46,9 @@ use crate::{
 pub(crate) async fn resolve(
     ledger: &dyn Ledger,
     path: &Path,
-    kek: Option<Kek>,
+    kek: Option<KeyFile>,
     entropy: &Arc<dyn Entropy>,
-) -> Result<Kek, ServerError> {
+) -> Result<KeyFile, ServerError> {
     let Some(kek) = kek else { return create(ledger, path, entropy).await };
     let needed = register(ledger, kek.id(), entropy).await?;
     if kek.id() == needed { Ok(kek) } else { Err(other_key(path, kek.id(), needed)) }
@@ -37,9 +59,9 @@ async fn create(
     ledger: &dyn Ledger,
     path: &Path,
     entropy: &Arc<dyn Entropy>,
-) -> Result<Kek, ServerError> {
+) -> Result<KeyFile, ServerError> {
     let draft = path.with_extension("first");
-    let kek = match Kek::load(&draft)? {
+    let kek = match KeyFile::load(&draft)? {
         Some(kek) => kek,
         None => create_key(&draft, KekId(entropy.array()), entropy)?,
     };

@@ -9,7 +9,7 @@ use custos_remote::{Channels, RemoteLedger, RemoteLedgerOptions};
 
 use futures::{StreamExt, stream::FuturesUnordered};
 
-use crate::{ServerError, waiting::wait_for};
+use crate::{ServerError, reports::check_protocol, waiting::wait_for};
 
 /// Deadline of each query while the process waits for the ledger.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
@@ -88,7 +88,7 @@ fn decide(
 
 async fn origin_of(ledger: &RemoteLedger, endpoint: &str) -> Result<String, ServerError> {
     let (kind, message) = match ledger.read(GetCluster).await {
-        Ok(Some(cluster)) => return Ok(cluster.origin),
+        Ok(Some(cluster)) => return check_protocol(cluster.protocol).map(|()| cluster.origin),
         Ok(None) => (ErrorKind::Unavailable, format!("{endpoint} is not initialized yet")),
         Err(error @ LedgerError::Rejected(_)) => {
             (error.kind(), format!("the ledger at {endpoint} rejects this process: {error}"))

@@ -11,7 +11,8 @@ use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
 use custos_raftstore::{Options, RaftStore, RaftStoreHandle};
 
 use crate::{
-    ServerError, config::LedgerConfig, data_dir::Stage, entropy::system_envelope, waiting::wait_for,
+    ServerError, config::LedgerConfig, data_dir::Stage, entropy::system_envelope,
+    reports::check_protocol, waiting::wait_for,
 };
 
 /// Opens the ledger, or creates it at the first start.
@@ -57,6 +58,7 @@ pub(crate) async fn initialize(
         );
         return Err(ServerError::new(ErrorKind::Integrity, message));
     }
+    check_protocol(cluster.protocol)?;
     let mode = ledger.read(SigningQuery { caller: None, now: cluster.clock.time }).await?.mode;
     if (mode == ClusterMode::Development) != *development {
         tracing::warn!(

@@ -36,6 +36,7 @@ mod provisioning;
 mod quota;
 mod raft_start;
 mod readiness;
+mod reports;
 mod restore;
 mod roles;
 mod server;
@@ -64,7 +65,7 @@ use custos_ports::{Clock, Entropy};
 use tokio::runtime::{self, Runtime};
 
 use crate::{
-    cli::{Cli, Command, ConfigCommand, KeyCommand, RunArgs},
+    cli::{Cli, Command, ConfigCommand, RunArgs},
     clock::SystemClock,
     config::{LogOptions, Process, ServerConfig},
     data_dir::{DataDir, ForeignFiles, Identity},
@@ -123,7 +124,7 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
             }
             print(&config::effective(&process))
         }
-        Command::Key(KeyCommand::New { file, kind }) => print(&provisioning::new_key(kind, &file)?),
+        Command::Key(command) => print(&provisioning::run(command)?),
         Command::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "custosd", &mut script);

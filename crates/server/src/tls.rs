@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use custos_core::{ErrorKind, NodeIdentity, NodeRole, with_causes};
+use custos_core::{ErrorKind, NodeIdentity, NodeRole, Timestamp, keys::ProcessReport, with_causes};
 use custos_remote::{Channels, PeerTls, nodes_in};
 use custos_transport::{TlsError, TlsStream};
 use parking_lot::RwLock;
@@ -89,6 +89,31 @@ impl Certificates {
         is_revoked
     }
 
+    /// Returns the name in the certificate, and when it expires.
+    pub(crate) fn report(&self) -> Option<(String, ProcessReport)> {
+        let pem = self.pem.borrow().clone();
+        let time = |seconds: i64| Timestamp::from_millis(seconds * 1000);
+        let [certificate, authority] = expiry(&pem);
+        let report = ProcessReport {
+            time: time(UnixTime::now().as_secs().cast_signed()),
+            certificate_expires_at: time(certificate?),
+            authority_expires_at: time(authority?),
+            kek: None,
+            key_file_problem: None,
+            protocol: *custos_ledger::maintenance::PROTOCOLS.end(),
+            is_ledger_member: self.config.ledger.is_some(),
+        };
+        let nodes = nodes_of(&pem.certificate_pem).ok()?;
+        let ServerConfig { ledger, gateway, .. } = &self.config;
+        let role = match (ledger, gateway) {
+            (Some(_), _) => NodeRole::Ledger,
+            (None, Some(_)) => NodeRole::Gateway,
+            (None, None) => NodeRole::Storage,
+        };
+        let named = nodes.iter().find(|it| it.role == role).or(nodes.first());
+        Some((named?.name.clone(), report))
+    }
+
     /// Returns new, separate connections to other processes.
     pub(crate) fn channels(&self) -> Channels {
         Channels::renewing(self.pem.subscribe())
@@ -140,13 +165,19 @@ impl Certificates {
 /// A chain is valid until any of its certificates expires.
 /// Of several authorities, the newest replaces the others.
 fn report_expiry(metrics: &CertificateMetrics, pem: &PeerTls) {
+    let [node, authority] = expiry(pem);
+    metrics.set_expiry("node", node);
+    metrics.set_expiry("authority", authority);
+}
+
+/// Returns when the certificate and its authority expire, in seconds since 1970.
+fn expiry(pem: &PeerTls) -> [Option<i64>; 2] {
     let ends = |pem: &str| {
         certificates(pem).unwrap_or_default().into_iter().filter_map(|der| {
             Some(X509Certificate::from_der(&der).ok()?.1.validity().not_after.timestamp())
         })
     };
-    metrics.set_expiry("node", ends(&pem.certificate_pem).min());
-    metrics.set_expiry("authority", ends(&pem.ca_pem).max());
+    [ends(&pem.certificate_pem).min(), ends(&pem.ca_pem).max()]
 }
 
 /// Selects aws-lc-rs for all TLS connections of this process.
@@ -268,7 +299,7 @@ pub(crate) fn check_identity(config: &ServerConfig) -> Result<(), ServerError> {
 /// Returns the name that the certificate has for a gateway.
 pub(crate) fn gateway_name(files: &TlsFiles) -> Option<String> {
     let nodes = nodes_of(&read(&files.certificate).ok()?).ok()?;
-    nodes.into_iter().find(|it| it.role == custos_core::NodeRole::Gateway).map(|it| it.name)
+    nodes.into_iter().find(|it| it.role == NodeRole::Gateway).map(|it| it.name)
 }
 
 fn check_identity_in(config: &ServerConfig, certificate: &str) -> Result<(), ServerError> {

@@ -24,7 +24,7 @@ use crate::{
     first_placement_group, gateway_key,
     grpc::Services,
     joining,
-    keys::{Kek, KekId, LocalKeyRing, backup_key, recovery_key},
+    keys::{KekId, LocalKeyRing, backup_key, recovery_key},
     ledger_start,
     local_disks::LocalDisks,
     local_raft_admin::LocalRaftAdmin,
@@ -32,6 +32,7 @@ use crate::{
     node_admin::ClusterAdmin,
     node_peers::RemoteNodes,
     raft_start,
+    reports::Reports,
     roles::Roles,
     server::{Server, StartCondition},
     sockets::Sockets,
@@ -166,6 +167,7 @@ impl Wiring<'_> {
         }
         let started = self.create_placement_groups(&ledger, &peers, roles).await?;
         let metrics = self.config.gateway.as_ref().map(|_| GatewayMetrics::default());
+        let mut key_file = None;
         if let (Some(config), Some(metrics)) = (&self.config.gateway, &metrics) {
             let entropy = &self.deps.entropy;
             let kek = gateway_key::resolve(&*ledger, &config.key_file, kek, entropy).await?;
@@ -173,12 +175,17 @@ impl Wiring<'_> {
                 manifest.key_id = Some(kek.id());
                 manifest.save(self.deps.data_dir.path())?;
             }
-            let gateway = self.gateway(config, kek, access, peers, metrics, roles).await;
+            let ring =
+                Arc::new(gateway_key::key_ring(&*ledger, &config.key_file, kek, entropy).await?);
+            key_file = Some((config.key_file.clone(), ring.clone()));
+            let gateway = self.gateway(config, ring, access, peers, metrics, roles).await;
             roles.tasks.spawn(gateway.clone().run_disposition_controller());
             roles.tasks.spawn(gateway.clone().run_repair_controller());
             roles.gateway = Some(gateway.clone());
             services = services.add_gateway(gateway).await;
         }
+        let (entropy, tls) = (self.deps.entropy.clone(), self.tls.clone());
+        roles.tasks.spawn(Reports { ledger, entropy, tls, key_file }.run());
         self.deps.page.set_roles(RoleMetrics::new(
             metrics.as_ref(),
             roles.storage.as_ref().map(|storage| storage.local()),
@@ -274,6 +281,7 @@ impl Wiring<'_> {
         let checkpoints = Checkpoints::new(ledger, signer, group, entropy.clone());
         service.sign_with(checkpoints.clone());
         roles.tasks.spawn(checkpoints.clone().maintain_keys());
+        roles.tasks.spawn(checkpoints.clone().follow_provider());
         if let Some(outsiders) = &config.checkpoints {
             roles.tasks.spawn(outsiders.endorser().run(checkpoints.clone()));
         }
@@ -352,7 +360,7 @@ impl Wiring<'_> {
     async fn gateway(
         &self,
         config: &GatewayConfig,
-        kek: Kek,
+        key_ring: Arc<LocalKeyRing>,
         access: LedgerAccess,
         peers: ClusterPeers,
         metrics: &GatewayMetrics,
@@ -367,7 +375,7 @@ impl Wiring<'_> {
             cluster: Arc::new(peers.clone()),
             node_admin: Arc::new(ClusterAdmin::new(peers, own_node)),
             ledger_admin: access.admin,
-            key_ring: Arc::new(LocalKeyRing::new(kek, entropy.clone())),
+            key_ring,
             entropy: entropy.clone(),
             clock: clock.clone(),
             authority: authority.clone(),

@@ -1,4 +1,4 @@
-//! HTTP calls to witnesses, time-stamp authorities and the tiles of the custody log.
+//! HTTP calls to other services, such as witnesses, time-stamp authorities and identity providers.
 
 use std::{sync::Arc, time::Duration};
 
@@ -61,7 +61,7 @@ impl WebClient {
     /// # Errors
     /// There is no such response.
     pub async fn get(&self, url: &str) -> Result<Bytes, WebError> {
-        self.call(Method::GET, url, "text/plain", Vec::new()).await?.into_body(url)
+        self.call(Method::GET, url, &[], Vec::new()).await?.into_body(url)
     }
 
     /// Sends a body.
@@ -74,19 +74,33 @@ impl WebClient {
         media_type: &str,
         body: Vec<u8>,
     ) -> Result<WebResponse, WebError> {
-        self.call(Method::POST, url, media_type, body).await
+        self.post_with(url, &[(CONTENT_TYPE.as_str(), media_type)], body).await
+    }
+
+    /// Sends a body with any headers.
+    ///
+    /// # Errors
+    /// There is no complete response.
+    pub async fn post_with(
+        &self,
+        url: &str,
+        headers: &[(&str, &str)],
+        body: Vec<u8>,
+    ) -> Result<WebResponse, WebError> {
+        self.call(Method::POST, url, headers, body).await
     }
 
     async fn call(
         &self,
         method: Method,
         url: &str,
-        media_type: &str,
+        headers: &[(&str, &str)],
         body: Vec<u8>,
     ) -> Result<WebResponse, WebError> {
         let call = async {
+            let request = Request::builder().method(method).uri(url);
             let request =
-                Request::builder().method(method).uri(url).header(CONTENT_TYPE, media_type);
+                headers.iter().fold(request, |it, (name, value)| it.header(*name, *value));
             let response = self.client.request(request.body(body.into())?).await?;
             let status = response.status().as_u16();
             let body = Limited::new(response.into_body(), self.body_bytes_max).collect().await?;

@@ -33,6 +33,7 @@ pub fn of_records(command: &RecordsCommand, expected_revision: Option<u32>) -> O
         C::RevokeKey(it) => {
             json!({ "command": "revoke_key", "key": it.key, "holder": it.holder, "reason": it.reason })
         }
+        C::RotateKek(it) => json!({ "command": "rotate_kek", "key": it.key, "reason": it.reason }),
         C::RecoverKey(it) => json!({ "command": "recover_key", "reason": it.reason }),
         C::ApproveChange(it) => {
             json!({ "command": "approve_change", "change": it.change, "request": it.request })

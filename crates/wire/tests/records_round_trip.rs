@@ -32,6 +32,7 @@ fn check_command<C: PublicCommand + Into<RecordsCommand>>(command: C) {
         "ReportInvalidPolicy",
         "AddKey",
         "RevokeKey",
+        "RotateKek",
         "RecoverKey",
         "ApproveChange",
         "RejectChange",
@@ -72,7 +73,7 @@ proptest! {
             ApproveDisposition, CancelDisposition, ExecuteDisposition, ReportInvalidPolicy,
             MarkCaseMajor, CreateLegalReview, AssignVolume, CreateSample,
             CreateReview, CreateFinding, ReplyToFinding, CloseFinding, AddKey, RevokeKey,
-            RecoverKey, ApproveChange, RejectChange,
+            RecoverKey, ApproveChange, RejectChange, RotateKek,
         );
     }
 }

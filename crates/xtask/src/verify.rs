@@ -36,7 +36,10 @@ pub(crate) fn run(workspace: &Workspace) -> Result<()> {
     steps.step("protobuf schema", || {
         let Some(buf) = tools::buf(workspace)? else { return Ok(()) };
         let mut lint = Command::new(buf.join("buf"));
-        show_and_run(lint.arg("lint").current_dir(workspace.root.join("proto")))
+        show_and_run(lint.arg("lint").current_dir(workspace.root.join("proto")))?;
+        let mut breaking = Command::new(buf.join("buf"));
+        breaking.args(["breaking", "proto", "--against", "tests/release/api.binpb"]);
+        show_and_run(breaking.current_dir(&workspace.root))
     })?;
     steps.step("licences and dependencies", || {
         dependencies::check(workspace)?;
@@ -107,6 +110,8 @@ pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Res
         "console",
         "--test",
         "proofs",
+        "--test",
+        "upgrade",
     ]);
     tools::browser(workspace, true)?;
     with_environment(&mut tests, workspace, &footage::ready(workspace)?)?;

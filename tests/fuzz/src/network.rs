@@ -9,9 +9,11 @@ use custos_core::{
     Calendar, Descriptor, ErasureProfile, EvidenceId, NodeIdentity, Timestamp,
     limits::GRPC_MESSAGE_BYTES_MAX,
     media::Position,
+    records::SignOnPolicy,
     search::{SearchFilter, SortKey},
     statistics::GetStatistics,
 };
+use custos_ledger::sign_on::{Provider, ProviderKey, SignOnState, nonce};
 use custos_transport::{MessageReader, WithPayload};
 use custos_verify::{approval::Approval, note::VerifierKey, tiles::Tile, time_stamp::Authorities};
 use custos_wire::{ListRequest, PartialUpdate, ProtoField, internal_v1, v1};
@@ -132,13 +134,37 @@ fn signer() -> Ed25519KeyPair {
     Ed25519KeyPair::from_seed_unchecked(&[1; 32]).expect("a key")
 }
 
-/// Header and payload of a JSON Web Signature, on one line each. The target signs them.
+/// Header and payload of a JSON Web Signature, on one line each: an approval, or a token of a
+/// provider. The target signs them.
 pub(crate) fn token(input: &[u8]) -> bool {
     let _ = Approval::verify(&String::from_utf8_lossy(input));
     let parts = input.splitn(2, |it| *it == b'\n').map(|it| BASE64URL_NOPAD.encode(it));
     let signed = parts.collect::<Vec<_>>().join(".");
     let signature = BASE64URL_NOPAD.encode(signer().sign(signed.as_bytes()).as_ref());
-    Approval::verify(&format!("{signed}.{signature}")).is_ok()
+    let token = format!("{signed}.{signature}");
+    let _ = ProviderKey::all_in(&serde_json::from_slice(input).unwrap_or_default());
+    let state = sign_on();
+    let claims = state.verify(&token, Timestamp::from_millis(0));
+    claims.is_ok_and(|it| it.check_logout().is_ok() | it.person(&[4; 65]).is_ok())
+        | Approval::verify(&token).is_ok()
+}
+
+fn sign_on() -> SignOnState {
+    let text = || "a".to_owned();
+    let (id, algorithm, public) =
+        (text(), "EdDSA".to_owned(), signer().public_key().as_ref().into());
+    let keys = vec![ProviderKey { id, algorithm, public, exponent: Vec::new() }];
+    let provider =
+        Provider { issuer: text(), authorization_endpoint: text(), token_endpoint: text(), keys };
+    let policy = SignOnPolicy {
+        issuer: text(),
+        client_id: text(),
+        scopes: Vec::new(),
+        name_claim: text(),
+        role_claim: text(),
+        roles: Vec::new(),
+    };
+    SignOnState { policy: Some(policy), provider: Some(provider) }
 }
 
 pub(crate) fn token_seeds() -> Vec<Vec<u8>> {
@@ -146,7 +172,11 @@ pub(crate) fn token_seeds() -> Vec<Vec<u8>> {
     let key = ("EdDSA", key.public_key().as_ref());
     let signed = custos_verify::approval::signing_input(key, ("log", 0), [0; 16], &request);
     let parts = signed.split('.').map(|it| BASE64URL_NOPAD.decode(it.as_bytes()).expect("base64"));
-    vec![parts.collect::<Vec<_>>().join(&b'\n')]
+    let claims = serde_json::json!({
+        "iss": "a", "aud": ["a"], "sub": "a", "a": "a", "iat": 0, "exp": 9, "nonce": nonce(&[4; 65]),
+    });
+    let id_token = format!("{{\"alg\":\"EdDSA\",\"kid\":\"a\"}}\n{claims}");
+    vec![parts.collect::<Vec<_>>().join(&b'\n'), id_token.into()]
 }
 
 type TextParser = fn(&str) -> bool;

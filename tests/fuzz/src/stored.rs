@@ -3,6 +3,7 @@
 use custos_backup::{BackupManifest, BackupName};
 use custos_codec::{
     ChunkDecoder, DataKey, EvidenceManifest, ManifestEntry, RangeVerifier, ShardHeader,
+    kek::{self, SecretKek},
 };
 use custos_core::{Blake3Hash, ChunkIndex, EvidenceId, ManifestRoot, Salt};
 
@@ -57,7 +58,9 @@ fn manifest(bytes: &[u8]) -> bool {
 }
 
 fn wrapped_key(bytes: &[u8]) -> bool {
-    custos_codec::unwrap_key(&[1; 32], [2; 8], bytes, EvidenceId::from_bytes([3; 16])).is_ok()
+    let kek = SecretKek { id: [2; 8], key: [1; 32].into() };
+    let layered = kek::add_layer(&kek.public(None), bytes).unwrap_or_else(|| bytes.to_vec());
+    kek::unwrap(&[kek], &layered, EvidenceId::from_bytes([3; 16])).is_ok()
 }
 
 /// Size, start and length of a range, and the parents of its first frame.

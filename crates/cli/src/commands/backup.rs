@@ -2,7 +2,7 @@ use std::num::NonZeroUsize;
 
 use custos_backup::{BackupError, BackupManifest, Intake, ManifestFile, Pruned, Repository};
 use custos_client::{BackupHead, BackupPart, ClientError};
-use custos_core::{Checkpoint, ErrorKind, Timestamp, text};
+use custos_core::{Checkpoint, ClusterStatus, ErrorKind, Timestamp, text};
 use data_encoding::HEXLOWER;
 use serde::Serialize;
 use serde_json::json;
@@ -79,7 +79,7 @@ async fn make(
     keep: Option<NonZeroUsize>,
 ) -> Result<()> {
     // Each location has the backups of one cluster.
-    let origin = session.client.cluster_status().await?.origin;
+    let ClusterStatus { origin, keys, .. } = session.client.cluster_status().await?;
     session.console.set_consequence("the backup is incomplete; the same command resumes it");
     let mut intake = repository.begin(&origin).await?;
     let mut sent = Sent::default();
@@ -93,6 +93,17 @@ async fn make(
         }
         None => Pruned::default(),
     };
+    if let Some(oldest) = repository.names().await.unwrap_or_default().first()
+        && let Ok(oldest) = repository.manifest(oldest).await
+        && oldest.taken.plus_days(keys.backup_days) < manifest.taken
+    {
+        session.console.warn(&format!(
+            "backup {} is older than the {} days of the policy, and can have the keys of evidence \
+             that is certified as destroyed; use a lower --keep",
+            oldest.name(),
+            keys.backup_days
+        ));
+    }
 
     #[derive(Serialize)]
     struct Made {

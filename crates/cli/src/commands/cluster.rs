@@ -50,6 +50,7 @@ async fn status(session: &Session<'_>) -> Result<()> {
     let object = json!({
         "origin": status.origin,
         "epoch": status.epoch,
+        "protocol": status.protocol,
         "clock": status.clock,
         "healthy": health_issues.iter().all(|issue| issue.severity != Severity::Error),
         "health_issues": health_issues,
@@ -60,6 +61,8 @@ async fn status(session: &Session<'_>) -> Result<()> {
         "ledger_members": ledger::objects(&status.ledger_members),
         "ledger_unreachable": status.ledger_unreachable,
         "nodes": status.nodes,
+        "keys": status.keys,
+        "quotas": status.quotas,
     });
     session.console.print(&object, lines(&status, &health_issues))
 }
@@ -195,6 +198,14 @@ fn lines(status: &ClusterStatus, health_issues: &[HealthIssue]) -> Vec<String> {
     lines
 }
 
+fn first_expiry(status: &ClusterStatus) -> Option<String> {
+    let first = status.keys.processes.iter().min_by_key(|it| it.report.certificate_expires_at)?;
+    Some(format!(
+        "that of {} expires first, at {}",
+        first.name, first.report.certificate_expires_at
+    ))
+}
+
 fn summary(status: &ClusterStatus) -> Fields {
     let reports = || status.disks().filter_map(|(_, disk)| disk.report.as_ref());
     let shards = reports().map(|report| report.shards).fold(0, u64::saturating_add);
@@ -210,5 +221,6 @@ fn summary(status: &ClusterStatus) -> Fields {
         ("shards", format!("{} with {}", text::grouped(shards), text::size(bytes))),
         ("redundancy", repair::redundancy(&status.repair).join("\n")),
         ("moves", repair::moves_text(&status.repair)),
+        ("certificates", first_expiry(status).or_dash()),
     ]
 }

@@ -1,7 +1,7 @@
 use custos_core::media::Position;
 use custos_core::records::{
-    Attribution, Case, Disposition, EvidenceMetadata, ExternalParty, Grant, Hold, Record,
-    RecordsPolicy, ReviewFinding, Revision, Sample,
+    Attribution, Case, Disposition, EvidenceMetadata, ExternalParty, Grant, Hold, Quota, Record,
+    RecordsPolicy, ReviewFinding, Revision, Sample, SignOnPolicy,
 };
 
 use super::state::{granted, held, state};
@@ -263,6 +263,10 @@ fn policy(policy: &RecordsPolicy) -> Fields {
         ("grace period", days(policy.grace_days)),
         ("hold review after", days(policy.hold_review_days)),
         ("recorder silent after", days(policy.recorder_silent_days)),
+        ("backups kept for", days(policy.backup_days)),
+        ("station quotas", quotas(&policy.station_quotas)),
+        ("unit quotas", quotas(&policy.unit_quotas)),
+        ("single sign-on", policy.sign_on.as_ref().map(sign_on).or_dash()),
         ("two people release", joined(&policy.dual_approval_reasons, ", ")),
         ("documents", joined(documents, "\n")),
         ("always major", joined(&files.major_case_types, ", ")),
@@ -281,4 +285,15 @@ fn policy(policy: &RecordsPolicy) -> Fields {
 
 fn by(Attribution { actor, role, at, reason }: &Attribution) -> String {
     format!("{at}, by {actor} ({role}): {reason}")
+}
+
+fn quotas(quotas: &[Quota]) -> String {
+    let size = |it: &Quota| custos_core::text::size(u64::from(it.mib_per_day) << 20);
+    joined(quotas.iter().map(|it| format!("{}: {} a day", it.id, size(it))), "\n")
+}
+
+fn sign_on(it: &SignOnPolicy) -> String {
+    let head = format!("{} as {}, name in {}", it.issuer, it.client_id, it.name_claim);
+    let roles = it.roles.iter().map(|to| format!("{} {}: {}", it.role_claim, to.group, to.role));
+    joined([head].into_iter().chain(roles), "\n")
 }

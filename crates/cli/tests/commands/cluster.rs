@@ -87,6 +87,7 @@ placement groups  3 of 4+2, one slot per host
 shards            2,400 with 6.0 GiB
 redundancy        2 damaged shards
 moves             none
+certificates      -
 
 NODE ";
     assert!(run.stdout.starts_with(expected), "{}", run.stdout);

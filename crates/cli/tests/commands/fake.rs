@@ -110,6 +110,9 @@ impl Fake {
     /// Starts the fake of an empty cluster.
     pub(crate) async fn start() -> Self {
         let status = ClusterStatus {
+            keys: Default::default(),
+            quotas: Vec::new(),
+            protocol: 1,
             repair: Default::default(),
             origin: "custos.test/1".to_owned(),
             epoch: Epoch(7),

@@ -255,3 +255,28 @@ proptest! {
         prop_assert!(verify(evidence.root, evidence.size(), range, &sent).is_err());
     }
 }
+
+#[test]
+fn i2_partial_frames_verify_and_every_changed_byte_is_detected() {
+    // The last piece of the first one is as long as a chaining value.
+    for evidence in [&seal(1024 + 32), &*SHORT, &*ONE_CHUNK] {
+        let (size, root) = (evidence.size(), Blake3Hash(blake3::hash(&evidence.plain).into()));
+        for range in [0..1, 1000..1030, size - 1..size, size / 3..size - 40] {
+            let mut sent = prove(evidence, range.clone());
+            for ((_, data), frame) in sent.iter_mut().zip(range.start / FRAME..) {
+                let mut partial = Vec::new();
+                custos_codec::write_partial_frame(data, frame * FRAME, &range, &mut partial);
+                *data = partial.into();
+            }
+            let expected = evidence.plain[range.start as usize..range.end as usize].to_vec();
+            assert_eq!(verify(root, size, range.clone(), &sent), Ok(expected));
+            let genuine = sent[0].1.to_vec();
+            for at in (0..genuine.len()).step_by(genuine.len() / 100 + 1) {
+                let mut changed = genuine.clone();
+                changed[at] ^= 1;
+                sent[0].1 = changed.into();
+                assert!(verify(root, size, range.clone(), &sent).is_err(), "{range:?}, byte {at}");
+            }
+        }
+    }
+}

@@ -1,5 +1,6 @@
 //! Finds what is wrong in the status of a cluster, for the command line and the console.
 
+mod keys;
 mod ledger;
 
 use serde::Serialize;
@@ -7,7 +8,7 @@ use serde::Serialize;
 use self::Severity::{Error, Notice};
 pub use self::ledger::entries_behind;
 use crate::{
-    ClusterStatus, DiskId, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus,
+    ClusterStatus, DiskId, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus, QuotaUse,
     continuity::Length, records::ClockState, text,
 };
 
@@ -45,6 +46,9 @@ impl HealthIssue {
         let mut issues = of_clock(&status.clock);
         issues.extend(of_cluster(status));
         issues.extend(ledger::health_issues(status));
+        issues.extend(
+            keys::health_issues(&status.keys).chain(status.quotas.iter().filter_map(of_quota)),
+        );
         for node in &status.nodes {
             issues.extend(of_node(node).map(|it| Self { node: Some(node.name.clone()), ..it }));
         }
@@ -61,6 +65,12 @@ impl HealthIssue {
         issues.sort_by_key(|issue| issue.severity);
         issues
     }
+}
+
+fn of_quota(QuotaUse { record, bytes, bytes_max }: &QuotaUse) -> Option<HealthIssue> {
+    let (used, max) = (text::size(*bytes), text::size(*bytes_max));
+    let message = format!("{record} has uploaded {used} today; its quota is {max}");
+    (*bytes >= bytes_max / 10 * 9).then(|| HealthIssue::new(Notice, "quota-nearly-used", message))
 }
 
 /// Returns everything that two persons must confirm.

@@ -70,6 +70,13 @@ commands! {
         reason: String,
     }
 
+    /// Makes the next key-encryption key the current one.
+    RotateKek {
+        /// Its fingerprint.
+        key: String,
+        reason: String,
+    }
+
     /// Executes a change that another administrator has proposed.
     ApproveChange {
         change: String,

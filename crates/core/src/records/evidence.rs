@@ -87,6 +87,8 @@ pub struct DestructionRecord {
     pub destroyed_at: Timestamp,
     /// Custody log entry that confirms the destruction.
     pub destruction_index: LogIndex,
+    /// Until then, a backup of the ledger can have the encrypted data key.
+    pub backups_until: Timestamp,
 }
 
 /// A verified copy of evidence on other media (rules R12, R20).

@@ -28,7 +28,8 @@ pub use evidence::{DestructionRecord, EvidenceMetadata, MediaCopy, Note, Relatio
 pub use grant::{ByteRange, Clip, ExternalParty, Grant, GrantScope, GrantState};
 pub use hold::{EvidenceFilter, Hold, HoldReason};
 pub use policy::{
-    CaseTypePolicy, ClassificationPolicy, IncompleteDescriptor, KindPolicy, RecordsPolicy,
+    CaseTypePolicy, ClassificationPolicy, IncompleteDescriptor, KindPolicy, Quota, RecordsPolicy,
+    RoleMapping, SignOnPolicy,
 };
 pub use query::{
     CaseName, CaseReport, ClockQuery, ClockState, EvidenceName, HistoryPage, ListPage, RecordList,

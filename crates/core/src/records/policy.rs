@@ -1,7 +1,7 @@
 use serde::Serialize;
 
 use super::{CaseFilePolicy, CaseType, Classification, HoldReason, SupervisionPolicy};
-use crate::{EvidenceKind, Stage, named::named_enum};
+use crate::{EvidenceKind, Role, Stage, named::named_enum};
 
 named_enum!(
     /// Handling of uploads that lack fields required by rule R4.
@@ -70,6 +70,42 @@ pub struct RecordsPolicy {
     pub dual_approval_reasons: Vec<HoldReason>,
     pub case_files: CaseFilePolicy,
     pub supervision: SupervisionPolicy,
+    /// Backups of the ledger are deleted after this period.
+    pub backup_days: u32,
+    /// The ID `*` stands for each station that is not listed.
+    pub station_quotas: Vec<Quota>,
+    /// Each counts the uploads of all stations and people of a unit and the units below.
+    pub unit_quotas: Vec<Quota>,
+    pub sign_on: Option<SignOnPolicy>,
+}
+
+/// Limits what a station or unit can upload in one calendar day.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Quota {
+    pub id: String,
+    pub mib_per_day: u32,
+}
+
+/// An OpenID Connect provider with which people can sign in to the console.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct SignOnPolicy {
+    pub issuer: String,
+    pub client_id: String,
+    /// Requested in addition to `openid`.
+    pub scopes: Vec<String>,
+    /// The claim that has the ID of the person in the directory.
+    pub name_claim: String,
+    /// The claim that has the groups of the person.
+    pub role_claim: String,
+    /// One of the groups must be mapped to the role that the person has in the directory.
+    pub roles: Vec<RoleMapping>,
+}
+
+/// Lets the members of a group of the provider sign in with a role.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct RoleMapping {
+    pub group: String,
+    pub role: Role,
 }
 
 impl RecordsPolicy {
@@ -107,6 +143,10 @@ impl RecordsPolicy {
             grace_days: 7,
             hold_review_days: 180,
             recorder_silent_days: 7,
+            backup_days: 35,
+            station_quotas: Vec::new(),
+            unit_quotas: Vec::new(),
+            sign_on: None,
             dual_approval_reasons: vec![
                 HoldReason::Attack,
                 HoldReason::MassIncident,

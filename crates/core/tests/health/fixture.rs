@@ -10,6 +10,9 @@ use custos_core::{
 /// A cluster of these nodes with some placement groups.
 pub(crate) fn cluster(nodes: Vec<NodeStatus>) -> ClusterStatus {
     ClusterStatus {
+        keys: Default::default(),
+        quotas: Vec::new(),
+        protocol: 1,
         origin: "custos.test/1".to_owned(),
         epoch: Epoch(7),
         clock: ClockState {

@@ -7,7 +7,10 @@ use custos_core::{
     ClusterMap, ClusterStatus, DiskId, DiskStatus, LedgerMemberStatus, NodeId, NodeRecord,
     NodeReport, NodeStatus, PlacementGroupSummary, UnregisteredDisk,
 };
-use custos_ledger::{GetCluster, GetRepairCounts};
+use custos_ledger::{
+    GetCluster, GetRepairCounts,
+    maintenance::{GetMaintenance, MaintenanceStatus},
+};
 use custos_repair::Observations;
 use futures::{StreamExt, stream};
 use tokio::time::timeout;
@@ -32,6 +35,7 @@ impl Gateway {
         };
         let map = self.inner.deps.cluster.refresh().await?;
         let counts = self.read(GetRepairCounts { with_usage: true }).await?;
+        let MaintenanceStatus { keys, quotas } = self.read(GetMaintenance).await?;
         let ids = map.nodes.iter().map(|node| node.node_id).collect();
         let (reports, members) = tokio::join!(self.node_reports(ids), self.members_now());
         let (ledger_members, ledger_unreachable) = match members {
@@ -42,6 +46,7 @@ impl Gateway {
         Ok(ClusterStatus {
             repair: seen.status(&map, &counts, self.inner.deps.clock.now()),
             origin: info.origin,
+            protocol: info.protocol,
             epoch: map.epoch,
             clock: info.clock,
             nodes: node_statuses(&map, reports),
@@ -49,6 +54,8 @@ impl Gateway {
             damaged_shards: counts.damaged_shards,
             ledger_members,
             ledger_unreachable,
+            keys,
+            quotas,
         })
     }
 

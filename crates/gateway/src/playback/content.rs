@@ -58,7 +58,7 @@ impl Content {
     /// # Errors
     /// If the key or the manifest does not verify.
     pub(crate) async fn open(gateway: Gateway, view: ViewSession) -> Result<Self, GatewayError> {
-        let ViewSession { log_index, record, wrapped_key } = view;
+        let ViewSession { log_index, record, wrapped_key, .. } = view;
         let key = gateway.inner.deps.key_ring.unwrap(&wrapped_key, record.evidence_id)?;
         let viewer = gateway.inner.shared_reads.join(record.evidence_id);
         let fetch = || async { gateway.fetch_manifest(&record).await.map(Arc::new) };

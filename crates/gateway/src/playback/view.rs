@@ -1,9 +1,9 @@
 use std::{ops::Range, pin::pin, time::Duration};
 
-use custos_codec::RangeProver;
+use custos_codec::{RangeProver, write_partial_frame};
 use custos_core::{
     Actor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection, RejectionCode, Rule,
-    ViewSession,
+    ViewSession, units::FRAME_BYTES,
 };
 use custos_ledger::{Command, GetEvidenceSummary, ViewRequest};
 use custos_transport::{EncodedFrames, FrameBatchBuffer};
@@ -53,6 +53,8 @@ pub struct View {
     /// Created with the first chunk.
     prover: Option<RangeProver>,
     range: Range<u64>,
+    /// The first and the last frame are cut to the range.
+    is_limited: bool,
     /// Frames after those of `current`, counted from the start of the evidence.
     frames: Range<u64>,
     /// The frames that are read but not returned yet.
@@ -106,6 +108,7 @@ impl Gateway {
         }
         let watch = grant.map(|grant| GrantWatch::new(self.clone(), grant, evidence_id));
         Ok(View {
+            is_limited: session.is_limited,
             content: Content::open(self.clone(), *session).await?,
             prover: None,
             frames: frames_of(&range),
@@ -161,13 +164,27 @@ impl View {
             self.prover.get_or_insert_with(|| self.content.prover(self.range.clone(), &chunk));
         let frames: Vec<_> = part.frames.by_ref().take(FRAMES_PER_MESSAGE).collect();
         self.pace.record(frames.len(), client_took);
-        let proofs = frames.iter().map(|&frame| {
-            let parents = prover.parents_before(part.first + frame as u64, chunk.outboard.leaves());
-            (parents, chunk.frame_len(frame))
-        });
-        let mut batch = FrameBatchBuffer::new(&proofs.collect::<Vec<_>>());
-        for (index, frame) in frames.into_iter().enumerate() {
-            chunk.frame_into(frame, batch.data_mut(index)).await?;
+        let (mut proofs, mut cut) = (Vec::new(), Vec::new());
+        for &frame in &frames {
+            let (number, len) = (part.first + frame as u64, chunk.frame_len(frame));
+            let (offset, mut partial) = (number * FRAME_BYTES as u64, Vec::new());
+            if self.is_limited
+                && (offset < self.range.start || self.range.end < offset + len as u64)
+            {
+                let mut whole = vec![0; len];
+                chunk.frame_into(frame, &mut whole).await?;
+                write_partial_frame(&whole, offset, &self.range, &mut partial);
+            }
+            let len = if partial.is_empty() { len } else { partial.len() };
+            proofs.push((prover.parents_before(number, chunk.outboard.leaves()), len));
+            cut.push(partial);
+        }
+        let mut batch = FrameBatchBuffer::new(&proofs);
+        for (index, (frame, partial)) in frames.into_iter().zip(cut).enumerate() {
+            match partial.is_empty() {
+                true => chunk.frame_into(frame, batch.data_mut(index)).await?,
+                false => batch.data_mut(index).copy_from_slice(&partial),
+            }
         }
         self.read_on(&mut part, &chunk);
         self.current = (!part.frames.is_empty()).then_some((part, chunk));

@@ -6,7 +6,8 @@ use custos_wire::{
         GetSigningContextRequest, GetSigningContextResponse, ListChangesRequest,
         ListChangesResponse, ListKeysRequest, ListKeysResponse, RecoverKeyRequest,
         RecoverKeyResponse, RejectChangeRequest, RejectChangeResponse, RevokeKeyRequest,
-        RevokeKeyResponse, approval_service_server::ApprovalService,
+        RevokeKeyResponse, RotateKekRequest, RotateKekResponse,
+        approval_service_server::ApprovalService,
     },
 };
 use tonic::{Request, Response};
@@ -39,6 +40,10 @@ impl ApprovalService for Api {
     }
 
     async fn recover_key(&self, request: Request<RecoverKeyRequest>) -> Reply<RecoverKeyResponse> {
+        self.execute(request).await
+    }
+
+    async fn rotate_kek(&self, request: Request<RotateKekRequest>) -> Reply<RotateKekResponse> {
         self.execute(request).await
     }
 

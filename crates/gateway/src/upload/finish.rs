@@ -82,7 +82,7 @@ impl Upload {
             let item = RecoverEvidence {
                 upload_key: self.upload_key,
                 session: self.session.clone(),
-                wrapped_key: self.wrapped_key.clone(),
+                wrapped_key: self.gateway.inner.deps.key_ring.wrap(&self.key, evidence_id),
                 parts: SealedParts { head_salt: Some(salt), ..parts.clone() },
                 signature: Vec::new(),
             };

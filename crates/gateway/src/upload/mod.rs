@@ -22,7 +22,10 @@ use custos_core::{
     Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskId, ErasureProfile, EvidenceId,
     Receipt, Salt, ShardSlot, UploadKey, UploadSession, limits,
 };
-use custos_ledger::{Command, Outcome};
+use custos_ledger::{
+    Command, Outcome,
+    maintenance::{CHARGE_BYTES, ChargeUpload, MaintenanceCommand},
+};
 use custos_wire::WireError;
 use tokio::task::JoinHandle;
 use tracing::{Instrument, info_span};
@@ -56,7 +59,8 @@ pub struct Upload {
     gateway: Gateway,
     session: UploadSession,
     upload_key: UploadKey,
-    wrapped_key: Vec<u8>,
+    /// The ledger must count the bytes.
+    has_quota: bool,
     key: DataKey,
     /// All complete chunks in order, including those that are being written.
     manifest: Vec<(ManifestEntry, ChainingValue)>,
@@ -113,8 +117,10 @@ impl Gateway {
             wrapped_key: deps.key_ring.wrap(&data_key, evidence_id),
             gateway: self.inner.options.name.clone(),
         };
-        let (session, wrapped_key) = match self.submit(actor, command).await? {
-            Outcome::UploadOpen { session, wrapped_key } => (*session, wrapped_key),
+        let (session, wrapped_key, has_quota) = match self.submit(actor, command).await? {
+            Outcome::UploadOpen { session, wrapped_key, has_quota } => {
+                (*session, wrapped_key, has_quota)
+            }
             Outcome::AlreadySealed(record) => return Ok(Opened::Sealed(record.receipt(true))),
             _ => return Err(GatewayError::unexpected("OpenUpload")),
         };
@@ -125,7 +131,7 @@ impl Gateway {
             gateway: self.clone(),
             session,
             upload_key: open.upload_key,
-            wrapped_key,
+            has_quota,
             key,
             manifest: Vec::new(),
             sha256: EvidenceSha256::new(),
@@ -213,6 +219,11 @@ impl Upload {
         if received + len as u64 > size_max {
             let reason = format!("exceeds the limit of {size_max} bytes");
             return Err(WireError::invalid("data", reason).into());
+        }
+        if self.has_quota && received / CHARGE_BYTES < (received + len as u64) / CHARGE_BYTES {
+            let charge = ChargeUpload { evidence_id: self.session.evidence_id };
+            let command = MaintenanceCommand::ChargeUpload(charge).into();
+            self.gateway.submit(&self.session.actor, command).await?;
         }
         for piece in data {
             self.encode(piece).await?;

@@ -167,6 +167,9 @@ impl ProtoField<Stored> for Command {
                 Stored::PublishEndorsement(it.to_proto())
             }
             Self::RecoverEvidence(it) => Stored::RecoverEvidence(it.to_proto()),
+            Self::Maintenance(command) => {
+                Stored::Maintenance(proto::MaintenanceCommand { command: Some(command.to_proto()) })
+            }
             Self::AdvanceClock => Stored::AdvanceClock(proto::AdvanceClock {}),
             Self::RecordBackup => Stored::RecordBackup(proto::RecordBackup {}),
             Self::RestoreLedger { token, source } => Stored::RestoreLedger(proto::RestoreLedger {
@@ -276,6 +279,7 @@ impl ProtoField<Stored> for Command {
                 Self::RecordWatch { feed: field("feed", it.feed)?, from: field("from", it.from)? }
             }
             Stored::Repair(it) => Self::Repair(required("command", it.command)?),
+            Stored::Maintenance(it) => Self::Maintenance(required("command", it.command)?),
             Stored::Token(it) => Self::Token(required("command", it.command)?),
             Stored::PublishKeySet(it) => Self::Publish(Publication::KeySet(it.note)),
             Stored::PublishCheckpoint(it) => Self::Publish(Publication::Checkpoint(it.note)),

@@ -27,6 +27,7 @@ mod cluster;
 mod command;
 mod custody;
 mod evidence;
+mod maintenance;
 mod outcome;
 mod proofs;
 mod query;

@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-proto_message!(ViewSession => internal::ViewSession { log_index, wrapped_key } required { record });
+proto_message!(ViewSession => internal::ViewSession { log_index, wrapped_key, is_limited } required { record });
 
 impl Outcome {
     /// Encodes the outcome as `custos.internal.v1.LedgerOutcome`.
@@ -34,10 +34,13 @@ impl ProtoField<LedgerOutcome> for Outcome {
     fn to_proto(&self) -> LedgerOutcome {
         let outcome = match self {
             Self::Initialised => Sent::Initialised(Nothing {}),
-            Self::UploadOpen { session, wrapped_key } => Sent::UploadOpen(OpenedUpload {
-                session: Some(session.to_proto()),
-                wrapped_key: wrapped_key.clone(),
-            }),
+            Self::UploadOpen { session, wrapped_key, has_quota } => {
+                Sent::UploadOpen(OpenedUpload {
+                    session: Some(session.to_proto()),
+                    wrapped_key: wrapped_key.clone(),
+                    has_quota: *has_quota,
+                })
+            }
             Self::AlreadySealed(record) => Sent::AlreadySealed(record.to_proto()),
             Self::Sealed(record) => Sent::Sealed(record.to_proto()),
             Self::Aborted(index) => Sent::Aborted(index.0),
@@ -53,6 +56,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
                 record: record.to_proto(),
             }),
             Self::ClockAdvanced => Sent::ClockAdvanced(Nothing {}),
+            Self::Maintained => Sent::Maintained(Nothing {}),
             Self::Published => Sent::Published(Nothing {}),
             Self::TokenSaved => Sent::TokenSaved(Nothing {}),
         };
@@ -66,6 +70,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
             Sent::UploadOpen(it) => Self::UploadOpen {
                 session: required("session", it.session)?,
                 wrapped_key: it.wrapped_key,
+                has_quota: it.has_quota,
             },
             Sent::AlreadySealed(it) => Self::AlreadySealed(field("already_sealed", it)?),
             Sent::Sealed(it) => Self::Sealed(field("sealed", it)?),
@@ -86,6 +91,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
                 record: field("record", it.record)?,
             },
             Sent::ClockAdvanced(Nothing {}) => Self::ClockAdvanced,
+            Sent::Maintained(Nothing {}) => Self::Maintained,
             Sent::Published(Nothing {}) => Self::Published,
             Sent::TokenSaved(Nothing {}) => Self::TokenSaved,
         })

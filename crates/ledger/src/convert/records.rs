@@ -17,7 +17,7 @@ proto_oneof!(RecordsCommand => proto::records_command::Command {
     CreateDisposition, ApproveDisposition, CancelDisposition, ExecuteDisposition,
     CompleteDestruction, ReportInvalidPolicy, MarkCaseMajor, CreateLegalReview, AssignVolume,
     CreateSample, CreateReview, CreateFinding, ReplyToFinding, CloseFinding, ExportRecords,
-    AddKey, RevokeKey, RecoverKey, ApproveChange, RejectChange,
+    AddKey, RevokeKey, RecoverKey, ApproveChange, RejectChange, RotateKek,
 });
 
 proto_message!(RecordName => internal::RecordName { kind, id });

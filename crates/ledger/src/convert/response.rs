@@ -16,7 +16,7 @@ use crate::{
     proto::internal::{self, LedgerResponse, ledger_response::Response as Sent},
 };
 
-proto_message!(ClusterInfo => internal::ClusterInfo { origin } required { clock });
+proto_message!(ClusterInfo => internal::ClusterInfo { origin, protocol } required { clock });
 proto_message!(ShardPolicy => internal::ShardPolicy {
     placement_group, manifest, deletion, is_restore_unconfirmed, chunk_bytes, incomplete,
 } renamed { retain_until as retain_until_ms });
@@ -86,6 +86,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
                 Sent::Proof(internal::ProofResponse { response: Some(it.to_proto()) })
             }
             Self::Token(it) => Sent::Token(it.to_proto()),
+            Self::Maintenance(it) => Sent::Maintenance(it.to_proto()),
+            Self::SignOn(it) => Sent::SignOn(it.to_proto()),
             Self::Links(it) => Sent::Links(internal::LinksResponse { links: it.to_proto() }),
             Self::Permissions(it) => Sent::Permissions(internal::PermissionsResponse {
                 names: it.iter().map(|it| format!("{it:?}")).collect(),
@@ -124,6 +126,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::LedgerMembers(it) => Self::LedgerMembers(field("members", it.members)?),
             Sent::Proof(it) => Self::Proof(required("response", it.response)?),
             Sent::Token(it) => Self::Token(field("token", it)?),
+            Sent::Maintenance(it) => Self::Maintenance(field("maintenance", it)?),
+            Sent::SignOn(it) => Self::SignOn(field("sign_on", it)?),
             Sent::Links(it) => Self::Links(field("links", it.links)?),
             Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),
             Sent::Changes(it) => Self::Changes(field("changes", it)?),

@@ -5,9 +5,9 @@ use custos_wire::{proto_message, proto_oneof};
 use crate::{
     proto::{self, internal},
     tokens::{
-        CreateLink, CreateSignInLink, GetPermissions, GetToken, Link, LinkTarget, OpenLink,
-        Permission, RenewSession, RevokeLink, Session, SignIn, SignInLink, SignOut, Token,
-        TokenAccess, TokenCommand, TokenKind,
+        CreateLink, CreateSignInLink, EndSignOn, GetPermissions, GetToken, Link, LinkTarget,
+        OpenLink, Permission, RenewSession, RevokeLink, Session, SignIn, SignInLink, SignOn,
+        SignOut, Token, TokenAccess, TokenCommand, TokenKind,
     },
 };
 
@@ -23,8 +23,11 @@ proto_message!(LinkTarget => proto::LinkTarget {
 });
 
 proto_oneof!(TokenCommand => proto::token_command::Command {
-    CreateSignInLink, SignIn, RenewSession, SignOut, CreateLink, OpenLink, RevokeLink,
+    CreateSignInLink, SignIn, RenewSession, SignOut, CreateLink, OpenLink, RevokeLink, SignOn,
+    EndSignOn,
 });
+proto_message!(SignOn => proto::SignOn { id_token, session, key });
+proto_message!(EndSignOn => proto::EndSignOn { logout_token });
 proto_message!(CreateSignInLink => proto::CreateSignInLink { id, valid_seconds });
 proto_message!(SignIn => proto::SignIn { link, session, key });
 proto_message!(RenewSession => proto::RenewSession { session });

@@ -36,6 +36,7 @@ pub struct CustodyLeaf {
 
 /// Public content that only some actions have.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[allow(clippy::large_enum_variant, reason = "one leaf at a time is in memory")]
 pub enum Subject {
     /// No further content.
     None,

@@ -72,9 +72,10 @@ impl Command {
 /// rejected.
 pub(super) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Result<(), Rejection> {
     let Envelope { actor, signature, command, .. } = envelope;
-    let credential = match command.records() {
-        // The recovery key vouches for the actor's key.
-        Some(RecordsCommand::RecoverKey(_)) => Credential::Certificate,
+    let credential = match (command, command.records()) {
+        // The recovery key or the provider vouches for the actor's key.
+        (_, Some(RecordsCommand::RecoverKey(_))) => Credential::Certificate,
+        (Command::Token(TokenCommand::SignOn(_)), _) => Credential::Session,
         _ => keys::check(kv, actor)?,
     };
     let required = |reason| reject(RejectionCode::SignatureRequired, Rule::I8, "signature", reason);

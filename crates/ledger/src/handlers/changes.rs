@@ -14,7 +14,7 @@ use prost::Message;
 use super::{
     checks::{check_reason, reject},
     context::{CommandContext, find_change, find_key, known},
-    dispatch, keys,
+    dispatch, keys, maintenance,
     permissions::Permission,
 };
 use crate::{
@@ -26,10 +26,17 @@ use crate::{
 const APPROVAL_PART: u32 = u32::MAX;
 
 pub(super) fn needs_approval(kv: &impl KvRead, command: &RecordsCommand) -> bool {
-    use RecordsCommand::{AddKey, UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateStation};
+    use RecordsCommand::{
+        AddKey, RotateKek, UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateStation,
+    };
     matches!(
         command,
-        UpdateOrgUnit(_) | UpdatePerson(_) | UpdateStation(_) | UpdatePolicy(_) | AddKey(_)
+        UpdateOrgUnit(_)
+            | UpdatePerson(_)
+            | UpdateStation(_)
+            | UpdatePolicy(_)
+            | AddKey(_)
+            | RotateKek(_)
     ) && cluster::mode(kv) == ClusterMode::Production
 }
 
@@ -40,19 +47,22 @@ pub(super) fn propose(
     command: &RecordsCommand,
 ) -> Result<Outcome, Rejection> {
     context.principal.check(kv, Permission::Register, None)?;
-    let (name, _, Some(record)) = dispatch::attempted(command) else {
-        return reject(RejectionCode::InvalidValue, Rule::R26, "id", "is empty or invalid");
-    };
-    context.check_revision(kv, &record)?;
+    let (name, _, record) = dispatch::attempted(command);
+    match (command, &record) {
+        (RecordsCommand::RotateKek(it), _) => {
+            check_reason(&it.reason)?;
+            maintenance::next_kek(kv, context.now, &it.key)?;
+        }
+        (_, Some(record)) => context.check_revision(kv, record)?,
+        _ => return reject(RejectionCode::InvalidValue, Rule::R26, "id", "is empty or invalid"),
+    }
     if let RecordsCommand::AddKey(it) = command {
         keys::check_new(kv, &it.key)?;
     }
     // The approval must not undo what has changed since.
-    let revision = revisions::load(kv, record.kind, &record.id).map_or(0, |it| it.version);
-    let stored = proto::RecordsCommand {
-        command: Some(command.to_proto()),
-        expected_revision: Some(revision),
-    };
+    let expected_revision =
+        record.map(|it| revisions::load(kv, it.kind, &it.id).map_or(0, |it| it.version));
+    let stored = proto::RecordsCommand { command: Some(command.to_proto()), expected_revision };
     let request = statement::of_records(command, context.expected_revision).expect("it is signed");
     let change = Change {
         id: revisions::next_id(kv, RecordKind::Change),

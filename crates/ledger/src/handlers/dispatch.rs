@@ -10,7 +10,7 @@ use super::{
     checks::{CASE_BYTES_MAX, REASON_BYTES_MAX, check_id, check_text},
     clock,
     context::{CommandContext, only},
-    dispositions, findings, grants, holds, keys, metadata,
+    dispositions, findings, grants, holds, keys, maintenance, metadata,
     permissions::Permission,
     policy, registers, reviews, samples,
 };
@@ -30,6 +30,7 @@ pub(super) fn dispatch(
         RecordsCommand::UpdatePolicy(it) => policy::update(kv, context, &it.policy),
         RecordsCommand::AddKey(it) => keys::add(kv, context, it),
         RecordsCommand::RevokeKey(it) => keys::revoke(kv, context, it),
+        RecordsCommand::RotateKek(it) => maintenance::rotate(kv, context, it),
         RecordsCommand::RecoverKey(it) => keys::recover(kv, context, it),
         RecordsCommand::ApproveChange(it) => changes::approve(kv, context, clock, it),
         RecordsCommand::RejectChange(it) => changes::reject_change(kv, context, it),
@@ -158,6 +159,7 @@ pub(super) fn attempted(
             ("update_policy", None, Some((Policy, RecordsPolicy::ID)))
         }
         RecordsCommand::AddKey(it) => ("add_key", None, Some((Key, &it.key))),
+        RecordsCommand::RotateKek(_) => ("rotate_kek", None, None),
         RecordsCommand::RevokeKey(it) => ("revoke_key", None, Some((Key, &it.key))),
         RecordsCommand::RecoverKey(_) => ("recover_key", None, None),
         RecordsCommand::ApproveChange(it) => ("approve_change", None, Some((Change, &it.change))),

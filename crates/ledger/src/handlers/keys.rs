@@ -221,6 +221,7 @@ pub(super) fn revoke(
 
 fn withdraw_approvals(kv: &mut impl Kv, context: &CommandContext<'_>, holder: &str) {
     cluster::save_last_revocation(kv, holder, context.now);
+    super::sign_on::void_tokens(kv, context, holder);
     dispositions::cancel_all(kv, context, "key-revoked", |it| {
         it.approvals.iter().chain([&it.proposed]).any(|it| it.actor == holder)
     });

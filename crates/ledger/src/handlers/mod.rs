@@ -25,6 +25,7 @@ mod history;
 mod holds;
 mod keys;
 mod ledger_members;
+pub(crate) mod maintenance;
 mod metadata;
 pub(crate) mod moves;
 mod node_signatures;
@@ -35,6 +36,7 @@ pub(crate) mod policy;
 mod principal;
 pub(crate) mod proving;
 mod publish;
+mod quotas;
 mod read_back;
 pub(crate) mod reading;
 mod recover;
@@ -48,6 +50,7 @@ pub(crate) mod reviews;
 mod revoke_node;
 mod samples;
 mod seal;
+pub(crate) mod sign_on;
 pub(crate) mod tokens;
 mod uploads;
 mod views;
@@ -201,6 +204,7 @@ fn execute<K: Kv>(
         Command::Token(command) => {
             tokens::execute(kv, &CommandContext::new(kv, envelope, clock)?, command)
         }
+        Command::Maintenance(command) => maintenance::execute(kv, envelope, now, command),
         Command::AdvanceClock => {
             operation::check_operator(&envelope.actor)?;
             if let Ok(context) = CommandContext::new(kv, envelope, clock) {
@@ -306,6 +310,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
         | Command::Repair(_)
         | Command::RecordBackup
         | Command::AdvanceClock
+        | Command::Maintenance(_)
         | Command::Publish(_)
         | Command::RestoreLedger { .. } => None,
         Command::Seal { evidence_id, .. } => Some(("seal", Some(*evidence_id), None)),

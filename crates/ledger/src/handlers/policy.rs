@@ -72,6 +72,11 @@ pub(super) fn since(kv: &impl KvRead, since: LogIndex) -> Vec<RecordsPolicy> {
     revisions.into_iter().skip(first).map(|revision| policy_in(Some(revision))).collect()
 }
 
+/// Returns how long backups from before an entry can be kept.
+pub(crate) fn backup_days_since(kv: &impl KvRead, entry: LogIndex) -> u32 {
+    since(kv, entry).iter().map(|it| it.backup_days).max().unwrap_or_default()
+}
+
 pub(super) fn update(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
@@ -129,6 +134,7 @@ pub(super) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
         (Rule::R27, "response_days", policy.response_days, 60),
         (Rule::R18, "max_grant_days", policy.max_grant_days, 366),
         (Rule::I8, "grace_days", policy.grace_days, 366),
+        (Rule::R10, "backup_days", policy.backup_days, 3660),
         (Rule::R11, "hold_review_days", policy.hold_review_days, 3660),
         (Rule::R10, "recorder_silent_days", policy.recorder_silent_days, u32::MAX),
         (Rule::R3, "late_after_hours", policy.late_after_hours, u32::MAX),
@@ -156,6 +162,8 @@ pub(super) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
     check_days_max("clock_tolerance_seconds", tolerance_days)?;
     check_case_types(&policy.case_types)?;
     check_case_files(policy)?;
+    super::quotas::check_policy(policy)?;
+    policy.sign_on.iter().try_for_each(super::sign_on::check_policy)?;
     check_supervision(&policy.supervision)
 }
 

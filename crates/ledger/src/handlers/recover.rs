@@ -49,6 +49,13 @@ pub(super) fn recover(
     check_actor(&session.actor)?;
     session.descriptor.check()?;
     check_wrapped_key(wrapped_key)?;
+    // Gateways keep only the keys that the ledger knows.
+    let keks = data_key::KekState::load(kv).keks;
+    if !keks.is_empty() && !keks.iter().any(|it| wrapped_key.get(1..9) == Some(&it.key.id)) {
+        let reason = "needs a key-encryption key from after the backup; repeat the rotations first, \
+                      see `custos kek status`";
+        return reject(RejectionCode::InvalidState, Rule::I3, "wrapped_key", reason);
+    }
     check_placement_group(kv, session)?;
     seal::check_parts(parts)?;
     let id = session.evidence_id;
@@ -69,7 +76,7 @@ pub(super) fn recover(
             }
             uploads::add_open(kv, &session.actor);
             group_items::add_upload(kv, session.placement_group, id);
-            data_key::save(kv, id, wrapped_key.clone());
+            data_key::save(kv, id, wrapped_key);
             session.clone()
         }
     };

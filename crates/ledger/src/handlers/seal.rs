@@ -15,7 +15,7 @@ use super::{
     metadata::volume_of,
     moves, no_such_evidence, node_signatures,
     operation::NAME_BYTES_MAX,
-    policy,
+    policy, quotas,
     reading::unit_of,
     retention_status, samples,
 };
@@ -23,6 +23,7 @@ use crate::{
     Envelope, Kv, KvRead, Outcome,
     custody::{self, NewEntry, SamplingUnit, SealedSubject, Subject},
     holdings::{Coverage, Written},
+    maintenance::CHARGE_BYTES,
     stored::{
         clock::Clock,
         custody_log,
@@ -128,6 +129,7 @@ pub(super) fn complete(
     }
     moves::add_sealed(kv, &record, stored.coverage);
     uploads::remove_open(kv, &record.actor);
+    quotas::charge(kv, &policy, &record.actor, clock.time, parts.size % CHARGE_BYTES);
     let record = Box::new(record);
     evidence::save(kv, evidence_id, &EvidenceLifecycle::Sealed(record.clone()));
     Outcome::Sealed(record)

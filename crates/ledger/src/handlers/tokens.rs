@@ -14,7 +14,7 @@ use super::{
     context::{CommandContext, find_grant, metadata_of, sealed},
     permissions::Permission,
     principal::Principal,
-    views,
+    sign_on, views,
 };
 use crate::{
     Kv, KvRead, Outcome,
@@ -24,8 +24,8 @@ use crate::{
     },
     tokens::{
         CreateLink, GetToken, LINK_SECONDS_DEFAULT, LINK_SECONDS_MAX, Link, LinkTarget, OpenLink,
-        SESSION_IDLE_SECONDS, SESSION_SECONDS_MAX, Session, SignIn, SignInLink, Token, TokenAccess,
-        TokenCommand, TokenKind, id_of, public_key_info,
+        SESSION_IDLE_SECONDS, SESSION_KEY_BYTES, SESSION_SECONDS_MAX, Session, SignIn, SignInLink,
+        Token, TokenAccess, TokenCommand, TokenKind, id_of, public_key_info,
     },
 };
 
@@ -63,6 +63,8 @@ pub(super) fn execute(
             return Ok(Outcome::TokenSaved);
         }
         TokenCommand::SignIn(it) => sign_in(kv, context, it)?,
+        TokenCommand::SignOn(it) => sign_on::start(kv, context, it)?,
+        TokenCommand::EndSignOn(it) => sign_on::end(kv, context, it)?,
         TokenCommand::SignOut(it) => sign_out(kv, context, it.session)?,
         TokenCommand::CreateLink(it) => create_link(kv, context, it)?,
         TokenCommand::OpenLink(it) => open_link(kv, context, it)?,
@@ -75,6 +77,7 @@ pub(super) fn execute(
 pub(super) fn attempted(command: &TokenCommand) -> Option<(&'static str, Option<EvidenceId>)> {
     match command {
         TokenCommand::CreateLink(it) => Some(("create_link", Some(it.target.evidence_id))),
+        TokenCommand::SignOn(_) => Some(("sign_on", None)),
         TokenCommand::RevokeLink(_) => Some(("revoke_link", None)),
         _ => None,
     }
@@ -86,14 +89,26 @@ fn sign_in(
     request: &SignIn,
 ) -> Result<LogIndex, Rejection> {
     let TokenKind::SignInLink(_) = own(kv, context, request.link)?.kind else { return invalid() };
-    let expires_at = context.now.plus_seconds(SESSION_SECONDS_MAX.into());
-    let kind = TokenKind::Session(Session { key: request.key, active_at: context.now });
-    let mut token = new_token(kv, context, request.session, expires_at, kind)?;
-    // In the entries of the session, the key takes the place of the certificate.
-    token.owner.fingerprint = Sha256::digest(public_key_info(&request.key)).into();
+    let log_index =
+        start_session(kv, context, request.session, &request.key, Parameters::default())?;
     tokens::delete(kv, request.link);
+    Ok(log_index)
+}
+
+pub(super) fn start_session(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    id: TokenId,
+    key: &[u8; SESSION_KEY_BYTES],
+    parameters: Parameters,
+) -> Result<LogIndex, Rejection> {
+    let expires_at = context.now.plus_seconds(SESSION_SECONDS_MAX.into());
+    let kind = TokenKind::Session(Session { key: *key, active_at: context.now });
+    let mut token = new_token(kv, context, id, expires_at, kind)?;
+    // In the entries of the session, the key takes the place of the certificate.
+    token.owner.fingerprint = Sha256::digest(public_key_info(key)).into();
     add(kv, context, &token);
-    let parameters = Parameters::default()
+    let parameters = parameters
         .with(ParameterKey::KeyId, Sha256Hash(token.owner.fingerprint))
         .with(ParameterKey::Until, expires_at);
     Ok(context.enter(kv, CustodyAction::SignedIn, None, None, parameters, 0))
@@ -106,15 +121,23 @@ fn sign_out(
 ) -> Result<LogIndex, Rejection> {
     match session {
         Some(id) => tokens::delete(kv, own_session(kv, context, id)?.0.id),
-        None => delete_of_owner(
-            kv,
-            context.principal.name(),
-            |token| !matches!(&token.kind, TokenKind::Link(it) if it.target.code.is_some()),
-        ),
+        None => {
+            sign_on::void_tokens(kv, context, context.principal.name());
+            sign_out_everywhere(kv, context.principal.name());
+        }
     }
     let scope = if session.is_some() { "session" } else { "everywhere" };
     let parameters = Parameters::default().with(ParameterKey::Scope, scope);
     Ok(context.enter(kv, CustodyAction::SignedOut, None, None, parameters, 0))
+}
+
+/// Deletes all tokens of an actor, except the links for external parties.
+pub(super) fn sign_out_everywhere(kv: &mut impl Kv, name: &str) {
+    delete_of_owner(
+        kv,
+        name,
+        |token| !matches!(&token.kind, TokenKind::Link(it) if it.target.code.is_some()),
+    );
 }
 
 /// Deletes those tokens of an actor that `is_deleted` selects.

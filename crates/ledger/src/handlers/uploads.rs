@@ -13,7 +13,7 @@ use super::{
     context::{CommandContext, check_not_archived, find_case},
     no_such_evidence,
     permissions::Permission,
-    retention_status,
+    quotas, retention_status,
 };
 use crate::{
     ABORT_REASON_BYTES_MAX, Command, Envelope, Kv, KvRead, Outcome, UPLOAD_DAYS_MAX,
@@ -50,7 +50,10 @@ pub(super) fn find(
     let (code, reason) = match lifecycle {
         EvidenceLifecycle::Open(session) => {
             check_same_descriptor(&session.descriptor, &requested.descriptor)?;
-            return Ok(Some(Outcome::UploadOpen { session, wrapped_key: data_key::load(kv, id) }));
+            let (policy, wrapped_key) = (super::policy::current(kv), data_key::load(kv, id));
+            let has_quota =
+                !quotas::of(kv, &policy, &session.actor, requested.opened_at).is_empty();
+            return Ok(Some(Outcome::UploadOpen { session, wrapped_key, has_quota }));
         }
         EvidenceLifecycle::Sealed(record) => {
             check_same_descriptor(&record.descriptor, &requested.descriptor)?;
@@ -112,6 +115,7 @@ pub(super) fn open(
         let reason = format!("has {open} open uploads, which is the maximum; seal or abort some");
         return reject(RejectionCode::LimitExceeded, Rule::I10, "actor", reason);
     }
+    let has_quota = quotas::check_new_upload(kv, &context.policy, &requested.actor, context.now)?;
 
     uploads::save(kv, upload_key, evidence_id);
     uploads::add_open(kv, &requested.actor);
@@ -128,10 +132,9 @@ pub(super) fn open(
     let retain_until =
         retention_status::initial(&context.policy, &requested.descriptor, context.latest_time);
     let session = Box::new(UploadSession { retain_until, ..requested });
-    let wrapped_key = wrapped_key.to_vec();
-    data_key::save(kv, session.evidence_id, wrapped_key.clone());
+    data_key::save(kv, session.evidence_id, wrapped_key);
     evidence::save(kv, session.evidence_id, &EvidenceLifecycle::Open(session.clone()));
-    Ok(Outcome::UploadOpen { session, wrapped_key })
+    Ok(Outcome::UploadOpen { session, wrapped_key: wrapped_key.to_vec(), has_quota })
 }
 
 pub(super) fn check_wrapped_key(wrapped_key: &[u8]) -> Result<(), Rejection> {

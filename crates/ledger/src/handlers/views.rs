@@ -34,18 +34,23 @@ use crate::{
     tokens::LinkTarget,
 };
 
+/// The smallest part of evidence that has a hash.
+const PIECE_BYTES: u64 = 1024;
+
 /// The evidence that the actor may access now.
 pub(super) struct Access {
     record: EvidenceRecord,
     metadata: EvidenceMetadata,
     ranges: Vec<ByteRange>,
+    /// The grant is for a part of the evidence.
+    is_limited: bool,
 }
 
 impl Access {
     /// Releases the data key. The custody log must have the view.
     pub(super) fn session(self, kv: &impl KvRead, log_index: LogIndex) -> ViewSession {
         let wrapped_key = data_key::load(kv, self.record.evidence_id);
-        ViewSession { log_index, record: self.record, wrapped_key }
+        ViewSession { log_index, record: self.record, wrapped_key, is_limited: self.is_limited }
     }
 
     /// Enters the view of a link in the custody log.
@@ -72,8 +77,18 @@ impl Access {
         }
         // As in HTTP, the second number is the last byte. An empty range has no such form.
         let ranges = self.ranges.iter().filter(|it| it.start < it.end);
+        // The proof of a range needs the rest of its first and last KiB.
+        let delivered = ranges.clone().filter(|_| self.is_limited).map(|it| {
+            let end = it
+                .end
+                .div_ceil(PIECE_BYTES)
+                .saturating_mul(PIECE_BYTES)
+                .min(self.record.parts.size.max(1));
+            format!("{}-{}", it.start / PIECE_BYTES * PIECE_BYTES, end - 1)
+        });
         let parameters = parameters
             .with_all(ParameterKey::Range, ranges.map(|it| format!("{}-{}", it.start, it.end - 1)))
+            .with_all(ParameterKey::Delivered, delivered)
             .with(ParameterKey::Bytes, self.record.parts.size)
             .with_all(ParameterKey::Purpose, request.purpose.as_deref());
         let action = match request.scope {
@@ -197,7 +212,9 @@ fn check(
     check_not_being_destroyed(&metadata)
         .map_err(|rejection| Rejection { field: "evidence".into(), ..rejection })?;
     principal.check_cleared(effective_classification(kv, &metadata))?;
-    let access = Access { record, metadata, ranges: vec![range.into()] };
+    let grant = request.grant.as_deref().and_then(|id| find_grant(kv, id));
+    let is_limited = grant.is_some_and(|it| !granted_ranges(&it).is_empty());
+    let access = Access { record, metadata, ranges: vec![range.into()], is_limited };
     match &request.grant {
         Some(id) => check_grant(kv, principal, now, &access, request.scope, id)?,
         None if request.scope != GrantScope::View && principal.role() != Role::Developer => {
@@ -288,7 +305,7 @@ fn check_grant(
     kv: &impl KvRead,
     principal: &Principal<'_>,
     now: Timestamp,
-    Access { record, metadata, ranges }: &Access,
+    Access { record, metadata, ranges, .. }: &Access,
     scope: GrantScope,
     id: &str,
 ) -> Result<(), Rejection> {

@@ -3,6 +3,7 @@
 //! - `0x01` → `Cluster`: origin line of the custody log.
 //! - `0x06` → ID of the key-encryption key (8 bytes); absent before the first gateway starts.
 //! - `0x0e` → the mode (u64): absent for development, 1 for setup, 2 for production.
+//! - `0x57` → the version of the protocols between servers (u64); absent for 1.
 //! - `0x82 ‖ SHA-256 of header and payload` → nothing: a signature that was used.
 //! - `0x83 ‖ holder` → time of the last revocation of one of its keys (u64).
 
@@ -42,6 +43,14 @@ pub(crate) fn key_id(kv: &impl KvRead) -> Option<[u8; 8]> {
 
 pub(crate) fn save_key_id(kv: &mut impl Kv, key_id: [u8; 8]) {
     kv.put(&KEY_ID_KEY, key_id.to_vec());
+}
+
+pub(crate) fn protocol(kv: &impl KvRead) -> u32 {
+    u32::try_from(load_number(kv, &[prefix::PROTOCOL])).unwrap_or(u32::MAX).max(1)
+}
+
+pub(crate) fn save_protocol(kv: &mut impl Kv, version: u32) {
+    save_number(kv, &[prefix::PROTOCOL], version.into());
 }
 
 pub(crate) fn mode(kv: &impl KvRead) -> ClusterMode {

@@ -80,8 +80,13 @@ impl EvidenceLifecycle {
 }
 
 impl DestroyedEvidence {
-    pub(crate) fn destruction_record(self, evidence: EvidenceId) -> DestructionRecord {
+    pub(crate) fn destruction_record(
+        self,
+        evidence: EvidenceId,
+        backup_days: u32,
+    ) -> DestructionRecord {
         DestructionRecord {
+            backups_until: self.destroyed_at.plus_days(backup_days),
             evidence,
             size: self.size,
             blake3: self.blake3,

@@ -18,6 +18,7 @@ pub(crate) mod evidence;
 pub(crate) mod group_items;
 pub(crate) mod ledger_member;
 pub(crate) mod listing;
+pub(crate) mod maintenance;
 pub(crate) mod reach;
 pub(crate) mod record_index;
 pub(crate) mod recorder_seen;
@@ -53,10 +54,12 @@ mod prefix {
     pub(super) const COSIGNED_CHECKPOINT: u8 = 0x0c;
     pub(super) const LAST_TIME_STAMP: u8 = 0x0d;
     pub(super) const MODE: u8 = 0x0e;
+    pub(super) const KEKS: u8 = 0x0f;
     pub(super) const EVIDENCE: u8 = 0x10;
     pub(super) const UPLOAD_NAME: u8 = 0x11;
     pub(super) const OPEN_UPLOADS: u8 = 0x12;
     pub(super) const DATA_KEY: u8 = 0x13;
+    pub(super) const QUOTA_DAY: u8 = 0x14;
     pub(super) const LIST_BY_ID: u8 = 0x20;
     pub(super) const LIST_BY_CASE: u8 = 0x21;
     pub(super) const LIST_BY_RECORDING: u8 = 0x22;
@@ -78,6 +81,8 @@ mod prefix {
     pub(super) const LEDGER_MEMBER: u8 = 0x53;
     pub(super) const REVOKED_NODE: u8 = 0x54;
     pub(super) const GATEWAY: u8 = 0x55;
+    pub(super) const PROCESS: u8 = 0x56;
+    pub(super) const PROTOCOL: u8 = 0x57;
     pub(super) const DAMAGE: u8 = 0x60;
     pub(super) const GROUP_ITEM: u8 = 0x62;
     pub(super) const INCOMPLETE_ITEM: u8 = 0x63;
@@ -92,6 +97,9 @@ mod prefix {
     pub(super) const TOKEN_OF_OWNER: u8 = 0x81;
     pub(super) const USED_SIGNATURE: u8 = 0x82;
     pub(super) const LAST_REVOCATION: u8 = 0x83;
+    pub(super) const PROVIDER: u8 = 0x84;
+    pub(super) const ACCOUNT: u8 = 0x85;
+    pub(super) const SIGNED_OUT: u8 = 0x86;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

@@ -88,6 +88,7 @@ fn forget_oldest(kv: &mut impl Kv, clock: &mut Clock) {
 /// - An upload is aborted once, and aborting it again returns the same entry.
 /// - The first adopted key is never replaced.
 /// - Publishing signatures again changes nothing.
+/// - Maintenance can be repeated. At worst, 64 MiB are counted twice for a quota.
 ///
 /// A rejection is stored with its text, which can differ between replicas of different versions.
 /// This is safe because nothing else depends on the text: the custody log and later outcomes only
@@ -102,6 +103,7 @@ fn stored_result(result: &Result<Outcome, Rejection>) -> Option<Done> {
             | Outcome::Aborted(_)
             | Outcome::KeyAdopted(_)
             | Outcome::Published
+            | Outcome::Maintained
             | Outcome::ClockAdvanced,
         ) => return None,
         Ok(Outcome::ViewRecorded(session)) => Done::ViewRecorded(session.log_index.0),

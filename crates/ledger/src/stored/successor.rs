@@ -9,7 +9,9 @@ use custos_core::{
 use data_encoding::HEXLOWER;
 
 use super::{
-    clock, cluster_map, custody_log, data_key, decode_stored,
+    clock, cluster_map, custody_log,
+    data_key::{self, KekState},
+    decode_stored,
     evidence::{self, EvidenceLifecycle},
     load_number, prefix, record_index, revisions,
 };
@@ -38,7 +40,10 @@ pub enum NotASuccessor {
 /// # Panics
 /// If a stored value does not decode. The caller must treat this as a violation.
 pub fn check_successor<K: KvRead>(own: &K, later: &K) -> Result<(), NotASuccessor> {
-    let states = States { own, later };
+    let states = States { own, later, keks: [own, later].map(KekState::load) };
+    if !states.keks[0].is_continued_by(&states.keks[1]) {
+        return Err(NotASuccessor::Key(vec![prefix::KEKS]));
+    }
     let mut start = Vec::new();
     loop {
         let page = own.scan(&start, &[u8::MAX], PAGE_ITEMS);
@@ -70,12 +75,14 @@ pub fn check_successor<K: KvRead>(own: &K, later: &K) -> Result<(), NotASuccesso
 struct States<'a, K> {
     own: &'a K,
     later: &'a K,
+    /// Of both states.
+    keks: [KekState; 2],
 }
 
 impl<K: KvRead> States<'_, K> {
     /// Returns whether commands can change the `value` of `key` to `other`.
     fn is_continued(&self, key: &[u8], value: &[u8], other: Option<&[u8]>) -> bool {
-        let Self { own, later } = *self;
+        let Self { own, later, .. } = *self;
         match key[0] {
             prefix::EVIDENCE => other.is_some_and(|it| self.is_evidence_continued(value, it)),
             prefix::REVISION => self.is_record_continued(revisions::decode(value)),
@@ -89,6 +96,8 @@ impl<K: KvRead> States<'_, K> {
             }
             prefix::LOG_SIZE
             | prefix::MODE
+            | prefix::SIGNED_OUT
+            | prefix::PROTOCOL
             | prefix::LAST_REVOCATION
             | prefix::LAST_KEY_SET
             | prefix::LAST_TIME_STAMP
@@ -126,12 +135,17 @@ impl<K: KvRead> States<'_, K> {
                         disk.node_id.as_bytes()[..] != key[1..] || disk.state == DiskState::Removed
                     })
             }
-            prefix::REPAIR_STATE | prefix::RESTORED_LOG | prefix::DISK | prefix::RECORDER_SEEN => {
-                other.is_some()
-            }
+            prefix::KEKS
+            | prefix::QUOTA_DAY
+            | prefix::PROVIDER
+            | prefix::REPAIR_STATE
+            | prefix::RESTORED_LOG
+            | prefix::DISK
+            | prefix::RECORDER_SEEN => other.is_some(),
             // Data keys and index entries are checked with their evidence or record. Commands
             // delete the other keys.
             prefix::DATA_KEY
+            | prefix::PROCESS
             | prefix::RECORD_INDEX
             | prefix::OPEN_UPLOADS
             | prefix::LIST_BY_CASE
@@ -157,7 +171,8 @@ impl<K: KvRead> States<'_, K> {
         use EvidenceLifecycle as State;
         let keeps_key = |id| {
             let key = data_key::key(id);
-            self.own.get(&key) == self.later.get(&key)
+            let keys = self.own.get(&key).zip(self.later.get(&key));
+            keys.is_some_and(|(own, later)| self.keks[0].rewraps(&self.keks[1], own, &later))
         };
         match [value, other].map(decode_stored::<proto::EvidenceLifecycle, State>) {
             [State::Open(open), State::Open(_)] => value == other && keeps_key(open.evidence_id),

@@ -38,6 +38,8 @@ fn queries(evidence: EvidenceId, log_size: u64) -> Vec<Query> {
         Query::ListDamage(ListDamage { after: None, limit: 0 }),
         Query::LedgerMembers,
         Query::Links,
+        Query::Maintenance,
+        Query::SignOn,
         Query::Records(RecordsQuery::Record(RecordName { kind: RecordKind::Evidence, id: name })),
         Query::Records(RecordsQuery::History(history)),
         Query::Records(RecordsQuery::RetentionStatus(item.clone())),
@@ -91,7 +93,7 @@ fn i8_an_open_upload_releases_its_key_only_to_its_actor_with_the_upload_key() {
     let key_for = |agency: &mut Agency, actor, command: &Command| match agency
         .execute(&actor, command.clone())
     {
-        Ok(Outcome::UploadOpen { session, wrapped_key }) if session.evidence_id == id(1) => {
+        Ok(Outcome::UploadOpen { session, wrapped_key, .. }) if session.evidence_id == id(1) => {
             Some(wrapped_key)
         }
         _ => None,

@@ -94,8 +94,15 @@ fn i3_i5_destruction_deletes_everything_but_the_log_and_a_destruction_record() {
         authorization_index,
         destroyed_at: agency.now,
         destruction_index: entry.index,
+        backups_until: agency.now.plus_days(35),
     };
     assert_eq!(ask(&agency.kv, GetDestructionRecord(evidence)), expected);
+    // A backup that was kept for longer does not disappear with the next policy.
+    for days in [90, 10] {
+        agency.update_policy(|it| it.backup_days = days);
+    }
+    let later = ask(&agency.kv, GetDestructionRecord(evidence));
+    assert_eq!(later.backups_until, expected.destroyed_at.plus_days(90));
     let state = without_log(&agency.kv);
     let prefix = format!("{evidence}/");
     for text in ["A text of the note", "A corrected location", "R-1", &prefix] {
@@ -127,4 +134,16 @@ fn i8_the_revocation_of_a_key_cancels_what_its_holder_has_approved() {
     assert!(
         matches!(found, Some(Record::Disposition(it)) if it.state == DispositionState::Cancelled)
     );
+}
+
+#[test]
+fn the_record_of_a_destruction_has_the_time_that_the_entry_of_the_seal_proves() {
+    let mut agency = Agency::new();
+    agency.now = agency.now.plus_days(400);
+    let record = agency.sealed(&crate::world::station(), 200, crate::world::complete());
+    let entry = agency.entry(record.seal_index);
+    assert!(entry.time < record.sealed_at, "the step is not confirmed");
+    agency.pass_days(2000);
+    agency.destroyed(&[record.evidence_id]);
+    assert_eq!(ask(&agency.kv, GetDestructionRecord(record.evidence_id)).sealed_at, entry.time);
 }

@@ -139,12 +139,12 @@ generate_structs! {
     GetToken { secret, now }
     GetPermissions { org_unit, evidence_id }
     TokenAccess { token, session, grant, view }
-    ViewSession { log_index, record, wrapped_key }
+    ViewSession { log_index, record, wrapped_key, is_limited }
     Checkpoint { origin, size, root }
     CustodyEntry { index, time, action, evidence_id, actor, parameters, record, leaf }
     InclusionProof { index, leaf, path, checkpoint }
     ConsistencyProof { old, path, checkpoint }
-    ClusterInfo { origin, clock }
+    ClusterInfo { origin, clock, protocol }
     NodeRecord { node_id, name, endpoint, labels, run, signing_key, registered_at }
     RevokedNode { identity, revoked_at }
     DiskRecord { disk_id, node_id, name, weight, generation, opening, state }
@@ -192,7 +192,7 @@ generate_structs! {
     }
     DestructionRecord {
         evidence, size, blake3, sha256, sealed_at, seal_index, disposition, authorization_index,
-        destroyed_at, destruction_index,
+        destroyed_at, destruction_index, backups_until,
     }
 }
 
@@ -355,7 +355,9 @@ impl Generate for Outcome {
             made!(UploadOpen {
                 session: UploadSession::generate(source).prop_map(Box::new),
                 wrapped_key: Generate::generate(source),
+                has_quota: Generate::generate(source),
             }),
+            Just(Self::Maintained).boxed(),
             Just(Self::Initialised).boxed(),
             Just(Self::DamageNoted).boxed(),
             Just(Self::TokenSaved).boxed(),
@@ -388,7 +390,14 @@ impl Generate for Query {
             Self::Permissions,
             Self::Records,
         );
-        let others = [Self::Cluster, Self::Checkpoint, Self::LedgerMembers, Self::Links];
+        let others = [
+            Self::Cluster,
+            Self::Checkpoint,
+            Self::LedgerMembers,
+            Self::Links,
+            Self::Maintenance,
+            Self::SignOn,
+        ];
         let plain = union(values.into_iter().chain(others.map(|it| Just(it).boxed())));
         let by = |(reader, query)| Self::By { reader, query: Box::new(query) };
         prop_oneof![4 => plain.clone(), 1 => (Actor::generate(source), plain).prop_map(by)].boxed()

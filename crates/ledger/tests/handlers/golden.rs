@@ -183,7 +183,14 @@ fn the_bytes_of_repair_stay() {
 #[test]
 fn the_bytes_of_whole_histories_stay() {
     let records = crate::records_golden::applied();
-    let worlds = [evidence(), cluster(), backups(), crate::repair::every_command(), records];
+    let worlds = [
+        evidence(),
+        cluster(),
+        backups(),
+        crate::repair::every_command(),
+        (crate::maintenance::history(), Vec::new()),
+        records,
+    ];
     let mut text = String::new();
     for (world, _) in worlds {
         for (stamp, envelope) in world.history {

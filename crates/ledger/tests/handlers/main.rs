@@ -15,8 +15,10 @@ mod holdings;
 mod holds;
 mod listing;
 mod lists;
+mod maintenance;
 mod merkle_proofs;
 mod publish;
+mod quotas;
 mod reading;
 mod records_golden;
 #[path = "../../../wire/tests/generators/mod.rs"]
@@ -26,6 +28,7 @@ mod repair;
 mod repeats;
 mod retention;
 mod sequences;
+mod sign_on;
 mod stored_text;
 mod successor;
 mod tokens;

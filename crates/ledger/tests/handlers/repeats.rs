@@ -329,8 +329,18 @@ proptest! {
             prop_assert_eq!(&apply(&mut often, envelope, stamp(number)), &first);
             firsts.push(first);
             for repeated in late.get(&number).into_iter().flatten() {
-                let done = apply(&mut often, &envelopes[*repeated], stamp(number));
                 let first = &firsts[*repeated];
+                let is_restored = (*repeated..=number).any(|at| {
+                    matches!(envelopes[at].command, Command::RestoreLedger { .. }) && firsts[at].is_ok()
+                });
+                // A restore suspends views, and the attempt to continue one is recorded.
+                if is_restored && matches!(first, Ok(Outcome::ViewRecorded(_))) {
+                    let done = apply(&mut often.clone(), &envelopes[*repeated], stamp(number));
+                    let code = custos_core::RejectionCode::RestoreUnconfirmed;
+                    prop_assert_eq!(done.map_err(|it| it.code), Err(code));
+                    continue;
+                }
+                let done = apply(&mut often, &envelopes[*repeated], stamp(number));
                 prop_assert!(is_valid_repeat(first, &done), "{first:?}, then {done:?}");
             }
             prop_assert!(once == often, "a repeat changes neither state nor log");

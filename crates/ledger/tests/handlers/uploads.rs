@@ -48,7 +48,7 @@ fn i3_an_upload_is_stored_as_requested_and_found_by_its_key() {
     let renewed = Actor { fingerprint: [0xee; 32], ..station() };
     let done = world.execute(&renewed, again);
     let (first, wrapped_key) = (Box::new(session.clone()), WRAPPED_KEY.to_vec());
-    assert_eq!(done, Ok(Outcome::UploadOpen { session: first, wrapped_key }));
+    assert_eq!(done, Ok(Outcome::UploadOpen { session: first, wrapped_key, has_quota: false }));
     assert_eq!((world.log(), world.upload(99)), (log, None));
 
     let parts = SealedParts { missing_shards: 2, ..parts(123_456) };

@@ -233,7 +233,7 @@ fn check_destroyed(kv: &MemoryKv, model: &Model, log: &[CustodyEntry]) -> Result
         let record = ask(kv, GetDestructionRecord(evidence.id));
         let of = |index: LogIndex| &log[usize::try_from(index.0).expect("small")];
         let is_right = record.disposition == destroyed.disposition
-            && record.sealed_at == destroyed.record.sealed_at
+            && record.sealed_at == of(destroyed.record.seal_index).time
             && record.seal_index == destroyed.record.seal_index
             && record.blake3 == destroyed.record.parts.blake3
             && record.size == destroyed.record.parts.size

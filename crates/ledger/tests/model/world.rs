@@ -75,7 +75,7 @@ pub(crate) fn policy() -> RecordsPolicy {
             documents: Vec::new(),
             ..RecordsPolicy::standard().case_files
         },
-        supervision: RecordsPolicy::standard().supervision,
+        ..RecordsPolicy::standard()
     }
 }
 

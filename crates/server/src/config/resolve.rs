@@ -217,6 +217,7 @@ fn console(table: &ConsoleConfig, dir: &Path) -> Result<ConsoleConfig, String> {
         url: url.map(str::to_owned),
         certificate: file("console.certificate", &table.certificate)?,
         key: file("console.key", &table.key)?,
+        client_secret_file: file("console.client_secret_file", &table.client_secret_file)?,
         ..table.clone()
     })
 }

@@ -234,6 +234,8 @@ pub(crate) struct ConsoleConfig {
     pub(crate) key: Option<PathBuf>,
     /// Map tiles, with `{z}`, `{x}` and `{y}`.
     pub(crate) tile_url: Option<String>,
+    /// Has the secret of the client at the provider of single sign-on.
+    pub(crate) client_secret_file: Option<PathBuf>,
 }
 
 impl ConsoleConfig {

@@ -8,7 +8,7 @@ use crate::{
     ServerError,
     config::{GatewayConfig, LedgerConfig, ServerConfig},
     durable_file,
-    keys::{Kek, KekId},
+    keys::{KekId, KeyFile},
 };
 
 /// What the data directory says about this process.
@@ -18,7 +18,7 @@ pub(crate) struct Identity {
     pub(crate) manifest: Option<Manifest>,
     /// `None` without the role `gateway`, and for a gateway without a key file: the ledger decides
     /// whether it may create a key.
-    pub(crate) kek: Option<Kek>,
+    pub(crate) kek: Option<KeyFile>,
     pub(crate) stage: Stage,
 }
 
@@ -41,7 +41,7 @@ impl Identity {
         let dir = data_dir.path();
         let gateway = config.gateway.as_ref();
         let load_key = || match gateway {
-            Some(gateway) => Kek::load(&gateway.key_file),
+            Some(gateway) => KeyFile::load(&gateway.key_file),
             None => Ok(None),
         };
         if let Some(manifest) = Manifest::load(dir)? {
@@ -120,8 +120,8 @@ fn check_profile(
 fn known_key(
     gateway: &GatewayConfig,
     expected: KekId,
-    kek: Option<Kek>,
-) -> Result<Kek, ServerError> {
+    kek: Option<KeyFile>,
+) -> Result<KeyFile, ServerError> {
     let path = gateway.key_file.display();
     match kek {
         Some(kek) if kek.id() == expected => Ok(kek),
@@ -147,11 +147,11 @@ pub(crate) fn create_key(
     path: &Path,
     key_id: KekId,
     entropy: &Arc<dyn Entropy>,
-) -> Result<Kek, ServerError> {
+) -> Result<KeyFile, ServerError> {
     if let Some(dir) = path.parent().filter(|it| !it.as_os_str().is_empty()) {
         durable_file::create_dir(dir)?;
     }
-    let kek = Kek::create(path, key_id, &**entropy)?;
+    let kek = KeyFile::create(path, key_id, &**entropy)?;
     tracing::info!(
         file = %path.display(), key = %kek.id(),
         "created a key-encryption key; keep a copy of the file on another machine"
@@ -244,7 +244,7 @@ mod tests {
         fs::remove_file(case.key_file()).expect("removed");
         case.check_rejected(ErrorKind::Unavailable, "does not exist; restore it");
         assert!(!case.key_file().exists());
-        Kek::create(case.key_file(), KekId([1; 8]), &SystemEntropy).expect("created");
+        KeyFile::create(case.key_file(), KekId([1; 8]), &SystemEntropy).expect("created");
         case.check_rejected(ErrorKind::Integrity, "has key 0101010101010101");
     }
 
@@ -272,7 +272,7 @@ mod tests {
         assert!(identity.manifest.is_none() && identity.kek.is_none());
         assert!(!case.key_file().exists());
         fs::create_dir_all(case.key_file().parent().expect("a directory")).expect("created");
-        Kek::create(case.key_file(), KekId([1; 8]), &SystemEntropy).expect("created");
+        KeyFile::create(case.key_file(), KekId([1; 8]), &SystemEntropy).expect("created");
         let identity = case.establish().expect("starts");
         assert_eq!(identity.kek.map(|kek| kek.id()), Some(KekId([1; 8])));
     }

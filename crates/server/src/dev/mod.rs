@@ -43,6 +43,7 @@ pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
         listen: args.console.unwrap_or((Ipv4Addr::LOCALHOST, port).into()),
         url: None,
         certificate: None,
+        client_secret_file: None,
         key: None,
         tile_url: None,
     };

@@ -1,4 +1,4 @@
-//! The file of a key-encryption key. It has four lines of text, so that it can be kept on paper:
+//! A key in a file. It has four lines of text, so that it can be kept on paper:
 //!
 //! ```text
 //! custos key-encryption key, format 1
@@ -11,7 +11,6 @@ use std::{fmt, fs, os::unix::fs::MetadataExt, path::Path};
 
 use aws_lc_rs::digest;
 use custos_core::ErrorKind;
-use custos_ports::Entropy;
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
@@ -23,7 +22,7 @@ use crate::{
 
 const FORMAT: u32 = 1;
 /// In the first line of the file. The file of the backup key differs only in this.
-const KIND: &str = "key-encryption key";
+pub(super) const KIND: &str = "key-encryption key";
 
 /// ID of a key-encryption key. Each wrapped data key names it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,29 +56,16 @@ pub(crate) struct Kek {
 }
 
 impl Kek {
-    /// Creates a key and its file. The file is durable on return.
-    pub(crate) fn create(
-        path: &Path,
-        id: KekId,
-        entropy: &dyn Entropy,
-    ) -> Result<Self, ServerError> {
-        let mut key = Zeroizing::new([0; 32]);
-        entropy.fill(key.as_mut_slice());
-        let kek = Self { id, key };
-        kek.write(path, KIND)?;
-        Ok(kek)
-    }
-
     pub(super) fn write(&self, path: &Path, kind: &str) -> Result<(), ServerError> {
         durable_file::replace(path, self.text(kind).as_bytes(), Readers::OwnerOnly)
     }
 
-    /// Reads a key file. Returns `None` if it does not exist.
-    pub(crate) fn load(path: &Path) -> Result<Option<Self>, ServerError> {
-        Self::read(path, KIND)
+    /// Reads a file with one key. Returns `None` if it does not exist.
+    pub(super) fn read(path: &Path, kind: &str) -> Result<Option<Self>, ServerError> {
+        Self::read_private(path)?.map(|text| Self::parse(path, kind, &text)).transpose()
     }
 
-    pub(super) fn read(path: &Path, kind: &str) -> Result<Option<Self>, ServerError> {
+    pub(super) fn read_private(path: &Path) -> Result<Option<Zeroizing<String>>, ServerError> {
         let Some(text) = durable_file::read_text(path)?.map(Zeroizing::new) else {
             return Ok(None);
         };
@@ -93,18 +79,10 @@ impl Kek {
             );
             return Err(ServerError::new(ErrorKind::Invalid, message));
         }
-        Self::parse(path, kind, &text).map(Some)
+        Ok(Some(text))
     }
 
-    pub(crate) fn id(&self) -> KekId {
-        self.id
-    }
-
-    pub(super) fn expose(&self) -> &[u8; 32] {
-        &self.key
-    }
-
-    fn text(&self, kind: &str) -> Zeroizing<String> {
+    pub(super) fn text(&self, kind: &str) -> Zeroizing<String> {
         let key = Zeroizing::new(HEXLOWER.encode(self.key.as_slice()));
         let body = Zeroizing::new(format!(
             "custos {kind}, format {FORMAT}\nid {}\nkey {}\n",
@@ -113,7 +91,7 @@ impl Kek {
         Zeroizing::new(format!("{}check {}\n", *body, check(&body)))
     }
 
-    fn parse(path: &Path, kind: &str, text: &str) -> Result<Self, ServerError> {
+    pub(super) fn parse(path: &Path, kind: &str, text: &str) -> Result<Self, ServerError> {
         let damaged = |reason| {
             let message =
                 format!("key file {} is damaged: {reason}; restore it from a copy", path.display());
@@ -179,7 +157,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     use super::*;
-    use crate::entropy::SystemEntropy;
+    use crate::{entropy::SystemEntropy, keys::KeyFile};
 
     const ID: KekId = KekId([0xab; 8]);
 
@@ -195,16 +173,16 @@ mod tests {
     fn a_key_file_reads_back_and_must_be_private() {
         let dir = tempfile::tempdir().expect("tempdir");
         let path = dir.path().join("kek");
-        assert!(Kek::load(&path).expect("no file").is_none());
-        let created = Kek::create(&path, ID, &SystemEntropy).expect("created");
+        assert!(KeyFile::load(&path).expect("no file").is_none());
+        let created = KeyFile::create(&path, ID, &SystemEntropy).expect("created");
         let mode = fs::metadata(&path).expect("metadata").permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
-        let read = Kek::load(&path).expect("readable").expect("exists");
-        assert_eq!((read.id(), read.expose()), (ID, created.expose()));
-        assert!(!format!("{read:?}").contains(&HEXLOWER.encode(&read.expose()[..4])));
+        let read = KeyFile::load(&path).expect("readable").expect("exists");
+        assert_eq!((read.id(), &read.keks), (ID, &created.keks));
+        assert!(!format!("{read:?}").contains("key:"));
         for mode in [0o640, 0o604, 0o666] {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("chmod");
-            let error = Kek::load(&path).expect_err("rejected");
+            let error = KeyFile::load(&path).expect_err("rejected");
             assert!(error.to_string().contains("must be 600"), "{error}");
         }
     }

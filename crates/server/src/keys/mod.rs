@@ -2,8 +2,12 @@
 
 pub(crate) mod backup_key;
 mod kek;
+mod key_file;
+mod key_service;
 mod local_key_ring;
 pub(crate) mod recovery_key;
 
 pub(crate) use kek::{Kek, KekId};
+pub(crate) use key_file::KeyFile;
+pub(crate) use key_service::KeyService;
 pub(crate) use local_key_ring::LocalKeyRing;

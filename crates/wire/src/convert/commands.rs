@@ -281,6 +281,9 @@ proto_message!(ExportRecords => v1::ExportRecordsRequest {
 proto_message!(AddKey => v1::AddKeyRequest { key, holder, role } header { request_id });
 command!(AddKey(AddKeyRequest) -> AddKeyResponse { key: Key, change: Change });
 
+proto_message!(RotateKek => v1::RotateKekRequest { key, reason } header { request_id });
+command!(RotateKek(RotateKekRequest) -> RotateKekResponse { change: Change });
+
 proto_message!(RevokeKey => v1::RevokeKeyRequest { key, holder, reason } header { request_id });
 command!(RevokeKey(RevokeKeyRequest) -> RevokeKeyResponse { key: Key });
 

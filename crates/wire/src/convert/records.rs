@@ -98,11 +98,17 @@ proto_message!(CaseTypePolicy => v1::CaseTypePolicy {
 proto_message!(RecordsPolicy => v1::RecordsPolicy {
     incomplete_descriptor, min_retention_days, kinds, classifications, case_types, late_after_hours,
     clock_tolerance_seconds, archive_days, response_days, max_grant_days, grace_days,
-    hold_review_days, recorder_silent_days, dual_approval_reasons,
+    hold_review_days, recorder_silent_days, dual_approval_reasons, backup_days, station_quotas,
+    unit_quotas, sign_on,
 } required { case_files, supervision } header { revision });
+proto_message!(Quota => v1::Quota { id, mib_per_day });
+proto_message!(SignOnPolicy => v1::SignOnPolicy {
+    issuer, client_id, scopes, name_claim, role_claim, roles,
+});
+proto_message!(RoleMapping => v1::RoleMapping { group, role });
 proto_message!(DestructionRecord => v1::DestructionRecord {
     evidence, size, blake3, sha256, seal_index, disposition, authorization_index, destruction_index,
-} required { sealed_at, destroyed_at });
+} required { sealed_at, destroyed_at, backups_until });
 proto_message!(EvidenceName => v1::GetRetentionStatusRequest { evidence });
 proto_message!(EvidenceName => v1::GetDestructionRecordRequest { evidence });
 proto_message!(CaseName => v1::GetCaseReportRequest { case });

@@ -3,8 +3,9 @@
 use custos_core::{
     ClusterStatus, ConfiguredDisk, DamagedShard, DiskKind, DiskReport, DiskState, DiskStatus,
     FailureDomain, Fullness, LedgerMemberReport, LedgerMemberState, LedgerMemberStatus, NodeReport,
-    NodeStatus, PlacementGroupSummary, Quarantined, RaftRole, RaftVote, ScrubChange, ScrubStatus,
-    UnregisteredDisk,
+    NodeStatus, PlacementGroupSummary, Quarantined, QuotaUse, RaftRole, RaftVote, ScrubChange,
+    ScrubStatus, UnregisteredDisk,
+    keys::{Kek, KekPublicKey, KeyStatus, ProcessReport, ProcessStatus},
     records::ClockState,
     repair::{
         AbsentDisk, DegradedChunks, DiskRepairReport, Maintenance, MoveReason, MoveStatus,
@@ -24,7 +25,18 @@ proto_enum!(RaftRole => v1::RaftRole { Leader, Follower, Candidate, Learner, Sto
 
 proto_message!(ClusterStatus => v1::GetClusterStatusResponse {
     origin, epoch, nodes, placement_groups, damaged_shards, ledger_members, ledger_unreachable,
-} required { clock, repair });
+    quotas, protocol,
+} required { clock, repair, keys });
+proto_message!(QuotaUse => v1::QuotaUse { record, bytes, bytes_max });
+proto_message!(KeyStatus => v1::KeyStatus {
+    keks, rewrapped_keys, rotation_percent, processes, backup_days,
+});
+proto_message!(Kek => v1::Kek {} required { key, since });
+proto_message!(KekPublicKey => v1::KekPublicKey { id, x25519, ed25519, endorsement });
+proto_message!(ProcessStatus => v1::ProcessStatus { name } required { reported_at, report });
+proto_message!(ProcessReport => v1::ProcessReport {
+    kek, protocol, is_ledger_member, key_file_problem,
+} required { time, certificate_expires_at, authority_expires_at });
 proto_message!(PlacementGroupSummary => v1::PlacementGroupSummary {
     erasure_profile, failure_domain, count,
 });

@@ -163,8 +163,12 @@ generate_structs! {
         incomplete_descriptor, min_retention_days, kinds, classifications, case_types,
         late_after_hours, clock_tolerance_seconds, archive_days, response_days, max_grant_days,
         grace_days, hold_review_days, recorder_silent_days, dual_approval_reasons, case_files,
-        supervision,
+        supervision, backup_days, station_quotas, unit_quotas, sign_on,
     }
+    Quota { id, mib_per_day }
+    SignOnPolicy { issuer, client_id, scopes, name_claim, role_claim, roles }
+    RoleMapping { group, role }
+    RotateKek { key, reason }
     Case {
         id, case_type, org_unit, title, location, officers, parties, custodian, classification,
         requested_classification, classification_request, stage, state, opened_at, closed_at,
@@ -339,6 +343,7 @@ pub(crate) fn records_commands(source: &Source) -> BoxedStrategy<RecordsCommand>
         ExportRecords,
         AddKey,
         RevokeKey,
+        RotateKek,
         RecoverKey,
         ApproveChange,
         RejectChange,

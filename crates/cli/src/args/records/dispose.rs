@@ -22,7 +22,7 @@ custody log entries that record its sealing and its destruction. Verifies the pr
 compares the entries with the destruction record first.
 
 JSON, one object: destruction_record (evidence, size, blake3, sha256, sealed_at,
-seal_index, disposition, authorization_index, destroyed_at, destruction_index),
+seal_index, disposition, authorization_index, destroyed_at, destruction_index, backups_until),
 seal_proof and destruction_proof (see `custos log prove --help`).";
 
 /// The commands of `custos dispose`.

@@ -6,6 +6,7 @@ mod dispose;
 mod evidence;
 mod grant;
 mod hold;
+mod kek;
 mod policy;
 mod register;
 mod review;
@@ -24,6 +25,7 @@ pub(crate) use evidence::{
 };
 pub(crate) use grant::{GrantApplyArgs, GrantCommand};
 pub(crate) use hold::{HoldCommand, HoldPlaceArgs};
+pub(crate) use kek::KekCommand;
 pub(crate) use policy::PolicyCommand;
 pub(crate) use register::{
     PersonCommand, PersonSetArgs, RecorderCommand, StationCommand, UnitCommand,
@@ -64,6 +66,9 @@ pub(crate) enum RecordsCommands {
     /// Register and revoke the keys of people and services
     #[command(subcommand)]
     Key(KeyCommand),
+    /// Rotate the key-encryption key
+    #[command(subcommand)]
+    Kek(KekCommand),
     /// List and reject changes that wait for a second administrator
     #[command(subcommand)]
     Change(ChangeCommand),

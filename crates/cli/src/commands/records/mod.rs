@@ -4,6 +4,7 @@ mod approval;
 mod case;
 mod evidence;
 mod grant;
+mod kek;
 mod policy;
 mod register;
 mod retention;
@@ -29,6 +30,7 @@ pub(super) async fn run(session: &Session<'_>, command: RecordsCommands) -> Resu
         RecordsCommands::Person(command) => register::person(session, command).await,
         RecordsCommands::Recorder(command) => register::recorder(session, command).await,
         RecordsCommands::Station(command) => register::station(session, command).await,
+        RecordsCommands::Kek(command) => kek::run(session, command).await,
         RecordsCommands::Key(command) => approval::key(session, command).await,
         RecordsCommands::Change(command) => approval::change(session, command).await,
         RecordsCommands::Approve(args) => approval::approve(session, args).await,

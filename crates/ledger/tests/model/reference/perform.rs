@@ -156,6 +156,7 @@ impl Model {
             | RecordsCommand::CloseFinding(_)
             | RecordsCommand::AddKey(_)
             | RecordsCommand::RevokeKey(_)
+            | RecordsCommand::RotateKek(_)
             | RecordsCommand::RecoverKey(_)
             | RecordsCommand::ApproveChange(_)
             | RecordsCommand::RejectChange(_)

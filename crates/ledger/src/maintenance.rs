@@ -1,0 +1,56 @@
+//! Commands that servers send by themselves: for keys, quotas and single sign-on.
+
+use custos_core::{
+    EvidenceId, QuotaUse,
+    keys::{KeyStatus, ProcessReport},
+};
+
+use crate::{Command, sign_on::Provider};
+
+/// The versions of the protocols between servers that this build supports (ADR 31).
+pub const PROTOCOLS: std::ops::RangeInclusive<u32> = 1..=1;
+/// An upload that has a quota is charged each time that it has grown by this much: 64 MiB.
+pub const CHARGE_BYTES: u64 = 64 << 20;
+
+/// Its outcome is [`Outcome::Maintained`](crate::Outcome::Maintained).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MaintenanceCommand {
+    /// The actor is the process.
+    ReportProcess(ProcessReport),
+    /// See [`RewrapKeys`].
+    RewrapKeys(RewrapKeys),
+    /// See [`ChargeUpload`].
+    ChargeUpload(ChargeUpload),
+    /// The leader has read the keys of the provider of single sign-on.
+    PublishProvider(Provider),
+}
+
+impl From<MaintenanceCommand> for Command {
+    fn from(command: MaintenanceCommand) -> Self {
+        Self::Maintenance(Box::new(command))
+    }
+}
+
+/// Encrypts the next data keys to the current key-encryption key, if a rotation is running.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RewrapKeys {}
+
+/// Counts [`CHARGE_BYTES`] for the quotas of the uploader. It is rejected if one is used up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ChargeUpload {
+    /// An open upload of the actor.
+    pub evidence_id: EvidenceId,
+}
+
+/// Requests the [`MaintenanceStatus`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetMaintenance;
+
+/// Parts of the status of the cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct MaintenanceStatus {
+    /// Key-encryption keys and certificates.
+    pub keys: KeyStatus,
+    /// The quotas of which something was used today.
+    pub quotas: Vec<QuotaUse>,
+}

@@ -1,0 +1,232 @@
+"""Opens the data of releases, and upgrades a cluster under load. `tests/release/README.md` has the details.
+
+Arguments: the test, custosd, custos, the directory of buf, six free ports.
+"""
+
+import atexit
+import hashlib
+import itertools
+import json
+import os
+import shutil
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+RELEASE = ROOT / "tests/release"
+test, custosd, custos_program, buf, *ports = sys.argv[1:]
+
+
+def run(*args, code=0, **options):
+    done = subprocess.run([str(it) for it in args], capture_output=True, text=True, stdin=subprocess.DEVNULL, **options)
+    assert done.returncode == code, f"{args}: {done.returncode}\n{done.stdout}{done.stderr}"
+    return done
+
+
+def custos(text, *args, who="dev"):
+    return [json.loads(it) for it in run(custos_program, "--config", f"keys/{who}.toml", "--json", *text.split(), *args).stdout.splitlines()]
+
+
+def until(condition):
+    deadline = time.time() + 120
+    while not condition():
+        assert time.time() < deadline, "waited in vain"
+        time.sleep(0.2)
+
+
+def write_keys(file, kind, numbers):
+    bodies = [f"custos {kind}, format 1\nid {f'{it:02}' * 8}\nkey {f'{it:02}' * 32}\n" for it in numbers]
+    Path(file).write_text("".join(f"{it}check {hashlib.sha256(it.encode()).hexdigest()[:16]}\n" for it in bodies))
+    os.chmod(file, 0o600)
+
+
+def configure(count, extra=lambda number: ""):
+    write_keys("kek", "key-encryption key", [1, 2])
+    write_keys("backup-key", "backup key", [3])
+    run(custos_program, "ca", "init", "--dir", "keys")
+    run(custos_program, "ca", "issue", "dev", "--dir", "keys", "--role", "developer", "--endpoint", f"https://localhost:{ports[0]}")
+    for number, port in enumerate(ports[:count]):
+        name = f"n{number}"
+        run(custos_program, "ca", "issue", name, "--dir", "keys", "--role", "ledger,storage,gateway", "--host", "localhost", "--host", "127.0.0.1")
+        Path(f"keys/at-{name}.toml").write_text(Path("keys/dev.toml").read_text().replace(ports[0], port))
+        disks = json.dumps([f"{name}/disk-{it}" for it in range(3 // count)])
+        Path(f"{name}.toml").write_text(f"""
+            roles = ["ledger", "storage", "gateway"]
+            development = true
+            data_dir = "{name}/data"
+            listen = "127.0.0.1:{port}"
+            profile = "2+1"
+            expect_nodes = {count}
+            key_file = "kek"
+            backup_key_file = "backup-key"
+            disks = {disks}
+            node = {{ name = "{name}", host = "{name}" }}
+            tls = {{ ca = "keys/ca.pem", certificate = "keys/{name}.pem", key = "keys/{name}.key.pem" }}
+            {extra(number)}
+        """)
+
+
+def start(program, name):
+    server = subprocess.Popen([program, "run", "--config", f"{name}.toml"], stdout=subprocess.PIPE, stderr=open(f"{name}.log", "a"))
+    atexit.register(server.kill)
+    return server
+
+
+def ready(server):
+    assert server.stdout.readline().startswith(b"ready"), "".join(it.read_text() for it in Path().glob("*.log"))
+    return server
+
+
+def stop(server):
+    server.terminate()
+    assert server.wait() == 0
+
+
+def content(name):
+    return hashlib.shake_128(name.encode()).digest(5000)
+
+
+def put(name, *args, who="dev"):
+    Path(name).write_bytes(content(name))
+    return custos("put", name, *args, who=who)[0]["evidence_id"]
+
+
+def check(evidence, name, who="dev"):
+    custos(f"get {evidence} --force -o seen-{who}", who=who)
+    assert Path(f"seen-{who}").read_bytes() == content(name)
+
+
+def write_data():
+    """A storage node records the paths of its disks, so this uses a neutral directory."""
+    version = run(custosd, "--version").stdout.split()[1]
+    os.mkdir("/tmp/custos-release")
+    atexit.register(shutil.rmtree, "/tmp/custos-release")
+    os.chdir("/tmp/custos-release")
+    configure(1)
+    server = ready(start(custosd, "n0"))
+    custos("unit add city --title City")
+    custos("person add li --role custodian --unit city")
+    for name in "zhao", "sun":
+        custos(f"person add {name} --role officer --unit city --certificate-no {name}")
+    custos("case open C-1 --case-type penalty --unit city --custodian li --officer zhao --officer sun")
+    first = put("a.mp4", "--case", "C-1", "--stage", "initiation")
+    custos(f"note add {first} --text kept")
+    custos(f"hold place --evidence {first} --reason other --text kept")
+    until(lambda: custos("kek status")[0]["gateways"][0]["next_fingerprint"])
+    custos("kek rotate --reason kept", run(custosd, "key", "show", "kek").stdout.split()[-1])
+    custos("kek status --wait")
+    put("b.jpg")
+    Path("n0/checkpoint.json").write_text(json.dumps(custos("log checkpoint")[0]))
+    stop(server)
+    excluded = (f"--exclude={it}" for it in ("signing-key", "signed-checkpoint", "search", "LOG*", "OPTIONS-*", "disks.json"))
+    run("tar", "--sparse", "--owner=0", "--group=0", *excluded, "-czf", RELEASE / f"data-{version}.tar.gz", "n0")
+    run(Path(buf, "buf"), "build", ROOT / "proto", "--exclude-source-info", "-o", RELEASE / "api.binpb")
+
+
+def kept_data():
+    home = Path.cwd()
+    if os.environ.get("CUSTOS_BLESS"):
+        write_data()
+    archives = sorted(RELEASE.glob("data-*.tar.gz"))
+    assert archives
+    for archive in archives:
+        (home / archive.name).mkdir()
+        os.chdir(home / archive.name)
+        run("tar", "-xzf", archive)
+        configure(1)
+        server = ready(start(custosd, "n0"))
+        items = {it["descriptor"]["file_name"]: it["evidence_id"] for it in custos("ls")}
+        assert sorted(items) == ["a.mp4", "b.jpg"]
+        for name, evidence in [*items.items(), ("c.mp4", put("c.mp4"))]:
+            check(evidence, name)
+        assert [it["text"] for it in custos("hold ls") + custos(f"note ls {items['a.mp4']}")] == ["kept", "kept"]
+        assert [it["custodian"] for it in custos("case ls")] == ["li"]
+        assert [it["evidence_id"] for it in custos("find --case C-1")] == [items["a.mp4"]]
+        assert len(custos("log show")) > json.loads(Path("n0/checkpoint.json").read_text())["size"]
+        stop(server)
+
+
+# A stand-in for the next release: protocol 2 adds a field to a command.
+NEXT_PROTOCOL = [
+    ("crates/ledger/src/maintenance.rs", "= 1..=1;", "= 1..=2;"),
+    ("proto/custos/v1/cluster_service.proto", "  bool is_ledger_member = 6;", "  bool is_ledger_member = 6;\n  string build = 99;"),
+    ("crates/core/src/keys.rs", "    pub is_ledger_member: bool,", "    pub is_ledger_member: bool,\n    pub build: String,"),
+    ("crates/wire/src/convert/status.rs", "is_ledger_member,", "is_ledger_member, build,"),
+    ("crates/server/src/tls.rs", "is_ledger_member:", "build: String::new(), is_ledger_member:"),
+    ("crates/server/src/reports.rs", "let report = ProcessReport { kek, key_file_problem, ..report };", """
+        let is_known = self.ledger.read(custos_ledger::GetCluster).await?.is_some_and(|it| it.protocol >= 2);
+        let build = if is_known { "the-next-build".into() } else { String::new() };
+        let report = ProcessReport { kek, key_file_problem, build, ..report };"""),
+]
+
+
+def build(name, commit, changes):
+    """Returns `custosd` of a commit."""
+    target = Path(custosd).resolve().parents[1] / "upgrade"
+    source = target / "source"
+    shutil.rmtree(source, ignore_errors=True)
+    source.mkdir(parents=True)
+    run("git", "-C", ROOT, "archive", "-o", target / "source.tar", commit)
+    run("tar", "--touch", "-xf", target / "source.tar", "-C", source)
+    for file, old, new in changes:
+        text = (source / file).read_text()
+        assert text.count(old) == 1, f"{file} must have {old} once"
+        (source / file).write_text(text.replace(old, new))
+    run("cargo", "build", "--locked", "-p", "custos-server", "--target-dir", target, cwd=source, env=os.environ | {"CARGO_INCREMENTAL": "0"})
+    return Path(shutil.copy(target / "debug/custosd", name)).resolve()
+
+
+def reports():
+    import grpc
+
+    files = [Path(f"keys/{it}.pem").read_bytes() for it in ("ca", "dev.key", "dev")]
+    with grpc.secure_channel(f"localhost:{ports[0]}", grpc.ssl_channel_credentials(*files)) as channel:
+        return channel.unary_unary("/custos.v1.ClusterService/GetClusterStatus")(b"").count(b"the-next-build")
+
+
+def rolling_upgrade():
+    released = RELEASE / "commit"
+    old = build("old", released.read_text().strip(), []) if released.exists() else custosd
+    new = build("new", "HEAD", NEXT_PROTOCOL)
+    members = [f"https://localhost:{it}" for it in ports[3:]]
+    configure(3, lambda it: f'raft = {{ name = "n{it}", listen = "127.0.0.1:{ports[3 + it]}", endpoint = "{members[it]}", members = {json.dumps(members)} }}')
+    servers = [ready(it) for it in [start(old, f"n{it}") for it in range(3)]]
+    items, failures, done = [], [], threading.Event()
+
+    def load(who):
+        try:
+            for number in itertools.takewhile(lambda _: not done.is_set(), itertools.count()):
+                name = f"{who}-{number}.mp4"
+                items.append((put(name, who=who), name))
+                check(*items[number // 2], who=who)
+        except BaseException as error:
+            failures.append(error)
+
+    def replace(number, program):
+        stop(servers[number])
+        servers[number] = ready(start(program, f"n{number}"))
+        count = len(items)
+        until(lambda: failures or len(items) > count + 20)
+        return custos("cluster status")[0]["protocol"]
+
+    threads = [threading.Thread(target=load, args=[f"at-n{it}"], daemon=True) for it in range(3)]
+    [it.start() for it in threads]
+    # One process is rolled back on the way.
+    assert [replace(*it) for it in ((0, new), (1, new), (0, old), (2, new))] == [1, 1, 1, 1] and reports() == 0
+    replace(0, new)
+    until(lambda: reports() == 3)
+    assert custos("cluster status")[0]["protocol"] == 2
+    done.set()
+    [it.join() for it in threads]
+    assert not failures, failures
+    for item in items:
+        check(*item)
+    stop(servers[2])
+    assert "uses protocol 2" in run(old, "run", "--config", "n2.toml", code=2, timeout=120).stderr
+    print(f"{len(items)} uploads and downloads during the upgrade")
+
+
+globals()[test]()
