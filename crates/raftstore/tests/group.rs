@@ -167,6 +167,8 @@ async fn a_leader_accepts_commands_again_after_a_cancelled_transfer() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_moved_member_and_one_of_another_cluster_are_rejected() {
     let mut group = Group::of_three().await;
+    // The other two can commit its admission before it has the entry with its endpoint.
+    group.member(3).query(Query::Checkpoint).await.expect("it has caught up");
     group.stop(3).await;
     let mut moved = group.options(3, Beginning::Joining);
     let member = moved.group.as_mut().expect("it is in a group");

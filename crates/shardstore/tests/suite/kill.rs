@@ -119,6 +119,8 @@ async fn i1_durable_acknowledged_writes_survive_a_killed_process() {
         }
         assert_eq!(disk.scan_report().damaged_extents, 0, "seed {seed}, round {round}");
         let status = disk.status().await;
-        assert!(status.shards as usize >= stored.len() - removed.len(), "seed {seed}");
+        // The child can have removed a shard, and been killed before it reported that.
+        let kept = stored.iter().filter(|number| !is_removed(**number)).count();
+        assert!(status.shards as usize >= kept, "seed {seed}");
     }
 }
