@@ -69,7 +69,8 @@ fn i1_uploads_continue_when_the_s3_server_is_killed() {
             let file = scratch.source_file(&format!("put-{number}.bin"), content);
             let cli = cluster.cli(number % 2).within(PUT_LIMIT);
             let child = cli.spawn(put_args(&file.path, &["--retry-for=3m"]));
-            (file, child)
+            // The status can show shards late, so one upload waits for the fault.
+            (file, if number == 5 { child.pause_after(16 << 20) } else { child })
         })
         .collect();
     cluster.wait_for_status(1, "durable shards", |status| status.shards() >= shards + 12);
@@ -78,6 +79,7 @@ fn i1_uploads_continue_when_the_s3_server_is_killed() {
     let running: usize = running.sum();
     println!("the S3 server was killed during {running} of {} uploads", puts.len());
     assert!(running > 0, "all uploads were complete before the fault");
+    puts[5].1.resume();
     let during: Vec<_> = puts
         .into_iter()
         .map(|(file, child)| {

@@ -68,7 +68,8 @@ fn i1_with_three_killed_nodes_uploads_are_rejected_or_wait_until_one_returns() {
 
     let running = source(&scratch, "running.bin", 256 << 20, &mut random);
     let shards = cluster.status(0).expect("a status").shards();
-    let mut child = cluster.cli(0).within(PUT_LIMIT).spawn(patient_put(&running));
+    let child = cluster.cli(0).within(PUT_LIMIT).spawn(patient_put(&running));
+    let mut child = child.pause_after(128 << 20);
     wait_for_shards(&cluster, shards + 12);
     let killed = storage_nodes(&mut random, 3);
     for &node in &killed {
@@ -76,6 +77,7 @@ fn i1_with_three_killed_nodes_uploads_are_rejected_or_wait_until_one_returns() {
     }
     println!("{killed:?} were killed");
     assert!(!child.process.has_ended(), "the upload was complete before the fault");
+    child.resume();
 
     let rejected = source(&scratch, "rejected.bin", 5 << 20, &mut random);
     for gateway in [0, 1] {
@@ -105,7 +107,8 @@ fn i1_with_three_killed_nodes_uploads_are_rejected_or_wait_until_one_returns() {
     expect_listed(&cluster, &sealed);
 }
 
-/// Starts uploads over both gateways, and waits until some of their shards are durable.
+/// Starts uploads over both gateways, and waits until some of their shards are durable. The status
+/// can show that late, so the last upload is paused until the fault.
 fn start_puts(cluster: &NodeCluster, scratch: &Scratch, random: &mut SeededRandom) -> Vec<Put> {
     let shards = cluster.status(0).expect("a status").shards();
     let files = (0..PUTS).map(|_| {
@@ -116,6 +119,7 @@ fn start_puts(cluster: &NodeCluster, scratch: &Scratch, random: &mut SeededRando
     let puts = files.into_iter().enumerate().map(|(number, file)| {
         let gateway = number % 2;
         let child = cluster.cli(gateway).within(PUT_LIMIT).spawn(patient_put(&file));
+        let child = if number + 1 == PUTS { child.pause_after(PUT_BYTES / 4) } else { child };
         Put { file, gateway, child }
     });
     let puts = puts.collect();
@@ -129,6 +133,7 @@ fn expect_sealed(mut puts: Vec<Put>, fault: &str) -> Vec<Sealed> {
     let running: usize = running.sum();
     println!("{fault} during {running} of {PUTS} uploads");
     assert!(running > 0, "all uploads were complete before the fault");
+    puts[PUTS - 1].child.resume();
     let sealed = puts.into_iter().map(|Put { file, gateway, child }| {
         let run = child.wait();
         println!("{} took {:?}", run.command_line, run.elapsed);

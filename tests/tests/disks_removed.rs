@@ -82,10 +82,12 @@ fn expect_unreadable(cli: &Cli, scratch: &Scratch, files: &[(SourceFile, String)
     let dir = scratch.folder("output");
     let output = dir.join("copy.bin");
     for (file, id) in files {
+        // Each can retry for a minute, so both run at once.
+        let to_stdout = cli.spawn(["get", id]);
         let to_file = cli.run(["get", id, "-o", output.to_str().expect("UTF-8")]);
         to_file.expect_exit_in(&[5, 6]).expect_message(&[id]);
         assert_eq!(fs::read_dir(&dir).expect("listed").count(), 0, "a file was left");
-        let to_stdout = cli.run(["get", id]);
+        let to_stdout = to_stdout.wait();
         to_stdout.expect_exit_in(&[5, 6]).expect_message(&[id]);
         let len = to_stdout.stdout.len() as u64;
         assert!(to_stdout.stdout == file.content.bytes(0..len), "wrong bytes were returned");

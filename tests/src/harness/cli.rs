@@ -9,6 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use rustix::process::Signal;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -247,6 +248,19 @@ impl CliChild {
             panic!("`{}` ended too early:\n{}", run.command_line, run.stderr);
         }
         self
+    }
+
+    /// Stops the process when it has read this many bytes, so that it cannot end before
+    /// [`resume`](Self::resume).
+    #[track_caller]
+    pub fn pause_after(self, bytes: u64) -> Self {
+        let child = self.wait_until_read(bytes);
+        child.process.signal(Signal::STOP);
+        child
+    }
+
+    pub fn resume(&self) {
+        self.process.signal(Signal::CONT);
     }
 
     /// Waits until the process has ended.

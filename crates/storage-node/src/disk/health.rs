@@ -46,7 +46,7 @@ pub(crate) struct Ticket(u64);
 ///
 /// The speed is a moving average of the time of each write, relative to its limit. The average
 /// changes by an eighth with each write. A single slow write therefore has little effect, and a
-/// disk recovers after about a dozen fast writes.
+/// disk recovers after about a dozen fast writes, or after [`SLOWNESS_VALID_FOR`] without any.
 #[derive(Debug)]
 pub(crate) struct Health {
     limits: HealthLimits,
@@ -55,6 +55,8 @@ pub(crate) struct Health {
     /// Average of time taken to time allowed, in permille.
     slowness: u64,
     slow: bool,
+    /// End of the last write that counts for `slowness`.
+    measured_at: Duration,
     /// Writes and other operations count separately, because successful reads prove nothing about
     /// writes.
     write_failures_in_row: u32,
@@ -68,6 +70,8 @@ const SLOWNESS_SAMPLE_MAX: u64 = 4000;
 const SLOW_ABOVE: u64 = 1000;
 /// A suspect disk recovers below this average.
 const QUICK_BELOW: u64 = 500;
+/// A suspect disk may get no writes with which it could recover.
+const SLOWNESS_VALID_FOR: Duration = Duration::from_secs(20);
 
 impl Health {
     pub(crate) fn new(limits: HealthLimits) -> Self {
@@ -77,6 +81,7 @@ impl Health {
             next_ticket: 0,
             slowness: 0,
             slow: false,
+            measured_at: Duration::ZERO,
             write_failures_in_row: 0,
             other_failures_in_row: 0,
             failures: 0,
@@ -84,6 +89,9 @@ impl Health {
     }
 
     pub(crate) fn start_write(&mut self, now: Duration) -> Ticket {
+        if self.slow && self.is_outdated(now) {
+            (self.slowness, self.slow) = (0, false);
+        }
         let ticket = Ticket(self.next_ticket);
         self.next_ticket += 1;
         self.under_way.insert(ticket, now);
@@ -101,6 +109,7 @@ impl Health {
         // A rejection says nothing about speed, and an aborted write took at least this long.
         if ended == Ended::Succeeded || sample > SLOW_ABOVE {
             self.slowness = (self.slowness * 7 + sample) / 8;
+            self.measured_at = now;
         }
         self.slow = match self.slow {
             false => self.slowness > SLOW_ABOVE,
@@ -136,10 +145,14 @@ impl Health {
                 return Some(format!("the last {failures} {what} failed"));
             }
         }
-        self.slow.then(|| {
+        (self.slow && !self.is_outdated(now)).then(|| {
             let percent = self.slowness / 10;
             format!("writes take {percent} % of their time limit")
         })
+    }
+
+    fn is_outdated(&self, now: Duration) -> bool {
+        self.under_way.is_empty() && now >= self.measured_at + SLOWNESS_VALID_FOR
     }
 }
 
@@ -195,6 +208,24 @@ mod tests {
         assert!(disk.suspicion().is_some(), "one fast write is not enough");
         (0..20).for_each(|_| disk.write(30, Ended::Succeeded));
         assert_eq!(disk.suspicion(), None);
+    }
+
+    #[test]
+    fn a_disk_that_has_stalled_once_is_tried_again_although_it_gets_no_writes() {
+        let mut disk = Disk::new();
+        let tickets = [(); 4].map(|()| disk.health.start_write(disk.now));
+        disk.now += Duration::from_secs(20);
+        for ticket in tickets {
+            disk.health.end_write(ticket, disk.now, MIB, Ended::Succeeded);
+        }
+        disk.now += Duration::from_secs(19);
+        assert!(disk.suspicion().is_some());
+        disk.now += Duration::from_secs(1);
+        assert_eq!(disk.suspicion(), None);
+        disk.write(30, Ended::Succeeded);
+        assert_eq!(disk.suspicion(), None);
+        (0..3).for_each(|_| disk.write(10_000, Ended::Succeeded));
+        assert!(disk.suspicion().is_some(), "it is still slow");
     }
 
     #[test]
