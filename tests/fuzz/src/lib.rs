@@ -54,6 +54,7 @@ targets! {
     network::certificate, network::certificate_seeds;
     network::token, network::token_seeds;
     network::text, network::text_seeds;
+    network::witness, network::witness_seeds;
     ledger::command, ledger::command_seeds;
     ledger::query, ledger::query_seeds;
     ledger::response, ledger::response_seeds;

@@ -5,6 +5,7 @@ use std::{convert::Infallible, fmt::Debug, str::FromStr};
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair as _};
 use axum::http::{HeaderMap, HeaderValue, Method, header};
 use bytes::{Buf, Bytes};
+use custos_client::witness::Witness;
 use custos_core::{
     Calendar, Descriptor, ErasureProfile, EvidenceId, NodeIdentity, Timestamp,
     limits::GRPC_MESSAGE_BYTES_MAX,
@@ -24,7 +25,7 @@ use prost::Message;
 use tonic::{Status, Streaming, body::Body, codec::BufferSettings};
 use tonic_prost::ProstDecoder;
 
-use crate::{range, select, selecting};
+use crate::{hostile, range, read, select, selecting};
 
 /// The first byte selects the message, the second the size of the frames of HTTP/2.
 pub(crate) fn grpc_body(input: &[u8]) -> bool {
@@ -224,4 +225,27 @@ fn byte_range(text: &str) -> bool {
 
 pub(crate) fn text_seeds() -> Vec<Vec<u8>> {
     TEXTS.iter().enumerate().map(|(at, it)| selecting(at, it.1.as_bytes())).collect()
+}
+
+/// What anybody can send to a witness: a checkpoint, or key sets.
+pub(crate) fn witness(input: &[u8]) -> bool {
+    let (is_checkpoint, bytes) = select(&[true, false], input);
+    let text = String::from_utf8_lossy(bytes);
+    // A disk would spend most of the time on syncing.
+    let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).expect("created");
+    let keys = hostile::package::trusted().keys;
+    let mut witness = Witness::open(dir.path(), "witness.test", keys.clone()).expect("opened");
+    let is_accepted = match is_checkpoint {
+        true => witness.add_checkpoint(&text, 1).is_ok(),
+        false => witness.add_key_sets(&text).is_ok(),
+    };
+    drop(witness);
+    Witness::open(dir.path(), "witness.test", keys).expect("reads what it has stored");
+    is_accepted
+}
+
+pub(crate) fn witness_seeds() -> Vec<Vec<u8>> {
+    let golden = |name| read(&format!("crates/verify/tests/golden/package/data/{name}.txt"));
+    let request = [&b"old 0\n\n"[..], &golden("checkpoint")].concat();
+    vec![selecting(0, &request), selecting(1, &golden("key-sets"))]
 }

@@ -72,6 +72,7 @@ tests!(
     certificate,
     token,
     text,
+    witness,
     command,
     query,
     response,
