@@ -7,8 +7,8 @@ use std::{
 };
 
 use custos_tests::{
-    Content, Member, NodeCluster, Process, Scratch, SeededRandom, SmallDisk, flip_payload_bits,
-    free_address, http_get, program, put_args, text, tool_dir, wait_until,
+    Cli, Content, Member, NodeCluster, Process, Scratch, SeededRandom, SmallDisk,
+    flip_payload_bits, free_address, http_get, program, put_args, text, tool_dir, wait_until,
 };
 use serde_json::{Value, json};
 
@@ -16,6 +16,7 @@ const RULES: &str = include_str!("../../deploy/kubernetes/components/monitoring/
 const DASHBOARD: &str =
     include_str!("../../deploy/kubernetes/components/monitoring/dashboard.json");
 const GUIDE: &str = include_str!("../../docs/operations.md");
+const RECOVERY: &str = "cluster/ledger/recovery";
 const LIMIT: Duration = Duration::from_secs(120);
 
 struct Prometheus {
@@ -113,6 +114,9 @@ fn each_alert_fires_because_of_its_cause_and_ends_with_it() {
     let mount = |dir: &str| SmallDisk::mount_ext4(&scratch.folder(&format!("cluster/{dir}")), 1000);
     let dirs = (0..6).map(|node| format!("s{node}/d0")).chain(["ledger/data".to_owned()]);
     let Some(disks) = dirs.map(|dir| mount(&dir)).collect::<Option<Vec<_>>>() else { return };
+    let mut init = Command::new(program("custos"));
+    init.args(["recovery", "init", "-o"]).arg(scratch.path().join(RECOVERY));
+    assert!(init.status().expect("starts").success());
     let mut cluster = NodeCluster::start_nodes(&scratch, 6, None);
     let prometheus = Prometheus::start(&scratch, &cluster);
     let file = scratch.source_file("clip.bin", Content { seed: 1, size: 1 << 20 });
@@ -121,6 +125,7 @@ fn each_alert_fires_because_of_its_cause_and_ends_with_it() {
     wait_until("all targets", LIMIT, || prometheus.query("custos_ready == 1").len() == 9);
     prometheus.expect_calm();
 
+    recovery_of_a_key(&prometheus, &cluster, &scratch);
     faults_of_disks_and_certificates(&prometheus, &cluster, &scratch, &disks);
     prometheus.expect_calm();
     faults_of_processes(&prometheus, &mut cluster, &id);
@@ -136,6 +141,22 @@ fn each_alert_fires_because_of_its_cause_and_ends_with_it() {
         GUIDE.lines().filter_map(|line| line.strip_prefix("| `Custos")?.split('`').next());
     assert_eq!(*prometheus.fired.borrow(), defined.collect());
     assert_eq!(*prometheus.fired.borrow(), explained.collect());
+}
+
+fn recovery_of_a_key(prometheus: &Prometheus, cluster: &NodeCluster, scratch: &Scratch) {
+    let words = |text: &'static str| text.split(' ').collect::<Vec<_>>();
+    let developer = cluster.cli(0);
+    developer.run_json(&words("unit add city --title City"));
+    developer.run_json(&words("person add ann --unit city --role administrator"));
+    let config = scratch.path().join("ann.toml");
+    cluster.client("ann", "administrator", Member::Gateway(0)).write(&config);
+    let shares = [1, 2].map(|number| {
+        format!("--share={}/{RECOVERY}/recovery-{number}.share", scratch.path().display())
+    });
+    let recover = ["key", "recover", "--reason=lost", &shares[0], &shares[1]];
+    Cli::new(config, scratch.path()).run_json(&recover);
+    prometheus.expect(&["KeyRecovery"]);
+    developer.run_json(&words("key revoke --holder ann --reason objection"));
 }
 
 fn faults_of_disks_and_certificates(

@@ -1,5 +1,6 @@
 """Attacks the approvals of a cluster outside development mode. `production.py` has the arguments."""
 
+import ssl
 import threading
 
 from production import *
@@ -232,6 +233,18 @@ def reactivation_and_renewal():
     custos("sun", "ls")
 
 
+def certificates_in_the_log():
+    """The authority tells nobody of a second certificate for an administrator."""
+    rejected("not registered", issue("ann", "administrator", "secret"), "change ls")
+    holders = {"secret/ann": "ann (administrator)", "sun": "sun (", "node": "custos://ledger/node custos://storage/node"}
+    for who, holder in holders.items():
+        fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(Path(f"keys/{who}.pem").read_text())).hexdigest()
+        log = lambda: run(custos_program, "--config", "keys/wu.toml", "--json", "log", "show").stdout.splitlines()
+        [entry] = until(lambda: [it for it in log() if fingerprint in it])
+        expect(holder, entry)
+        expect(hashlib.sha256(public_key(who)).hexdigest(), entry)
+
+
 def lost_keys():
     proposed = custos("bob", "unit add west --title West")["id"]
     custos("bob", "key revoke keys/bob.pem --reason stolen")
@@ -251,6 +264,7 @@ def lost_keys():
 start()
 evidence = setup()
 for step in (administrator_creates_two_accounts, gateway_invents_approvals, gateway_names_other_evidence, replayed_signature,
-             officer_joins_a_case, roles, browser, revoked_key_on_an_open_stream, revocation_list, approvals_of_a_stolen_key, reactivation_and_renewal, lost_keys):
+             officer_joins_a_case, roles, browser, revoked_key_on_an_open_stream, revocation_list, approvals_of_a_stolen_key, reactivation_and_renewal,
+             certificates_in_the_log, lost_keys):
     step()
     print("ok", step.__name__, flush=True)

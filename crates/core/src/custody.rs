@@ -174,6 +174,7 @@ named_enum!(
         Package = "package",
         Delivered = "delivered",
         Issuer = "issuer",
+        Certificate = "certificate",
     }
 );
 

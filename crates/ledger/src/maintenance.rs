@@ -1,7 +1,7 @@
-//! Commands that servers send by themselves: for keys, quotas and single sign-on.
+//! Commands that servers send by themselves: for keys, certificates, quotas and single sign-on.
 
 use custos_core::{
-    EvidenceId, QuotaUse,
+    EvidenceId, QuotaUse, Sha256Hash, Timestamp,
     keys::{KeyStatus, ProcessReport},
 };
 
@@ -11,6 +11,8 @@ use crate::{Command, sign_on::Provider};
 pub const PROTOCOLS: std::ops::RangeInclusive<u32> = 1..=1;
 /// An upload that has a quota is charged each time that it has grown by this much: 64 MiB.
 pub const CHARGE_BYTES: u64 = 64 << 20;
+/// Longest text of a [`UsedCertificate`].
+pub const CERTIFICATE_TEXT_BYTES_MAX: usize = 512;
 
 /// Its outcome is [`Outcome::Maintained`](crate::Outcome::Maintained).
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,6 +25,8 @@ pub enum MaintenanceCommand {
     ChargeUpload(ChargeUpload),
     /// The leader has read the keys of the provider of single sign-on.
     PublishProvider(Provider),
+    /// Enters a certificate in the custody log, unless it is there.
+    RecordCertificate(UsedCertificate),
 }
 
 impl From<MaintenanceCommand> for Command {
@@ -42,6 +46,23 @@ pub struct ChargeUpload {
     pub evidence_id: EvidenceId,
 }
 
+/// A certificate with which somebody has connected to a server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UsedCertificate {
+    /// Of its DER encoding.
+    pub fingerprint: Sha256Hash,
+    /// Of its public key.
+    pub key: Sha256Hash,
+    /// Name and role, or the nodes. At most [`CERTIFICATE_TEXT_BYTES_MAX`] bytes.
+    pub holder: String,
+    /// Distinguished name. At most [`CERTIFICATE_TEXT_BYTES_MAX`] bytes.
+    pub issuer: String,
+    /// Not before 1970.
+    pub valid_from: Timestamp,
+    /// Not before 1970.
+    pub valid_until: Timestamp,
+}
+
 /// Requests the [`MaintenanceStatus`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GetMaintenance;
@@ -53,4 +74,6 @@ pub struct MaintenanceStatus {
     pub keys: KeyStatus,
     /// The quotas of which something was used today.
     pub quotas: Vec<QuotaUse>,
+    /// Keys that the recovery key has registered, and that are not valid yet.
+    pub pending_recoveries: u64,
 }

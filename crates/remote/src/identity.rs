@@ -48,6 +48,17 @@ impl Caller {
         }
     }
 
+    /// Returns name and role, or all nodes, if the certificate names any.
+    #[must_use]
+    pub fn description(&self) -> Option<String> {
+        Some(match self.0.as_ref().as_ref().ok()? {
+            Identity::Actor(actor) => format!("{} ({})", actor.name, actor.role),
+            Identity::Node { nodes, .. } => {
+                nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+            }
+        })
+    }
+
     /// Returns whether the certificate is that of a node of the cluster.
     #[must_use]
     pub fn is_node(&self) -> bool {

@@ -65,7 +65,9 @@ async fn run(
             () = ready.closed() => return,
         };
         let Ok(stream) = stream else { continue };
-        let caller = Caller::of(stream.peer_certificate().map(AsRef::as_ref));
+        let certificate = stream.peer_certificate().map(AsRef::as_ref);
+        certificate.inspect(|it| tls.used.add(it));
+        let caller = Caller::of(certificate);
         let (class, name) =
             (if caller.is_node() { &limits.nodes } else { &limits.clients }, caller.name());
         let Ok(slots) = class.admit(&name, address) else {

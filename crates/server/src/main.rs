@@ -47,6 +47,7 @@ mod strangers;
 mod telemetry;
 mod tiles;
 mod tls;
+mod used_certificates;
 mod waiting;
 mod wiring;
 

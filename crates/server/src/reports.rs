@@ -1,15 +1,17 @@
-//! Tells the ledger which protocols this process supports, and when its certificates expire. A gateway
-//! also follows its key file, and continues a rotation of the key-encryption key (ADR 29).
+//! Tells the ledger which protocols this process supports, when its certificates expire, and which
+//! ones it has seen. A gateway also follows its key file, and continues a rotation of the
+//! key-encryption key (ADR 29).
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use custos_core::{
-    Actor, ErrorKind,
+    Actor, ErrorKind, Timestamp,
     keys::{KekPublicKey, ProcessReport, REPORT_SECONDS},
+    records::{ClusterMode, SigningQuery},
 };
 use custos_ledger::{
     Envelope,
-    maintenance::{GetMaintenance, MaintenanceCommand, PROTOCOLS, RewrapKeys},
+    maintenance::{GetMaintenance, MaintenanceCommand, MaintenanceStatus, PROTOCOLS, RewrapKeys},
 };
 use custos_ports::{Entropy, Ledger, LedgerExt};
 use tokio::{
@@ -83,6 +85,7 @@ impl Reports {
         let key_file_problem =
             state.problem.as_ref().map(|it| it[..it.floor_char_boundary(1024)].into());
         let report = ProcessReport { kek, key_file_problem, ..report };
+        let may_record = report.kek.is_some() || report.is_ledger_member;
         let is_known = state.sent.as_ref().is_some_and(|(at, sent)| {
             at.elapsed().as_secs() < REPORT_SECONDS
                 && *sent == ProcessReport { time: sent.time, ..report.clone() }
@@ -90,6 +93,9 @@ impl Reports {
         if !is_known {
             self.submit(&name, MaintenanceCommand::ReportProcess(report.clone())).await?;
             state.sent = Some((Instant::now(), report));
+        }
+        if may_record {
+            self.record_certificates(&name).await?;
         }
         let start = Instant::now();
         // Steps after the end of the rotation do nothing.
@@ -101,6 +107,22 @@ impl Reports {
         Ok(is_rotating)
     }
 
+    /// In development mode, they get no entry.
+    async fn record_certificates(&self, name: &str) -> Result<(), ServerError> {
+        let mut mode = None;
+        while let Some(certificate) = self.tls.used.oldest() {
+            if mode.is_none() {
+                let query = SigningQuery { caller: None, now: Timestamp::from_millis(0) };
+                mode = Some(self.ledger.read(query).await?.mode);
+            }
+            if mode != Some(ClusterMode::Development) {
+                self.submit(name, MaintenanceCommand::RecordCertificate(certificate)).await?;
+            }
+            self.tls.used.remove_oldest();
+        }
+        Ok(())
+    }
+
     /// Returns the key to report, and whether a rotation is running.
     async fn follow_key_file(
         &self,
@@ -108,7 +130,9 @@ impl Reports {
     ) -> Result<(Option<KekPublicKey>, bool), ServerError> {
         let Some((path, ring)) = &self.key_file else { return Ok((None, false)) };
         let changed = read_if_changed(path.clone(), state.text.clone()).await;
-        let keys = self.ledger.read(GetMaintenance).await?.keys;
+        let MaintenanceStatus { keys, pending_recoveries, .. } =
+            self.ledger.read(GetMaintenance).await?;
+        self.tls.metrics.pending_recoveries.set(pending_recoveries.cast_signed());
         let follow = |file| ring.follow(&keys.keks, file).map_err(|id| lacking(path, &id));
         let reloaded = changed.and_then(|changed| {
             let Some((text, file)) = changed else { return Ok(()) };

@@ -28,6 +28,7 @@ use crate::{
     config::{ServerConfig, TlsFiles},
     durable_file,
     metrics::CertificateMetrics,
+    used_certificates::UsedCertificates,
 };
 
 /// Interval at which the files are read. Notifications would miss the links that Kubernetes swaps.
@@ -40,7 +41,9 @@ pub(crate) struct Certificates {
     acceptor: RwLock<Acceptor>,
     /// Counts the changes of the revocation lists.
     revocations: AtomicU64,
-    metrics: CertificateMetrics,
+    pub(crate) metrics: CertificateMetrics,
+    /// Those of its callers, and its own.
+    pub(crate) used: UsedCertificates,
 }
 
 struct Acceptor {
@@ -60,12 +63,15 @@ impl Certificates {
             tracing::warn!(%error, "other processes will probably reject the certificate of this one");
         }
         report_expiry(&metrics, &pem);
+        let used = UsedCertificates::default();
+        add_own(&used, &pem);
         Ok(Arc::new(Self {
             config: config.clone(),
             pem: watch::Sender::new(pem),
             acceptor: acceptor.into(),
             revocations: AtomicU64::new(1),
             metrics,
+            used,
         }))
     }
 
@@ -154,11 +160,18 @@ impl Certificates {
         *self.acceptor.write() = acceptor;
         self.revocations.fetch_add(has_new_lists.into(), Ordering::Release);
         report_expiry(&self.metrics, &pem);
+        add_own(&self.used, &pem);
         if pem != *self.pem.borrow() {
             self.pem.send_replace(pem);
         }
         tracing::info!("certificates reloaded");
         Ok(())
+    }
+}
+
+fn add_own(used: &UsedCertificates, pem: &PeerTls) {
+    if let Some(own) = certificates(&pem.certificate_pem).unwrap_or_default().first() {
+        used.add(own);
     }
 }
 

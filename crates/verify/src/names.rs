@@ -26,7 +26,7 @@ const PARAMETERS: &str = "\
     member removed-member source chunk slot time previous-time compliance-time approvals caller \
     previous-disk bytes-per-second delay-seconds link recipient volume major opinion tag since \
     selector missing \
-    recorder-signature recorder-key gateway clip-layout package delivered issuer";
+    recorder-signature recorder-key gateway clip-layout package delivered issuer certificate";
 const DESCRIPTOR_FIELDS: &str = "\
     kind captured-at recorder officers case stage location note file-name media-type \
     captured-until recording sequence notice-at-ms device-ahead-ms station-at classification \

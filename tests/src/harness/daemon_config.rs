@@ -106,7 +106,8 @@ impl DaemonConfig {
         }
     }
 
-    /// Writes the configuration file and returns the options to start the process.
+    /// Writes the configuration file and returns the options to start the process. A folder
+    /// `recovery` beside it has the recovery key.
     pub fn prepare(&self) -> DaemonOptions {
         create_dir(&self.dir);
         write(&self.file(), self.text());
@@ -166,6 +167,9 @@ impl DaemonConfig {
         };
         if !self.disks().is_empty() {
             config["node"] = json!({ "name": self.name, "host": self.name });
+        }
+        if self.dir.join("recovery").exists() {
+            config["recovery_key_file"] = json!("recovery/recovery.pub");
         }
         config["roles"] = json!(self.role.names());
         config["data_dir"] = json!(self.data_dir());

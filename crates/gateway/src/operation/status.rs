@@ -35,7 +35,7 @@ impl Gateway {
         };
         let map = self.inner.deps.cluster.refresh().await?;
         let counts = self.read(GetRepairCounts { with_usage: true }).await?;
-        let MaintenanceStatus { keys, quotas } = self.read(GetMaintenance).await?;
+        let MaintenanceStatus { keys, quotas, .. } = self.read(GetMaintenance).await?;
         let ids = map.nodes.iter().map(|node| node.node_id).collect();
         let (reports, members) = tokio::join!(self.node_reports(ids), self.members_now());
         let (ledger_members, ledger_unreachable) = match members {

@@ -27,7 +27,7 @@ stored_enum!(ParameterKey => {
     FailureDomain, KeyId, Member, RemovedMember, Source, Chunk, Slot, Time, PreviousTime,
     ComplianceTime, Approvals, Caller, PreviousDisk, BytesPerSecond, DelaySeconds, Link, Recipient,
     Volume, Major, Opinion, Tag, Since, Selector, Missing, RecorderSignature, RecorderKey, Gateway,
-    ClipLayout, Package, Delivered, Issuer,
+    ClipLayout, Package, Delivered, Issuer, Certificate,
 });
 
 impl ProtoField<proto::Parameter> for (ParameterKey, String) {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use custos_core::{
     Actor, CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
+    Timestamp,
     records::{AddKey, Attribution, ClusterMode, Key, Record, RecordKind, RecoverKey, RevokeKey},
 };
 use custos_verify::note::is_signature;
@@ -187,6 +188,13 @@ pub(super) fn recover(
     let key = Key { valid_from, ..new_key(kv, &actor.key_id(), &actor.name, actor.role)? };
     let parameters = parameters(&key).with(ParameterKey::Reason, reason);
     context.save(kv, CustodyAction::DirectoryChanged, parameters, Record::Key(key))
+}
+
+/// Counts the keys that the recovery key has registered, and that are not valid yet.
+pub(super) fn pending_recoveries(kv: &impl KvRead, now: Timestamp) -> u64 {
+    let ids = record_index::all(kv, &SecondaryIndex::KeysRecovered);
+    let starts = ids.iter().filter_map(|id| find_key(kv, id)?.valid_from);
+    starts.filter(|from| now < *from).count() as u64
 }
 
 pub(super) fn revoke(

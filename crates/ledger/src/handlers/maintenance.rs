@@ -1,24 +1,27 @@
-//! Reports of processes, the version of their protocols (ADR 31), and the rotation of the
+//! Reports of processes and certificates, the version of their protocols (ADR 31), and the rotation of the
 //! key-encryption key (ADR 29).
 
 use custos_codec::kek::{fingerprint, is_successor};
 use custos_core::{
-    CustodyAction, LedgerMemberState, ParameterKey, Parameters, Rejection, RejectionCode, Role,
-    Rule, Timestamp,
+    CustodyAction, LedgerMemberState, NodeIdentity, NodeRole, ParameterKey, Parameters, Rejection,
+    RejectionCode, Role, Rule, Timestamp,
     keys::{KEKS_MAX, Kek, KekPublicKey, KeyStatus, ProcessReport, ProcessStatus, REPORT_SECONDS},
-    records::RotateKek,
+    records::{Key, RotateKek},
 };
 
 use super::{
-    checks::{check_reason, reject},
+    checks::{check_line, check_reason, reject},
     context::CommandContext,
+    keys,
     operation::{check_operator, enter_change},
     permissions::Permission,
     policy, quotas, sign_on,
 };
 use crate::{
     Envelope, Kv, KvRead, Outcome,
-    maintenance::{MaintenanceCommand, MaintenanceStatus},
+    maintenance::{
+        CERTIFICATE_TEXT_BYTES_MAX, MaintenanceCommand, MaintenanceStatus, UsedCertificate,
+    },
     stored::{clock, cluster, data_key::KekState, ledger_member, maintenance},
 };
 
@@ -43,9 +46,42 @@ pub(super) fn execute(
     match command {
         MaintenanceCommand::ReportProcess(report) => report_process(kv, envelope, now, report)?,
         MaintenanceCommand::PublishProvider(it) => sign_on::publish(kv, envelope, now, it)?,
+        MaintenanceCommand::RecordCertificate(it) => record_certificate(kv, envelope, now, it)?,
         _ => rewrap(kv, envelope, now),
     }
     Ok(Outcome::Maintained)
+}
+
+fn is_valid_time(time: &Timestamp) -> bool {
+    (0..YEAR_10000_MS).contains(&time.as_millis())
+}
+
+fn record_certificate(
+    kv: &mut impl Kv,
+    envelope: &Envelope,
+    now: Timestamp,
+    certificate: &UsedCertificate,
+) -> Result<(), Rejection> {
+    let UsedCertificate { fingerprint, key, holder, issuer, valid_from, valid_until } = certificate;
+    check_line("holder", holder, CERTIFICATE_TEXT_BYTES_MAX)?;
+    check_line("issuer", issuer, CERTIFICATE_TEXT_BYTES_MAX)?;
+    if envelope.actor.role != Role::System
+        || !is_valid_time(valid_from)
+        || !is_valid_time(valid_until)
+    {
+        return reject(RejectionCode::InvalidValue, Rule::R26, "report", "is not one of a server");
+    }
+    if maintenance::add_certificate(kv, certificate) {
+        let parameters = Parameters::default()
+            .with(ParameterKey::Holder, holder)
+            .with(ParameterKey::Certificate, format!("sha256:{fingerprint}"))
+            .with(ParameterKey::KeyId, Key::id_of(key.0))
+            .with(ParameterKey::Issuer, issuer)
+            .with(ParameterKey::Since, valid_from)
+            .with(ParameterKey::Until, valid_until);
+        enter_change(kv, envelope, now, "record_certificate", parameters);
+    }
+    Ok(())
 }
 
 fn is_running(process: &ProcessStatus, now: Timestamp) -> bool {
@@ -66,7 +102,8 @@ fn report_process(
     let times = [report.time, report.certificate_expires_at, report.authority_expires_at];
     let is_valid = report.kek.iter().all(is_bounded)
         && report.key_file_problem.iter().all(|it| it.len() <= PROBLEM_BYTES_MAX)
-        && times.iter().all(|it| (0..YEAR_10000_MS).contains(&it.as_millis()));
+        && (report.kek.is_some() || report.key_file_problem.is_none())
+        && times.iter().all(is_valid_time);
     if envelope.actor.role != Role::System || !is_valid {
         return reject(RejectionCode::InvalidValue, Rule::R26, "report", "is not one of a server");
     }
@@ -83,6 +120,22 @@ fn report_process(
     maintenance::save_process(kv, &ProcessStatus { name, reported_at: now, report });
     raise_protocol(kv, envelope, now);
     Ok(())
+}
+
+/// Deletes the report of a revoked node, so that it delays neither a rotation nor an upgrade.
+pub(super) fn forget_process(kv: &mut impl Kv, node: &NodeIdentity) {
+    for process in maintenance::processes(kv) {
+        let (is_member, is_gateway) =
+            (process.report.is_ledger_member, process.report.kek.is_some());
+        let has_role = match node.role {
+            NodeRole::Ledger => is_member,
+            NodeRole::Gateway => is_gateway,
+            NodeRole::Storage => !is_member && !is_gateway,
+        };
+        if has_role && process.name == node.name {
+            maintenance::delete_process(kv, &process);
+        }
+    }
 }
 
 /// Changes to the newest version of the protocols that all processes support. A ledger member counts
@@ -185,5 +238,6 @@ pub(crate) fn status(kv: &impl KvRead) -> MaintenanceStatus {
         processes: running(kv, clock.time),
         backup_days: policy.backup_days,
     };
-    MaintenanceStatus { keys, quotas: quotas::used(kv, &policy, clock.time) }
+    let pending_recoveries = keys::pending_recoveries(kv, clock.compliance_time());
+    MaintenanceStatus { keys, quotas: quotas::used(kv, &policy, clock.time), pending_recoveries }
 }

@@ -5,6 +5,7 @@ use custos_core::{
 
 use super::{
     checks::reject,
+    maintenance::forget_process,
     operation::{check_operator, check_reason, enter_change},
 };
 use crate::{
@@ -57,6 +58,7 @@ pub(super) fn revoke_node(
 
 /// Adds a revocation to the cluster map.
 pub(super) fn revoke(kv: &mut impl Kv, clock: &Clock, identity: NodeIdentity) -> Epoch {
+    forget_process(kv, &identity);
     // During an unconfirmed step, cluster time is behind the clock of the certificate authority.
     let revoked = RevokedNode { identity, revoked_at: clock.latest_time() };
     cluster_map::save_revoked_node(kv, &revoked);

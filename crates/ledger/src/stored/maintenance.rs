@@ -1,20 +1,23 @@
-//! Reports of processes, the use of quotas, and single sign-on.
+//! Reports of processes, certificates, the use of quotas, and single sign-on.
 //!
 //! - `0x14 ‖ record name` → `QuotaDay`: what a station or unit has uploaded on its last day.
-//! - `0x56 ‖ 1 for a gateway, else 0 ‖ name` → `ProcessStatus`.
+//! - `0x56 ‖ roles ‖ name` → `ProcessStatus`. The roles are 1 for a gateway, plus 2 for a ledger member.
 //! - `0x84` → `Provider`.
 //! - `0x85 ‖ account ‖ ID of a person` → nothing: the person has signed in with that account, which is
 //!   the SHA-256 of issuer and subject.
 //! - `0x86 ‖ account or ID of a person` → its last sign-out, in seconds since 1970 (u64).
+//! - `0x87 ‖ SHA-256 of a UsedCertificate` → nothing: it is in the custody log.
 
 use custos_core::{Timestamp, keys::ProcessStatus};
-use custos_wire::{proto_message, v1};
+use custos_wire::{ProtoField, proto_message, v1};
+use prost::Message;
+use sha2::{Digest, Sha256};
 
 use super::{
     decode_stored, load_all, load_message, load_number, prefix, save_message, save_number,
     scan_after,
 };
-use crate::{Kv, KvRead, proto, sign_on::Provider};
+use crate::{Kv, KvRead, maintenance::UsedCertificate, proto, sign_on::Provider};
 
 struct QuotaDay {
     since: Timestamp,
@@ -57,9 +60,23 @@ pub(crate) fn delete_process(kv: &mut impl Kv, process: &ProcessStatus) {
     kv.delete(&process_key(process));
 }
 
-/// A storage node can have the name of a gateway, and must not replace its report.
+/// A storage node can have the name of another process, and must not replace its report.
 fn process_key(process: &ProcessStatus) -> Vec<u8> {
-    [&[prefix::PROCESS, process.report.kek.is_some().into()], process.name.as_bytes()].concat()
+    let roles =
+        u8::from(process.report.kek.is_some()) + 2 * u8::from(process.report.is_ledger_member);
+    [&[prefix::PROCESS, roles], process.name.as_bytes()].concat()
+}
+
+/// Returns whether the certificate is new. All fields count, so that a false report of a fingerprint
+/// cannot prevent the entry of the true one.
+pub(crate) fn add_certificate(kv: &mut impl Kv, certificate: &UsedCertificate) -> bool {
+    let stored: proto::UsedCertificate = certificate.to_proto();
+    let key = key(prefix::CERTIFICATE, &Sha256::digest(stored.encode_to_vec()));
+    let is_new = kv.get(&key).is_none();
+    if is_new {
+        kv.put(&key, Vec::new());
+    }
+    is_new
 }
 
 pub(crate) fn provider(kv: &impl KvRead) -> Option<Provider> {

@@ -100,6 +100,7 @@ mod prefix {
     pub(super) const PROVIDER: u8 = 0x84;
     pub(super) const ACCOUNT: u8 = 0x85;
     pub(super) const SIGNED_OUT: u8 = 0x86;
+    pub(super) const CERTIFICATE: u8 = 0x87;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

@@ -5,13 +5,13 @@ use custos_codec::{
     kek::{SecretKek, fingerprint, unwrap},
 };
 use custos_core::{
-    Actor, Rejection,
+    Actor, NodeIdentity, NodeRole, Rejection, Sha256Hash, Timestamp,
     keys::{KekPublicKey, KeyStatus, ProcessReport},
     records::{GrantScope, Quota, RecordsPolicy, RotateKek},
 };
 use custos_ledger::{
-    Command, GetCluster, MemoryKv, Outcome, check_successor,
-    maintenance::{ChargeUpload, GetMaintenance, MaintenanceCommand, RewrapKeys},
+    Command, GetCheckpoint, GetCluster, MemoryKv, Outcome, check_successor,
+    maintenance::{ChargeUpload, GetMaintenance, MaintenanceCommand, RewrapKeys, UsedCertificate},
 };
 
 use crate::{
@@ -105,7 +105,83 @@ pub(crate) fn history() -> World {
     report(&mut world, "g1", public(2));
     rotate(&mut world, &public(2)).expect("started");
     step(&mut world);
+    record(&mut world, certificate()).expect("recorded");
     world
+}
+
+fn certificate() -> UsedCertificate {
+    UsedCertificate {
+        fingerprint: Sha256Hash([1; 32]),
+        key: Sha256Hash([2; 32]),
+        holder: "li (officer)".to_owned(),
+        issuer: "CN=Agency".to_owned(),
+        valid_from: Timestamp::from_millis(1000),
+        valid_until: Timestamp::from_millis(2000),
+    }
+}
+
+fn record(world: &mut World, certificate: UsedCertificate) -> Result<Outcome, Rejection> {
+    world.execute(&Actor::system(), MaintenanceCommand::RecordCertificate(certificate).into())
+}
+
+#[test]
+fn i4_a_certificate_has_one_entry_which_a_false_report_does_not_prevent() {
+    let mut world = with_items(1);
+    let mut entries_for = |certificate| {
+        let before = ask(&world.kv, GetCheckpoint).size;
+        record(&mut world, certificate).ok().map(|_| ask(&world.kv, GetCheckpoint).size - before)
+    };
+    assert_eq!(entries_for(UsedCertificate { holder: "wu".to_owned(), ..certificate() }), Some(1));
+    assert_eq!(entries_for(certificate()), Some(1));
+    assert_eq!(entries_for(certificate()), Some(0));
+    assert_eq!(entries_for(UsedCertificate { issuer: "a\nb".to_owned(), ..certificate() }), None);
+    let valid_until = Timestamp::from_millis(i64::MAX);
+    assert_eq!(entries_for(UsedCertificate { valid_until, ..certificate() }), None);
+}
+
+#[test]
+fn i8_a_storage_node_cannot_report_as_a_gateway_or_replace_the_report_of_a_ledger_member() {
+    let mut world = with_items(1);
+    send(&mut world, "ledger-1", None, 1);
+    let reports = |world: &World| {
+        let all = ask(&world.kv, GetMaintenance).keys.processes.into_iter();
+        all.filter(|it| it.name == "ledger-1").map(|it| it.report).collect::<Vec<_>>()
+    };
+    let of_member = reports(&world).remove(0);
+    let mut send_as_storage = |key_file_problem| {
+        let report =
+            ProcessReport { is_ledger_member: false, key_file_problem, ..of_member.clone() };
+        let actor = Actor { name: "ledger-1".to_owned(), ..Actor::system() };
+        world.execute(&actor, MaintenanceCommand::ReportProcess(report).into()).is_ok()
+    };
+    let accepted = [Some("is lost".to_owned()), None].map(&mut send_as_storage);
+    assert_eq!((accepted, reports(&world).contains(&of_member)), ([false, true], true));
+}
+
+#[test]
+fn i8_a_revoked_gateway_no_longer_prevents_a_rotation() {
+    let mut world = with_items(1);
+    report(&mut world, "g1", public(2));
+    report(&mut world, "stolen", public(1));
+    for (role, is_possible) in [(NodeRole::Storage, false), (NodeRole::Gateway, true)] {
+        let identity = NodeIdentity { role, name: "stolen".to_owned() };
+        let revoke = Command::RevokeNode { identity, reason: "stolen".to_owned() };
+        world.execute(&developer(), revoke).expect("revoked");
+        assert_eq!(rotate(&mut world, &public(2)).is_ok(), is_possible, "{role}");
+    }
+}
+
+#[test]
+fn a_report_with_an_impossible_time_is_rejected() {
+    let mut world = with_items(1);
+    report(&mut world, "g1", public(1));
+    let valid = ask(&world.kv, GetMaintenance).keys.processes.remove(0).report;
+    for millis in [-1, i64::MAX] {
+        let certificate_expires_at = Timestamp::from_millis(millis);
+        let report = ProcessReport { certificate_expires_at, ..valid.clone() };
+        let command = MaintenanceCommand::ReportProcess(report).into();
+        assert_eq!(world.execute(&Actor::system(), command).expect_err("rejected").field, "report");
+    }
 }
 
 #[test]

@@ -8,10 +8,16 @@ use prometheus_client::{
 pub(crate) struct CertificateMetrics {
     expiry: Family<[(&'static str, &'static str); 1], Gauge>,
     pub(crate) rejected: Gauge,
+    pub(crate) pending_recoveries: Gauge,
 }
 
 impl CertificateMetrics {
     pub(super) fn register(&self, registry: &mut Registry) {
+        registry.register(
+            "custos_key_recoveries_pending",
+            "On a gateway: keys that the recovery key has registered, and that are not valid yet",
+            self.pending_recoveries.clone(),
+        );
         let registry = registry.sub_registry_with_prefix("custos_certificate");
         registry.register(
             "expiry_seconds",

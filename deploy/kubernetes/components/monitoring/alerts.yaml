@@ -124,6 +124,11 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} cannot use its changed certificate files."
+        - alert: CustosKeyRecovery
+          expr: max by (namespace) (custos_key_recoveries_pending) > 0
+          labels: {severity: critical}
+          annotations:
+            summary: "The recovery key has registered the key of an administrator, which becomes valid within 72 hours."
         - alert: CustosBackupOverdue
           expr: |
             count by (namespace) (up{job="custos"}) unless on (namespace) (
