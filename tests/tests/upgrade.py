@@ -128,7 +128,7 @@ def write_data():
 
 def kept_data():
     home = Path.cwd()
-    if os.environ.get("CUSTOS_BLESS"):
+    if os.environ.get("CUSTOS_RELEASE"):
         write_data()
     archives = sorted(RELEASE.glob("data-*.tar.gz"))
     assert archives
@@ -188,8 +188,7 @@ def reports():
 
 
 def rolling_upgrade():
-    released = RELEASE / "commit"
-    old = build("old", released.read_text().strip(), []) if released.exists() else custosd
+    old = build("old", (RELEASE / "commit").read_text().strip(), [])
     new = build("new", "HEAD", NEXT_PROTOCOL)
     members = [f"https://localhost:{it}" for it in ports[3:]]
     configure(3, lambda it: f'raft = {{ name = "n{it}", listen = "127.0.0.1:{ports[3 + it]}", endpoint = "{members[it]}", members = {json.dumps(members)} }}')
