@@ -134,6 +134,7 @@ impl Directory<'_> {
         let authority = self.open(name, days)?;
         let path = certificate_path(self.path, name);
         let (serial, public_key) = self.with_certificate(name, |it| {
+            check_issued(&authority, it, name, &path)?;
             Ok((it.raw_serial().to_vec(), it.public_key().raw.to_vec()))
         })?;
         let same_key = match subject {
@@ -297,6 +298,30 @@ impl Directory<'_> {
     }
 }
 
+/// A renewal copies the role and the key of a certificate, and that file can come from its holder.
+fn check_issued(
+    authority: &Authority,
+    certificate: &X509Certificate<'_>,
+    name: &str,
+    path: &Path,
+) -> Result<()> {
+    let path = path.display();
+    let has_signed = |pem: Pem| {
+        pem.parse_x509().is_ok_and(|it| certificate.verify_signature(Some(it.public_key())).is_ok())
+    };
+    if !Pem::iter_from_buffer(authority.ca_pem().as_bytes()).map_while(|it| it.ok()).any(has_signed)
+    {
+        return invalid(format!(
+            "{path} is not signed by an authority in ca.pem; append its authority there, or remove \
+             the file and run `custos ca issue`"
+        ));
+    }
+    match certificate.subject().iter_common_name().next().and_then(|it| it.as_str().ok()) {
+        Some(holder) if holder == name => Ok(()),
+        holder => invalid(format!("{path} is not for {name}, but for {:?}", holder.unwrap_or(""))),
+    }
+}
+
 fn is_own(authority: &Authority, issuer: &[u8]) -> bool {
     authority.own.parse_x509().is_ok_and(|it| it.subject().as_raw() == issuer)
 }
@@ -346,6 +371,36 @@ mod tests {
         }
         ca.renew("me", CLIENT, 2, None).expect("renewed");
         assert_eq!(keys(), before);
+    }
+
+    #[test]
+    fn a_planted_certificate_is_not_renewed() {
+        let dirs = [(); 2].map(|()| tempfile::tempdir().expect("tempdir"));
+        let [ca, foreign] = dirs.each_ref().map(|it| at(it.path()));
+        for it in [ca, foreign] {
+            it.init().and_then(|_| it.issue("admin", CLIENT, 1)).expect("issued");
+        }
+        ca.issue("thief", CLIENT, 1).expect("issued");
+        let pem = |it: Directory<'_>, name| read(&certificate_path(it.path, name), "").expect(name);
+        // The issuer has the right name, but another key.
+        let key = KeyPair::generate().expect("generated");
+        let issuer = rcgen::Issuer::from_ca_cert_pem(&pem(ca, CA), &key).expect("parsed");
+        let mut params = rcgen::CertificateParams::default();
+        params.distinguished_name.push(rcgen::DnType::CommonName, "admin");
+        let forged = params.signed_by(&key, &issuer).expect("signed").pem();
+        for (planted, message) in [
+            (pem(foreign, "admin"), "not signed by an authority"),
+            (forged, "not signed by an authority"),
+            (pem(ca, "thief"), "is not for admin"),
+        ] {
+            fs::write(certificate_path(ca.path, "admin"), &planted).expect("written");
+            for key in [None, KeyPair::generate().ok()] {
+                let error = ca.renew("admin", CLIENT, 1, key).expect_err(message).to_string();
+                assert!(error.contains(message), "{error}");
+            }
+            assert_eq!(pem(ca, "admin"), planted);
+            assert!(!ca.earlier_path("admin").exists());
+        }
     }
 
     #[test]
