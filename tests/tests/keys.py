@@ -213,6 +213,12 @@ def quota():
     assert custos("dock", "put long.mp4")["size"] == 130 << 20
     # The upload has continued where it stopped.
     assert [(it["record"], it["bytes"] >> 20) for it in custos("ops", "cluster status")["quotas"]] == [("org-unit/city", 66)]
+    # The quota has room for these files, but not for 64 open uploads.
+    set_policy("[quotas.units]\ncity = 100\n")
+    files = [Path(f"short-{it}.mp4") for it in range(64)]
+    for it in files:
+        it.write_bytes(os.urandom(1000))
+    custos("dock", "put --jobs 64", *files)
 
 
 def grant_for_a_range():

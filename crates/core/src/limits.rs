@@ -31,3 +31,5 @@ pub const SHARD_PAYLOAD_BYTES_MAX: usize = 64 << 20;
 /// Longest codec header of a shard.
 pub const SHARD_HEADER_BYTES_MAX: usize = 512;
 pub const OPEN_UPLOADS_PER_ACTOR_MAX: usize = 4096;
+/// So many open uploads reserve nothing of a quota, so that small files can be uploaded in parallel.
+pub const UPLOADS_WITHOUT_RESERVATION_MAX: u16 = 16;

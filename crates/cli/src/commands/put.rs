@@ -1,12 +1,13 @@
 use std::{
     collections::HashMap,
     io::Write,
+    mem,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use custos_client::{ClientError, PutEvent, PutOptions, PutReport, random_upload_key};
-use custos_core::{ErrorKind, Receipt, text};
+use custos_core::{ErrorKind, Receipt, limits::UPLOADS_WITHOUT_RESERVATION_MAX, text};
 use custos_verify::Invalid;
 use futures::{StreamExt, stream};
 use serde::Serialize;
@@ -75,24 +76,32 @@ pub(super) async fn run<'a>(
         "files that are not listed may not be sealed, and receipt files can be missing; the same \
          command completes them"
     });
-    // One task is enough: the connection and the threads that read files do the work.
-    let puts = jobs.iter().map(|job| async move { (&job.path, put(session, job).await) });
-    let mut puts = stream::iter(puts).buffer_unordered(args.jobs.into());
+    let (mut pending, mut parallel) = (jobs.iter().collect::<Vec<_>>(), args.jobs);
     let mut failed = Vec::new();
-    while let Some((path, put)) = puts.next().await {
-        match put {
-            Ok(mut sealed) => match sealed.print() {
-                // Nobody reads the receipts, but the other files must be uploaded.
-                Err(CliError::StdoutClosed) => {}
-                printed => printed?,
-            },
-            Err(error) if jobs.len() == 1 => return Err(error.about_file(path)),
-            Err(error) => {
-                let error = error.about_file(path);
-                console.report(&error);
-                failed.push(error.kind());
+    while !pending.is_empty() {
+        // One task is enough: the connection and the threads that read files do the work.
+        let puts = stream::iter(mem::take(&mut pending));
+        let puts = puts.map(|job| async move { (job, put(session, job).await) });
+        let mut puts = puts.buffer_unordered(parallel.into());
+        let reserves_quota = parallel > UPLOADS_WITHOUT_RESERVATION_MAX;
+        while let Some((job, put)) = puts.next().await {
+            match put {
+                Ok(mut sealed) => match sealed.print() {
+                    // Nobody reads the receipts, but the other files must be uploaded.
+                    Err(CliError::StdoutClosed) => {}
+                    printed => printed?,
+                },
+                Err(error) if jobs.len() == 1 => return Err(error.about_file(&job.path)),
+                // The quota can be enough with fewer open uploads.
+                Err(error) if reserves_quota && error.field() == Some("quota") => pending.push(job),
+                Err(error) => {
+                    let error = error.about_file(&job.path);
+                    console.report(&error);
+                    failed.push(error.kind());
+                }
             }
         }
+        parallel = UPLOADS_WITHOUT_RESERVATION_MAX;
     }
     match failed.iter().copied().max_by_key(|kind| severity(*kind)) {
         None => Ok(()),

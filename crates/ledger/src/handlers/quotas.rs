@@ -4,6 +4,7 @@
 use custos_core::{
     Actor, Calendar, CalendarUnit, EvidenceId, QuotaUse, Rejection, RejectionCode, Role, Rule,
     Timestamp,
+    limits::UPLOADS_WITHOUT_RESERVATION_MAX,
     records::{Quota, RecordKind, RecordsPolicy},
     text,
 };
@@ -25,8 +26,6 @@ use crate::{
 };
 
 const QUOTAS_MAX: usize = 1000;
-/// So many open uploads reserve nothing, so that a client can upload small files in parallel.
-const PARALLEL_UPLOADS: u64 = 16;
 const EACH_STATION: &str = "*";
 
 pub(super) fn check_policy(policy: &RecordsPolicy) -> Result<(), Rejection> {
@@ -104,7 +103,8 @@ pub(super) fn check_new_upload(
     check(&quotas, 1, &tomorrow(policy, now))?;
     let open = uploads::open_count(kv, actor);
     let advice = format!("complete or abort some of the {open} open uploads");
-    check(&quotas, open.saturating_sub(PARALLEL_UPLOADS) * CHARGE_BYTES, &advice).map(|()| true)
+    let reserved = open.saturating_sub(UPLOADS_WITHOUT_RESERVATION_MAX.into()) * CHARGE_BYTES;
+    check(&quotas, reserved, &advice).map(|()| true)
 }
 
 fn tomorrow(policy: &RecordsPolicy, now: Timestamp) -> String {
