@@ -24,7 +24,11 @@ fn members(scratch: &Scratch) -> [DaemonConfig; 3] {
             tls: authority.issue_node(&name, &["ledger"], listen.ip()),
             role: Role::Ledger {
                 expect_nodes: 1,
-                raft: Some(RaftMember { listen, members: members.clone() }),
+                raft: Some(RaftMember {
+                    listen,
+                    members: members.clone(),
+                    compare_with_all: false,
+                }),
             },
             name,
         }

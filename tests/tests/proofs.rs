@@ -3,7 +3,9 @@
 
 use std::{path::Path, process::Command, time::Duration};
 
-use custos_tests::{Agency, LedgerGroup, Scratch, free_address, program, tool_dir, wait_until};
+use custos_tests::{
+    Agency, Cli, Daemon, LedgerGroup, Role, Scratch, free_address, program, tool_dir, wait_until,
+};
 use serde_json::json;
 
 fn repository() -> &'static Path {
@@ -45,34 +47,96 @@ fn i7_r21_r22_outsiders_verify_receipts_packages_and_the_log_also_after_a_restor
     assert!(status.expect("python starts").success());
 }
 
-/// Member 0 has two copies of its directory. It commits one entry with member 1, and another one
-/// with member 2.
-#[test]
-fn i4_i8_a_leader_that_gives_the_other_members_different_logs_gets_only_one_of_them_signed() {
-    let scratch = Scratch::new("proofs-split");
-    let mut group = LedgerGroup::start(&scratch, 3);
-    let (cli, limit) = (group.cli.clone(), Duration::from_secs(90));
-    let succeeds = |args: &[&str]| cli.run(args).exit_code == Some(0);
-    let add_unit =
-        |id| wait_until("a commit", limit, || succeeds(&["unit", "add", id, "--title", id]));
-    wait_until("three keys", limit, || {
+const LIMIT: Duration = Duration::from_secs(90);
+
+fn wait_for_success(cli: &Cli, args: &[&str]) {
+    wait_until(&args.join(" "), LIMIT, || cli.run(args).exit_code == Some(0));
+}
+
+fn wait_for_three_keys(cli: &Cli) {
+    wait_until("three keys", LIMIT, || {
         String::from_utf8_lossy(&cli.run(["log", "keys"]).stdout).matches("\nkey ").count() == 3
     });
+}
+
+fn start<const N: usize>(group: &LedgerGroup, members: [usize; N]) -> [Daemon; N] {
+    members.map(|it| group.members[it].config.prepare().spawn()).map(|it| it.expect_ready())
+}
+
+/// Member 0 has two copies of its directory. It commits one entry with member 1, which `with_first`
+/// sees, and another one with member 2. Returns members 0 and 2.
+fn split_log(
+    scratch: &Scratch,
+    group: &mut LedgerGroup,
+    with_first: impl FnOnce(&LedgerGroup),
+) -> [Daemon; 2] {
+    let cli = group.cli.clone();
+    let add_unit = |id| wait_for_success(&cli, &["unit", "add", id, "--title", id]);
+    wait_for_three_keys(&cli);
     (0..3).for_each(|it| group.wait_until_current(it));
     (0..3).for_each(|it| group.member(it).kill9());
     let (data, copy) = (group.members[0].config.data_dir(), scratch.path().join("copy"));
     custos_tests::copy_dir(&data, &copy);
 
-    let start = |group: &LedgerGroup, members: [usize; 2]| {
-        members.map(|it| group.members[it].config.prepare().spawn()).map(|it| it.expect_ready())
-    };
-    let first = start(&group, [0, 1]);
+    let first = start(group, [0, 1]);
     add_unit("first");
-    wait_until("a checkpoint", limit, || succeeds(&["log", "checkpoint"]));
+    with_first(group);
     drop(first);
     std::fs::remove_dir_all(&data).and_then(|()| std::fs::rename(&copy, &data)).expect("moved");
-    let _second = start(&group, [0, 2]);
+    let second = start(group, [0, 2]);
     add_unit("second");
+    second
+}
+
+/// Takes effect at the next start of these members.
+fn compare_with_all(group: &mut LedgerGroup, members: &[usize]) {
+    let all: Vec<_> = (0..3).map(|it| group.raft_address(it)).collect();
+    for member in members {
+        if let Role::Ledger { raft: Some(raft), .. } = &mut group.members[*member].config.role {
+            (raft.members, raft.compare_with_all) = (all.clone(), true);
+        }
+    }
+}
+
+fn expect_no_checkpoint_without(group: &LedgerGroup, silent: usize) {
+    wait_until("a refusal that names the silent member", LIMIT, || {
+        let run = group.cli.run(["log", "checkpoint"]);
+        assert_ne!(run.exit_code, Some(0), "signed without member {silent}");
+        let reason = run.stderr.split_once("raft.compare_with_all").unwrap_or_default().1;
+        reason.contains(&group.raft_address(silent).to_string())
+    });
+}
+
+#[test]
+fn i4_i8_with_compare_with_all_a_leader_gets_no_signatures_from_members_that_it_has_separated() {
+    let scratch = Scratch::new("proofs-separated");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    compare_with_all(&mut group, &[1, 2]);
+    let _second = split_log(&scratch, &mut group, |it| expect_no_checkpoint_without(it, 2));
+    expect_no_checkpoint_without(&group, 1);
+}
+
+#[test]
+fn with_compare_with_all_checkpoints_are_signed_again_when_a_member_returns() {
+    let scratch = Scratch::new("proofs-all");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    compare_with_all(&mut group, &[0, 1, 2]);
+    wait_for_three_keys(&group.cli);
+    (0..3).for_each(|it| group.member(it).kill9());
+    let _two = start(&group, [0, 1]);
+    wait_for_success(&group.cli, &["unit", "add", "east", "--title", "East"]);
+    expect_no_checkpoint_without(&group, 2);
+    let _third = start(&group, [2]);
+    wait_for_success(&group.cli, &["log", "checkpoint"]);
+}
+
+#[test]
+fn i4_i8_a_leader_that_gives_the_other_members_different_logs_gets_only_one_of_them_signed() {
+    let scratch = Scratch::new("proofs-split");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    let cli = group.cli.clone();
+    let _second =
+        split_log(&scratch, &mut group, |_| wait_for_success(&cli, &["log", "checkpoint"]));
 
     // At another port, so that the gateway does not get the first version from it.
     group.members[1].config.listen = free_address();
@@ -84,10 +148,10 @@ fn i4_i8_a_leader_that_gives_the_other_members_different_logs_gets_only_one_of_t
         let refusals = |it: &str| it.matches("that the log of this member does not have").count();
         run.stderr.split("no signed checkpoint").any(|it| refusals(it) == 2)
     };
-    wait_until("both refusals", limit, is_refused);
+    wait_until("both refusals", LIMIT, is_refused);
     assert!(cli.run_json(&["cluster", "status"]).to_string().contains("log-not-signed"));
     drop(honest);
-    wait_until("both refusals without the other member", limit, is_refused);
+    wait_until("both refusals without the other member", LIMIT, is_refused);
 }
 
 #[test]

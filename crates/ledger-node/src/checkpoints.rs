@@ -59,6 +59,8 @@ pub struct Group {
     pub transport: RaftTransport,
     /// Their endpoints in the configuration, which a leader cannot change.
     pub configured: Vec<String>,
+    /// Whether a signature needs the responses of all of them, and of all voters.
+    pub compare_with_all: bool,
 }
 
 fn unavailable(reason: impl ToString) -> LedgerError {
@@ -279,6 +281,11 @@ impl Checkpoints {
                 // A leader can separate the others with invented revocations.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => {
                     return Err(unavailable(error));
+                }
+                Err(error) if group.compare_with_all => {
+                    return Err(unavailable(format!(
+                        "raft.compare_with_all needs all members: {error}"
+                    )));
                 }
                 Ok(None) | Err(_) => {}
             }

@@ -130,6 +130,7 @@ impl Member {
             name,
             transport,
             configured: self.config.other_members().cloned().collect(),
+            compare_with_all: self.config.compare_with_all,
         }
     }
 

@@ -70,6 +70,7 @@ pub struct RaftMember {
     pub listen: SocketAddr,
     /// Empty to create the group alone.
     pub members: Vec<SocketAddr>,
+    pub compare_with_all: bool,
 }
 
 /// A process with its configuration.
@@ -139,10 +140,13 @@ impl DaemonConfig {
                     "expect_nodes": expect_nodes,
                     "profile": if *expect_nodes == 1 { SMALL_PROFILE } else { PROFILE },
                 });
-                if let Some(RaftMember { listen, members }) = raft {
+                if let Some(RaftMember { listen, members, compare_with_all }) = raft {
                     let members = urls(members);
                     config["raft"] =
                         json!({ "name": self.name, "listen": listen, "members": members });
+                    if *compare_with_all {
+                        config["raft"]["compare_with_all"] = true.into();
+                    }
                 }
                 config
             }

@@ -195,7 +195,11 @@ fn member_config(
         tls: authority.issue_node(&name, &["ledger"], ip),
         role: Role::Ledger {
             expect_nodes: 1,
-            raft: Some(RaftMember { listen: raft, members: join.into_iter().collect() }),
+            raft: Some(RaftMember {
+                listen: raft,
+                members: join.into_iter().collect(),
+                compare_with_all: false,
+            }),
         },
         name,
     }

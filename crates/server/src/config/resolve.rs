@@ -175,6 +175,9 @@ fn raft(table: &RaftConfig) -> Result<RaftConfig, String> {
         raft.endpoint = format!("https://{}", raft.listen);
     }
     check_endpoint("raft.endpoint", &raft.endpoint)?;
+    let has_others = !raft.compare_with_all || raft.other_members().count() >= 2;
+    let expected = "all members, and at least two others, because raft.compare_with_all is set";
+    ensure(has_others, "raft.members", &raft.members, expected)?;
     Ok(raft)
 }
 

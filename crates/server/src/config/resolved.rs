@@ -131,6 +131,9 @@ pub(crate) struct RaftConfig {
     /// signatures with them.
     #[serde(default)]
     pub(crate) members: Vec<String>,
+    /// Whether this member signs checkpoints only while all others respond (ADR 25).
+    #[serde(default)]
+    pub(crate) compare_with_all: bool,
 }
 
 impl RaftConfig {

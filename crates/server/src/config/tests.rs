@@ -153,6 +153,20 @@ fn an_invalid_value_is_reported_with_the_valid_values() {
 }
 
 #[test]
+fn a_member_that_compares_with_all_others_must_list_them() {
+    let raft = |third: &str| {
+        let table = format!(
+            "[raft]\nname = 'm1'\nlisten = '10.0.0.1:7402'\ncompare_with_all = true\n\
+             members = ['https://10.0.0.2:7402', 'https://{third}:7402']\n[tls]"
+        );
+        parse(&COMPLETE.replace("[tls]", &table), Path::new("/etc"))
+    };
+    raft("10.0.0.3").expect("valid");
+    let problem = raft("10.0.0.1").expect_err("one other member").to_string();
+    assert!(problem.contains("raft.members") && problem.contains("two others"), "{problem}");
+}
+
+#[test]
 fn a_raft_member_needs_an_endpoint_that_other_members_can_reach() {
     let raft = |listen: &str| {
         let table = format!("[raft]\nname = \"m1\"\nlisten = \"{listen}\"\n[tls]");
