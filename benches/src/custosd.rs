@@ -36,6 +36,7 @@ pub(crate) async fn start_program(
 ) -> Result<ReadyChild> {
     let mut command = Command::new(program);
     command.env_remove("RUST_LOG").env_remove("CUSTOS_LOG").stderr(log_to(log)?);
+    custos_transport::memcpy::restore_tunables(command.as_std_mut());
     configure(&mut command);
     let started = ReadyChild::start("custosd", StopBy::Signal, command).await;
     started.with_context(|| log_tail(log))

@@ -16,6 +16,7 @@ const TASKS_PER_EVENT_POLL: u32 = 3;
 const EXIT_INTERRUPTED: u8 = 130;
 
 fn main() -> ExitCode {
+    custos_transport::memcpy::restart_with_tunable();
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime = builder.event_interval(TASKS_PER_EVENT_POLL).enable_all().build();
     runtime.expect("threads can be started").block_on(run())

@@ -35,6 +35,7 @@ use tokio::runtime::Runtime;
 use crate::{args::Cli, error::CliError, output::Console};
 
 fn main() -> ExitCode {
+    custos_transport::memcpy::restart_with_tunable();
     let arguments: Vec<OsString> = env::args_os().collect();
     let cli = match Cli::try_parse_from(&arguments) {
         Ok(cli) => cli,

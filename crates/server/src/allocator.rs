@@ -1,5 +1,6 @@
 //! The memory allocator of the process.
 
+use libc::c_ulong;
 use libmimalloc_sys::{mi_option_set, mi_option_t};
 
 /// Faster than the system allocator for the many small allocations of commands and messages.
@@ -11,23 +12,41 @@ const PURGE_DELAY: mi_option_t = 15;
 /// Time after which free memory is returned to the kernel. With the default of 10 ms, the buffers of
 /// HTTP/2 cause page faults again and again.
 const PURGE_DELAY_MS: std::ffi::c_long = 1000;
+/// `mi_option_arena_purge_mult`: the factor of that time for whole segments of 32 MiB.
+const ARENA_PURGE_FACTOR: mi_option_t = 24;
 
 /// Must be called before the first thread starts.
 #[allow(unsafe_code, reason = "the library has no safe function for options")]
 pub(crate) fn configure() {
     // SAFETY: The function takes no pointers and checks the number of the option. It is not
     // thread-safe, and there is only one thread.
-    unsafe { mi_option_set(PURGE_DELAY, PURGE_DELAY_MS) };
+    unsafe {
+        mi_option_set(PURGE_DELAY, PURGE_DELAY_MS);
+        mi_option_set(ARENA_PURGE_FACTOR, 1);
+    }
+    disable_huge_pages();
+}
+
+/// The allocator asks for transparent huge pages. The kernel then fills the unused parts of each
+/// 2 MiB, also in the background, and the process grows beyond its budgets (invariant I10). The
+/// allocator's own option against this is read before `main`.
+#[allow(unsafe_code, reason = "a system call")]
+fn disable_huge_pages() {
+    let [disable, unused]: [c_ulong; 2] = [1, 0];
+    // SAFETY: This operation takes no pointers. If it fails, nothing changes.
+    unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, disable, unused, unused, unused) };
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
     #[allow(unsafe_code, reason = "the library has no safe function for options")]
-    fn the_number_is_that_of_the_option_with_a_default_of_10_ms() {
+    fn the_numbers_are_those_of_the_options_with_the_expected_defaults() {
         // SAFETY: No test changes options.
-        let options =
-            [-1, 0, 1].map(|it| unsafe { libmimalloc_sys::mi_option_get(super::PURGE_DELAY + it) });
-        assert_eq!(options, [1, 10, 0]);
+        let around = |option: super::mi_option_t| {
+            [-1, 0, 1].map(|it| unsafe { libmimalloc_sys::mi_option_get(option + it) })
+        };
+        assert_eq!(around(super::PURGE_DELAY), [1, 10, 0]);
+        assert_eq!(around(super::ARENA_PURGE_FACTOR), [1 << 20, 10, 1]);
     }
 }

@@ -89,6 +89,7 @@ const BLOCKING_THREADS_MAX: usize = 256;
 const RUNTIME_STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
 fn main() -> ExitCode {
+    custos_transport::memcpy::restart_with_tunable();
     allocator::configure();
     match dispatch(Cli::parse().command) {
         Ok(()) => ExitCode::SUCCESS,

@@ -11,6 +11,7 @@
 mod config;
 mod direct;
 mod frame_batch;
+pub mod memcpy;
 mod payload;
 mod pieces;
 mod reader;

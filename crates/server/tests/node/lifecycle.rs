@@ -97,3 +97,26 @@ async fn a_stop_notifies_and_then_aborts_a_request_that_never_ends() {
     let log = stopped.await.expect("stops");
     assert!(log.contains("aborting requests in progress"), "{log}");
 }
+
+#[test]
+fn i10_a_process_uses_no_transparent_huge_pages() {
+    let dir = tempfile::tempdir().expect("tempdir");
+    let node = Node::dev(&dir.path().join("data"));
+    node.ready();
+    let status = node.proc_file("status");
+    assert!(status.contains("THP_enabled:\t0"), "{status}");
+}
+
+#[test]
+fn the_tunable_for_memcpy_is_set_only_on_processors_that_need_it() {
+    let processors = fs::read_to_string("/proc/cpuinfo").expect("Linux");
+    let is_affected = processors.contains("AuthenticAMD") && processors.contains("family\t: 25\n");
+    let dir = tempfile::tempdir().expect("tempdir");
+    let mut command = dev(&dir.path().join("data"));
+    command.env_remove("GLIBC_TUNABLES");
+    let node = Node::spawn(command, &dir.path().join("log"));
+    node.ready();
+    assert_eq!(node.proc_file("environ").contains("x86_rep_movsb_threshold"), is_affected);
+    assert_eq!(node.proc_file("comm"), "custosd\n");
+    node.stop();
+}

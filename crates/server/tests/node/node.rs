@@ -89,6 +89,12 @@ impl Node {
         fs::read_to_string(&self.log).expect("log file")
     }
 
+    /// Returns a file of the process in `/proc`.
+    pub(crate) fn proc_file(&self, name: &str) -> String {
+        let bytes = fs::read(format!("/proc/{}/{name}", self.child.id())).expect("it runs");
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
     /// Sends SIGTERM.
     pub(crate) fn terminate(&self) {
         let pid = i32::try_from(self.child.id()).ok().and_then(Pid::from_raw).expect("a pid");
