@@ -64,12 +64,12 @@ fn start<const N: usize>(group: &LedgerGroup, members: [usize; N]) -> [Daemon; N
 }
 
 /// Member 0 has two copies of its directory. It commits one entry with member 1, which `with_first`
-/// sees, and another one with member 2. Returns members 0 and 2.
+/// sees, and another one with member 2. Returns the members; member 1 is paused.
 fn split_log(
     scratch: &Scratch,
     group: &mut LedgerGroup,
     with_first: impl FnOnce(&LedgerGroup),
-) -> [Daemon; 2] {
+) -> [Daemon; 3] {
     let cli = group.cli.clone();
     let add_unit = |id| wait_for_success(&cli, &["unit", "add", id, "--title", id]);
     wait_for_three_keys(&cli);
@@ -78,14 +78,25 @@ fn split_log(
     let (data, copy) = (group.members[0].config.data_dir(), scratch.path().join("copy"));
     custos_tests::copy_dir(&data, &copy);
 
-    let first = start(group, [0, 1]);
+    // At another port, so that the gateway does not get the first version from it later.
+    group.members[1].config.listen = free_address();
+    let [liar, first] = start(group, [0, 1]);
     add_unit("first");
     with_first(group);
-    drop(first);
+    drop(liar);
+    let first_term = group.term(1);
+    // It stays alive, because it cannot start under a leader with another log.
+    first.pause();
     std::fs::remove_dir_all(&data).and_then(|()| std::fs::rename(&copy, &data)).expect("moved");
-    let second = start(group, [0, 2]);
+    let [liar, second] = start(group, [0, 2]);
+    // Otherwise member 1 can have the higher vote, and depose the leader when it returns.
+    let mut successors = ["ledger-0", "ledger-2"].into_iter().cycle();
+    wait_until("a later term", LIMIT, || {
+        cli.run(["ledger", "transfer-leadership", successors.next().expect("endless")]);
+        group.term(2) > first_term
+    });
     add_unit("second");
-    second
+    [liar, first, second]
 }
 
 /// Takes effect at the next start of these members.
@@ -112,7 +123,9 @@ fn i4_i8_with_compare_with_all_a_leader_gets_no_signatures_from_members_that_it_
     let scratch = Scratch::new("proofs-separated");
     let mut group = LedgerGroup::start(&scratch, 3);
     compare_with_all(&mut group, &[1, 2]);
-    let _second = split_log(&scratch, &mut group, |it| expect_no_checkpoint_without(it, 2));
+    let [_liar, first, _second] =
+        split_log(&scratch, &mut group, |it| expect_no_checkpoint_without(it, 2));
+    drop(first);
     expect_no_checkpoint_without(&group, 1);
 }
 
@@ -135,12 +148,9 @@ fn i4_i8_a_leader_that_gives_the_other_members_different_logs_gets_only_one_of_t
     let scratch = Scratch::new("proofs-split");
     let mut group = LedgerGroup::start(&scratch, 3);
     let cli = group.cli.clone();
-    let _second =
+    let [_liar, honest, _second] =
         split_log(&scratch, &mut group, |_| wait_for_success(&cli, &["log", "checkpoint"]));
-
-    // At another port, so that the gateway does not get the first version from it.
-    group.members[1].config.listen = free_address();
-    let honest = group.members[1].config.prepare().spawn().expect_ready();
+    honest.resume();
     // Member 0 has the honest program, so the test needs the refusal of member 2.
     let is_refused = || {
         let run = cli.run(["log", "checkpoint"]);

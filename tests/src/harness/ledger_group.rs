@@ -160,6 +160,13 @@ impl LedgerGroup {
         wait_for(GROUP_LIMIT, || self.members.iter().position(is_leader)).expect("a leader")
     }
 
+    /// Returns the Raft term of a running member.
+    #[track_caller]
+    pub fn term(&self, number: usize) -> i64 {
+        let term = || gauge(self.members[number].config.metrics, "custos_ledger_term");
+        wait_for(GROUP_LIMIT, term).expect("the member responds")
+    }
+
     /// Waits until a member is a voter.
     #[track_caller]
     pub fn wait_for_vote(&self, number: usize) {
