@@ -23,6 +23,42 @@ const MEDIAN_LIMIT: Duration = Duration::from_secs(2);
 const FULL_DISK_MIB: u32 = 96;
 
 #[test]
+fn i6_a_follower_that_returns_with_an_old_copy_of_its_data_does_not_stop_the_leader() {
+    let scratch = Scratch::new("follower-reverted");
+    let mut group = LedgerGroup::start(&scratch, 3);
+    let (cli, limit) = (group.cli.clone(), Duration::from_secs(60));
+    let add_unit = |id| _ = cli.run(["unit", "add", id, "--title", id]).expect_exit(0);
+    let leader = group.leader();
+    let follower = (leader + 1) % 3;
+    let (data, copy) = (group.members[follower].config.data_dir(), scratch.path().join("copy"));
+    let term = group.term(leader);
+    group.member(follower).kill9();
+    custos_tests::copy_dir(&data, &copy);
+    group.member(follower).restart();
+    add_unit("before");
+    group.wait_until_current(follower);
+    // The leader sends this entry after it has received the acknowledgement of the previous one.
+    add_unit("last");
+    group.wait_until_current(follower);
+    group.member(follower).kill9();
+    fs::remove_dir_all(&data).and_then(|()| fs::rename(&copy, &data)).expect("moved");
+
+    let reverted = group.members[follower].config.prepare().spawn();
+    add_unit("after");
+    wait_until("the leader to report the follower", limit, || {
+        let log = group.members[leader].daemon.log();
+        assert!(!log.contains("panicked"), "the leader has panicked");
+        // After an election, nobody knows what the follower had, and it catches up.
+        log.contains("has lost entries") || group.term(leader) > term
+    });
+
+    drop(reverted);
+    fs::remove_dir_all(&data).expect("removed");
+    group.member(follower).restart();
+    group.wait_until_current(follower);
+}
+
+#[test]
 fn i6_no_upload_fails_or_is_done_twice_when_leaders_are_killed() {
     let mut random = SeededRandom::draw();
     let scratch = Scratch::new("leaders-killed");

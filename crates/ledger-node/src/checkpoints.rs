@@ -124,7 +124,8 @@ impl Checkpoints {
         if state.signed_size >= wanted {
             return Ok(());
         }
-        let mut failure = "other checkpoints are being signed".to_owned();
+        let mut failure =
+            "the members have not signed in time; check `custos ledger ls`".to_owned();
         let attempts = async {
             let _turn = self.0.publishing.lock().await;
             while let Err(error) = self.try_publish(wanted).await {

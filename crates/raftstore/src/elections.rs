@@ -160,7 +160,12 @@ impl Elections {
 async fn keep(elections: Weak<Elections>) {
     loop {
         let Some(kept) = elections.upgrade() else { return };
-        let Ok(pause) = kept.round().await else { return };
+        let pause = match kept.round().await {
+            Ok(pause) => pause,
+            // Raft publishes all other reasons for a stop in its metrics.
+            Err(Fatal::Panicked) => return kept.fault.raise("raft stopped: it has panicked"),
+            Err(_) => return,
+        };
         drop(kept);
         sleep(pause).await;
     }

@@ -35,6 +35,8 @@ impl PeerNetwork {
 pub(crate) struct PeerClient {
     group: Group,
     peer: RaftPeer,
+    /// Index of the last entry that the member has acknowledged to this leader.
+    acknowledged: Option<u64>,
     snapshot_bytes_per_second: u64,
 }
 
@@ -47,6 +49,7 @@ impl RaftNetworkFactory<TypeConfig> for PeerNetwork {
         PeerClient {
             group: self.group.clone(),
             peer: node.peer(target),
+            acknowledged: None,
             snapshot_bytes_per_second: self.snapshot_bytes_per_second,
         }
     }
@@ -82,7 +85,22 @@ impl RaftNetwork<TypeConfig> for PeerClient {
             };
             return Err(RPCError::Network(NetworkError::new(&purged)));
         }
+        let previous = request.prev_log_id.map(|it| it.index);
+        let last = request.entries.last().map(|it| it.log_id.index).or(previous);
         match self.call(PeerLane::Log, &Request::Append(request), &option).await? {
+            Response::Append(AppendEntriesResponse::Success) => {
+                self.acknowledged = self.acknowledged.max(last);
+                Ok(AppendEntriesResponse::Success)
+            }
+            // openraft assumes that this never happens.
+            Response::Append(AppendEntriesResponse::Conflict) if previous <= self.acknowledged => {
+                let reason = format!(
+                    "{} has lost entries that it had acknowledged; start it with an empty data \
+                     directory",
+                    self.peer.name
+                );
+                Err(unreachable(&PeerFault::Rejected { reason }))
+            }
             Response::Append(response) => Ok(response),
             _ => Err(unreachable(&unexpected_response())),
         }
