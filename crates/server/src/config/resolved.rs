@@ -188,6 +188,10 @@ pub(crate) struct BucketConfig {
     /// `AWS_SECRET_ACCESS_KEY`.
     #[serde(default)]
     pub(crate) default_chain: bool,
+    /// Storage class of the shards, such as `STANDARD_IA`; the default of the bucket if `None`.
+    pub(crate) storage_class: Option<String>,
+    /// MiB that one scrub pass may download. By default a twelfth of the bucket, at least 1 GiB.
+    pub(crate) scrub_budget_mib: Option<u32>,
     /// Placement weight if the bucket is a disk itself, 1 for each GiB.
     pub(crate) weight: Option<u32>,
 }
