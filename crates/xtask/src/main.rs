@@ -56,7 +56,7 @@ cargo xtask COMMAND
                     target/custos-image.tar; --binaries takes the programs from DIR instead
   footage           Fetch the test footage and print its path
 
-The first build takes about 12 minutes on two cores, mostly for RocksDB; later ones take seconds.
+The first build takes at least 15 to 23 minutes on two cores; later ones take seconds.
 ";
 
 fn main() -> ExitCode {
