@@ -76,7 +76,7 @@ pub enum BackupError {
     /// Credentials for a bucket are missing.
     #[error(
         "bucket {0} needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the \
-         environment"
+         environment, or CUSTOS_S3_DEFAULT_CHAIN=true for the credential chain of the AWS SDK"
     )]
     Credentials(String),
     /// The backup has too many files.

@@ -7,10 +7,11 @@ use std::{
 use async_trait::async_trait;
 use bytes::Bytes;
 use custos_fsutil::DirectoryLock;
+use tokio::io::AsyncWriteExt;
 
 use crate::{
     BackupError,
-    kind::{BackupTarget, ObjectKind, StagingDir},
+    kind::{BackupTarget, FileWriter, ObjectKind, StagingDir},
 };
 
 const STAGING: &str = "staging";
@@ -71,11 +72,11 @@ impl BackupTarget for FolderTarget {
         .await
     }
 
-    async fn adopt(&self, name: &str, staged: &Path, _len: u64) -> Result<bool, BackupError> {
-        let (staged, path) = (staged.to_owned(), self.folder(ObjectKind::Files).join(name));
-        blocking(move || fs::rename(&staged, &path).map_err(BackupError::file("rename", staged)))
-            .await?;
-        Ok(true)
+    async fn create(&self, name: &str, _len: u64) -> Result<Box<dyn FileWriter>, BackupError> {
+        let staged = self.root.join(STAGING).join(name);
+        let out = tokio::fs::File::create(&staged).await;
+        let out = out.map_err(BackupError::file("create", &staged))?;
+        Ok(Box::new(StagedFile { out, staged, path: self.folder(ObjectKind::Files).join(name) }))
     }
 
     async fn remove(&self, kind: ObjectKind, name: &str) -> Result<(), BackupError> {
@@ -88,9 +89,32 @@ impl BackupTarget for FolderTarget {
         .await
     }
 
-    async fn open_to_write(&self) -> Result<StagingDir, BackupError> {
+    async fn open_to_write(&self) -> Result<Option<StagingDir>, BackupError> {
         let root = self.root.clone();
-        blocking(move || open_to_write(&root)).await
+        blocking(move || open_to_write(&root)).await.map(Some)
+    }
+}
+
+struct StagedFile {
+    out: tokio::fs::File,
+    staged: PathBuf,
+    path: PathBuf,
+}
+
+#[async_trait]
+impl FileWriter for StagedFile {
+    async fn write(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
+        let failed = || BackupError::file("write", &self.staged);
+        self.out.write_all(bytes).await.map_err(failed())?;
+        // Waits for the write. `sync_all` does not report its error.
+        self.out.flush().await.map_err(failed())
+    }
+
+    async fn finish(self: Box<Self>) -> Result<bool, BackupError> {
+        let Self { out, staged, path } = *self;
+        out.sync_all().await.map_err(BackupError::file("sync", &staged))?;
+        tokio::fs::rename(&staged, path).await.map_err(BackupError::file("rename", &staged))?;
+        Ok(true)
     }
 }
 
@@ -104,7 +128,7 @@ fn open_to_write(root: &Path) -> Result<StagingDir, BackupError> {
         create(&root.join(name))?;
     }
     sync(root)?;
-    Ok(StagingDir::new(staging, Some(lock)))
+    Ok(StagingDir::new(staging, lock))
 }
 
 fn create(folder: &Path) -> Result<(), BackupError> {

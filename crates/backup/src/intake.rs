@@ -1,15 +1,11 @@
-use std::{
-    collections::{HashMap, HashSet},
-    path::PathBuf,
-};
+use std::collections::{HashMap, HashSet};
 
 use bytes::Bytes;
 use custos_core::Blake3Hash;
-use tokio::{fs::File, io::AsyncWriteExt};
 
 use crate::{
     BackupError, BackupManifest, ManifestFile, Pruned, Repository,
-    kind::StagingDir,
+    kind::{FileWriter, StagingDir},
     manifest::{FILES_MAX, is_plain_name},
 };
 
@@ -20,7 +16,7 @@ const KNOWN_FILES_MAX: usize = 65_536;
 /// does not exist, but the next one reuses its complete files.
 pub struct Intake {
     repository: Repository,
-    staging: StagingDir,
+    _staging: Option<StagingDir>,
     /// Hash and size of the stored files.
     stored: HashMap<Blake3Hash, u64>,
     files: Vec<ManifestFile>,
@@ -31,8 +27,7 @@ pub struct Intake {
 /// A file that is being received.
 struct IncomingFile {
     file: ManifestFile,
-    staged: PathBuf,
-    out: File,
+    out: Box<dyn FileWriter>,
     hasher: blake3::Hasher,
     received: u64,
 }
@@ -40,11 +35,11 @@ struct IncomingFile {
 impl Intake {
     pub(crate) fn new(
         repository: Repository,
-        staging: StagingDir,
+        staging: Option<StagingDir>,
         stored: HashMap<Blake3Hash, u64>,
     ) -> Self {
         let (files, names) = (Vec::new(), HashSet::new());
-        Self { repository, staging, stored, files, names, incoming: None }
+        Self { repository, _staging: staging, stored, files, names, incoming: None }
     }
 
     /// Returns hashes of stored files that need not be sent again, at most 65,536.
@@ -82,10 +77,9 @@ impl Intake {
     /// The name is invalid, the previous file is incomplete, or the file cannot be written.
     pub async fn receive(&mut self, file: ManifestFile) -> Result<(), BackupError> {
         self.check_next(&file)?;
-        let staged = self.staging.path().join(file.blake3.to_string());
-        let out = File::create(&staged).await.map_err(BackupError::file("create", &staged))?;
+        let out = self.repository.target().create(&file.blake3.to_string(), file.bytes).await?;
         let hasher = blake3::Hasher::new();
-        self.incoming = Some(IncomingFile { file, staged, out, hasher, received: 0 });
+        self.incoming = Some(IncomingFile { file, out, hasher, received: 0 });
         self.store_if_complete().await
     }
 
@@ -100,17 +94,14 @@ impl Intake {
         };
         incoming.hasher.update(&bytes);
         incoming.received += bytes.len() as u64;
-        let failed = || BackupError::file("write", &incoming.staged);
-        incoming.out.write_all(&bytes).await.map_err(failed())?;
-        // Waits for the write. `sync_all` does not report its error.
-        incoming.out.flush().await.map_err(failed())?;
+        incoming.out.write(&bytes).await?;
         self.store_if_complete().await
     }
 
     async fn store_if_complete(&mut self) -> Result<(), BackupError> {
         let is_complete = |it: &mut IncomingFile| it.received >= it.file.bytes;
         let Some(incoming) = self.incoming.take_if(is_complete) else { return Ok(()) };
-        let IncomingFile { file, staged, out, hasher, received } = incoming;
+        let IncomingFile { file, out, hasher, received } = incoming;
         let wrong = |reason| BackupError::WrongBytes { file: file.name.clone(), reason };
         let hash = Blake3Hash(hasher.finalize().into());
         if (received, hash) != (file.bytes, file.blake3) {
@@ -119,14 +110,10 @@ impl Intake {
                 file.bytes, file.blake3
             )));
         }
-        out.sync_all().await.map_err(BackupError::file("sync", &staged))?;
-        let is_verified =
-            self.repository.target().adopt(&hash.to_string(), &staged, file.bytes).await?;
+        let is_verified = out.finish().await?;
         if !is_verified && let Some(damage) = self.repository.damage(&file).await? {
             return Err(wrong(damage));
         }
-        // A directory has moved the file.
-        let _moved = std::fs::remove_file(&staged);
         self.stored.insert(file.blake3, file.bytes);
         self.files.push(file);
         Ok(())
@@ -169,8 +156,8 @@ impl Intake {
     /// backup lists.
     ///
     /// # Errors
-    /// A remaining backup has a damaged manifest (nothing is removed), or the location cannot be
-    /// written.
+    /// A remaining backup has a damaged manifest (nothing is removed), the location cannot be
+    /// written, or a bucket has locked something (the rest is removed).
     pub async fn prune(&self, keep: usize) -> Result<Pruned, BackupError> {
         self.repository.prune(keep.max(1)).await
     }

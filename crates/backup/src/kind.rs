@@ -1,7 +1,4 @@
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::{fs, path::PathBuf};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -34,6 +31,11 @@ pub(crate) trait BackupTarget: Send + Sync {
     /// Lists names and sizes. Returns nothing if the location does not exist.
     async fn list(&self, kind: ObjectKind) -> Result<Vec<(String, u64)>, BackupError>;
 
+    /// Like [`list`](Self::list), and also lists removed objects of which versions are left.
+    async fn list_with_hidden(&self, kind: ObjectKind) -> Result<Vec<(String, u64)>, BackupError> {
+        self.list(kind).await
+    }
+
     /// Reads `len` bytes at offset `at`, fewer only at the end. Returns `None` if the object does
     /// not exist.
     async fn read(
@@ -47,31 +49,36 @@ pub(crate) trait BackupTarget: Send + Sync {
     /// Writes a small object. It is durable afterwards.
     async fn write(&self, kind: ObjectKind, name: &str, bytes: Bytes) -> Result<(), BackupError>;
 
-    /// Stores the first `len` bytes of a synced file of the [`StagingDir`]. They are durable after
-    /// the next [`write`](Self::write). Returns false if the caller must verify the stored content.
-    async fn adopt(&self, name: &str, staged: &Path, len: u64) -> Result<bool, BackupError>;
+    /// Begins to write a file of `len` bytes.
+    async fn create(&self, name: &str, len: u64) -> Result<Box<dyn FileWriter>, BackupError>;
 
-    /// Removes an object. Succeeds if it does not exist.
+    /// Removes an object with all its versions. Succeeds if it does not exist.
     async fn remove(&self, kind: ObjectKind, name: &str) -> Result<(), BackupError>;
 
     /// Prepares the location for writing, and locks it if it is a directory.
-    async fn open_to_write(&self) -> Result<StagingDir, BackupError>;
+    async fn open_to_write(&self) -> Result<Option<StagingDir>, BackupError>;
+}
+
+/// A file that is being written. It does not exist unless it is finished.
+#[async_trait]
+pub(crate) trait FileWriter: Send + Sync {
+    async fn write(&mut self, bytes: &[u8]) -> Result<(), BackupError>;
+
+    /// Stores the file. It is durable after the next [`BackupTarget::write`]. Returns false if the
+    /// caller must verify the stored content.
+    async fn finish(self: Box<Self>) -> Result<bool, BackupError>;
 }
 
 /// A local directory for incomplete files. It is removed when dropped.
 pub(crate) struct StagingDir {
     path: PathBuf,
     /// Excludes other processes that write to the same location.
-    _lock: Option<DirectoryLock>,
+    _lock: DirectoryLock,
 }
 
 impl StagingDir {
-    pub(crate) fn new(path: PathBuf, lock: Option<DirectoryLock>) -> Self {
+    pub(crate) fn new(path: PathBuf, lock: DirectoryLock) -> Self {
         Self { path, _lock: lock }
-    }
-
-    pub(crate) fn path(&self) -> &Path {
-        &self.path
     }
 }
 

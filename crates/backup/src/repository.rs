@@ -5,7 +5,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use custos_core::Blake3Hash;
+use custos_core::{Blake3Hash, ErrorKind};
 use tokio::{fs::File, io::AsyncWriteExt};
 
 use crate::{
@@ -283,18 +283,35 @@ impl Repository {
             // A damaged manifest can list any file, so nothing is removed.
             needed.extend(self.manifest(name).await?.files.iter().map(|file| file.blake3));
         }
-        for name in &names {
-            self.target.remove(ObjectKind::Manifests, &manifest_file(name)).await?;
+        // A locked object must not keep the others.
+        let mut first_lock = None;
+        let mut is_removed = |outcome: Result<(), BackupError>| match outcome {
+            Err(error) if error.kind() == ErrorKind::FailedPrecondition => {
+                first_lock.get_or_insert(error);
+                Ok(false)
+            }
+            outcome => outcome.map(|()| true),
+        };
+        for (file, _) in self.target.list_with_hidden(ObjectKind::Manifests).await? {
+            let name = file.strip_suffix(SUFFIX).and_then(BackupName::parse);
+            let Some(name) = name.filter(|name| Some(name) < remaining.first()) else { continue };
+            if !is_removed(self.target.remove(ObjectKind::Manifests, &file).await)?
+                && names.contains(&name)
+            {
+                // The backup is still listed, so it must stay whole.
+                needed.extend(self.manifest(&name).await?.files.iter().map(|file| file.blake3));
+            }
         }
         let mut pruned = Pruned { backups: names, ..Pruned::default() };
-        for (hash, bytes) in self.stored_files().await? {
-            if !needed.contains(&hash) {
-                self.target.remove(ObjectKind::Files, &hash.to_string()).await?;
+        for (file, bytes) in self.target.list_with_hidden(ObjectKind::Files).await? {
+            if file.parse().is_ok_and(|hash: Blake3Hash| !needed.contains(&hash))
+                && is_removed(self.target.remove(ObjectKind::Files, &file).await)?
+            {
                 pruned.files += 1;
                 pruned.bytes += bytes;
             }
         }
-        Ok(pruned)
+        first_lock.map_or(Ok(pruned), Err)
     }
 }
 

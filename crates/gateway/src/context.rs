@@ -15,6 +15,7 @@ use tracing::{Instrument, info_span};
 use crate::{
     CertificateAuthority, GatewayError, GatewayMetrics, KeyRing, LedgerAdmin, NodeAdmin,
     buffers::BufferPool,
+    delayed_destructions::DelayedDestructions,
     parser::{PARSER_BYTES, PARSERS_PER_CLIENT_MAX},
     playback::{DamageReports, Hedging, ParsedFiles, SharedReads},
     stores::{HealthLimits, StoreAccess, StoreDeadlines, Stores},
@@ -161,6 +162,7 @@ pub(crate) struct Inner {
     pub(crate) shared_reads: SharedReads,
     pub(crate) damage_reports: DamageReports,
     pub(crate) active_uploads: ActiveUploads,
+    pub(crate) delayed_destructions: DelayedDestructions,
     pub(crate) watches: Watches,
     pub(crate) parsed_files: ParsedFiles,
 }
@@ -192,6 +194,7 @@ impl Gateway {
             shared_reads: SharedReads::default(),
             damage_reports: DamageReports::default(),
             active_uploads: ActiveUploads::default(),
+            delayed_destructions: DelayedDestructions::default(),
             watches: Watches::default(),
             parsed_files: ParsedFiles::default(),
             options,

@@ -8,16 +8,16 @@
 use std::time::Duration;
 
 use custos_core::{
-    Actor, EvidenceId, Timestamp,
+    Actor, EvidenceId, RejectionCode, Timestamp,
     records::{
-        ClockQuery, ClockState, CompleteDestruction, Disposition, DispositionState,
-        EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind, RecordList, RecordName,
-        RecordsCommand,
+        ClockQuery, ClockState, CompleteDestruction, DestructionRecord, Disposition,
+        DispositionState, EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind,
+        RecordList, RecordName, RecordsCommand,
     },
 };
-use custos_ledger::{Command, GetEvidence};
-use custos_ports::{DeletionAuthorization, RemovalReason};
-use futures::{TryStreamExt, stream};
+use custos_ledger::{Command, GetDestructionRecord, GetEvidence, GetRetentionStatus};
+use custos_ports::{DeletionAuthorization, LedgerError, RemovalReason, remains_key};
+use futures::{StreamExt, stream};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::{debug, info, warn};
 
@@ -84,6 +84,12 @@ impl Gateway {
             }
             after = page.next;
             if after.is_none() {
+                let delayed = self.inner.delayed_destructions.end_round();
+                self.inner
+                    .deps
+                    .metrics
+                    .delayed_destructions
+                    .set(delayed.try_into().unwrap_or(i64::MAX));
                 return Ok(());
             }
         }
@@ -116,13 +122,38 @@ impl Gateway {
                 && !disposition.excluded.iter().any(|excluded| excluded.evidence == *evidence)
         };
         for evidence in disposition.evidence.iter().copied().filter(is_pending) {
+            let delayed = &self.inner.delayed_destructions;
+            if !delayed.visit(evidence, Instant::now()) {
+                continue;
+            }
             // An unreachable disk must not block other evidence.
             match self.destroy(&id, evidence).await {
                 Ok(()) => info!(disposition = %id, %evidence, "evidence destroyed"),
-                Err(error) => warn!(disposition = %id, %evidence, %error, "evidence not destroyed"),
+                Err(error) => {
+                    warn!(disposition = %id, %evidence, %error, "evidence not destroyed");
+                    delayed.failed(evidence, error.to_string(), Instant::now());
+                }
             }
         }
         Ok(())
+    }
+
+    /// Returns the record of a destruction. While the destruction is delayed, the error says why.
+    pub(crate) async fn destruction_record(
+        &self,
+        reader: &Actor,
+        evidence: EvidenceId,
+    ) -> Result<DestructionRecord, GatewayError> {
+        let mut record = self.read_as(reader, GetDestructionRecord(evidence)).await;
+        if let Err(GatewayError::Ledger(LedgerError::Rejected(rejection))) = &mut record
+            && rejection.code == RejectionCode::NotFound
+            && let Some(reason) = self.inner.delayed_destructions.reason(evidence)
+            // Only readers of the evidence may learn about it.
+            && self.read_as(reader, GetRetentionStatus(evidence)).await.is_ok()
+        {
+            rejection.reason += &format!(" yet: {reason}");
+        }
+        record
     }
 
     /// Deletes all shards of evidence, then records its destruction.
@@ -139,13 +170,22 @@ impl Gateway {
         let authorization =
             DeletionAuthorization { reason: RemovalReason::Disposition, ledger_index };
         let map = self.inner.deps.cluster.refresh().await?;
-        let disks: Vec<_> = map.disks_in_service().map(|disk| Ok(disk.disk_id)).collect();
-        let upload = (record.placement_group, evidence);
-        stream::iter(disks)
-            .try_for_each_concurrent(CONCURRENT_DISKS_MAX, |disk| async move {
-                remove_from(&self.store(disk), upload, authorization, &[].into()).await
-            })
-            .await?;
+        let disks: Vec<_> = map.disks_in_service().map(|disk| disk.disk_id).collect();
+        let group = record.placement_group;
+        let is_retry = self.inner.delayed_destructions.reason(evidence).is_some();
+        let removals = stream::iter(disks).map(|disk| async move {
+            let store = self.store(disk);
+            // One shard shows with few requests whether a lock still holds.
+            if is_retry && let Some(first) = store.list(group, evidence, None, 1).await?.items.pop()
+            {
+                store.remove(&[first.key], authorization).await?;
+            }
+            remove_from(&store, (group, evidence), authorization, &[].into()).await?;
+            store.remove(&[remains_key(group, evidence)], authorization).await
+        });
+        // A lock on one disk must not keep the shards on the others.
+        let outcomes: Vec<_> = removals.buffer_unordered(CONCURRENT_DISKS_MAX).collect().await;
+        outcomes.into_iter().collect::<Result<(), _>>()?;
         let complete = CompleteDestruction { disposition: disposition.to_owned(), evidence };
         self.submit(&Actor::system(), records(complete)).await?;
         Ok(())

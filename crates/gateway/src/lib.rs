@@ -11,6 +11,7 @@
 mod assigned_disks;
 mod buffers;
 mod context;
+mod delayed_destructions;
 mod disposition_controller;
 mod error;
 mod key_ring;
@@ -28,6 +29,7 @@ mod records;
 mod repair_metrics;
 pub mod services;
 mod stores;
+pub mod throttle;
 mod tokens;
 pub mod upload;
 mod watch;

@@ -33,6 +33,8 @@ pub struct GatewayMetrics {
     pub fallback_shards: Counter,
     /// Stores that are avoided because they are slow, full or unreachable.
     pub suspect_stores: Gauge,
+    /// Evidence whose destruction a disk or a lock in a bucket delays.
+    pub delayed_destructions: Gauge,
     /// Reads of parity shards because a data shard was slow.
     pub hedged_reads: Counter,
     pub(crate) repair: RepairMetrics,
@@ -93,6 +95,7 @@ impl GatewayMetrics {
         for (name, help, gauge) in [
             ("uploads_running", "Uploads in progress", &self.uploads_running),
             ("streams_running", "Streams in progress", &self.streams_running),
+            ("delayed_destructions", "Items that a disk or lock keeps", &self.delayed_destructions),
             ("suspect_stores", "Slow, full or unreachable stores", &self.suspect_stores),
         ] {
             registry.register(name, help, gauge.clone());

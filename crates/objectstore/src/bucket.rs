@@ -1,15 +1,21 @@
 //! Requests to a bucket. Each is limited in time and size, and its failure names the bucket.
 
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::primitives::ByteStream;
+use aws_sdk_s3::types::StorageClass;
 use bytes::{Bytes, BytesMut};
 
-use crate::checksum::header_value;
+use crate::checksum::{header_value, is_md5_of};
 use crate::failure::{Failure, Location, chain};
 use crate::limits::EMPTY_PAGES_MAX;
+
+/// Storage classes whose objects must be restored before they can be read.
+pub(crate) const ARCHIVE_CLASSES: [&str; 5] =
+    ["GLACIER", "DEEP_ARCHIVE", "Archive", "ColdArchive", "DeepColdArchive"];
 
 /// A bucket and its client.
 #[derive(Debug)]
@@ -18,6 +24,11 @@ pub(crate) struct Bucket {
     pub(crate) location: Location,
     /// Limit on the duration of a request with all its attempts.
     pub(crate) deadline: Duration,
+    pub(crate) storage_class: Option<StorageClass>,
+    /// Whether the server has rejected a write because it has a condition.
+    pub(crate) rejects_conditions: AtomicBool,
+    /// Whether a deletion has only hidden an object. Versioning cannot be turned off again.
+    pub(crate) has_hidden: AtomicBool,
 }
 
 /// A byte range of an object.
@@ -34,6 +45,8 @@ pub(crate) struct ObjectRange {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ChecksumVerification {
     ByServer,
+    /// The server reports no CRC-32C, but its ETag is the MD5 of the object.
+    ByTag,
     /// The server reports no checksums.
     None,
 }
@@ -54,6 +67,8 @@ pub(crate) struct NamePage {
     /// Name and size of each object.
     pub(crate) objects: Vec<(String, u64)>,
     pub(crate) has_more: bool,
+    /// The first object in one of the [`ARCHIVE_CLASSES`].
+    pub(crate) archived: Option<String>,
 }
 
 impl Bucket {
@@ -124,11 +139,38 @@ impl Bucket {
         Ok(ObjectRange { bytes: bytes.freeze(), object_len, tag })
     }
 
-    /// Writes an object in one request, with a checksum that the server can verify.
+    /// Writes an object in one part, with a checksum that the server can verify.
     pub(crate) async fn put(
         &self,
         name: &str,
         body: Bytes,
+        class: Option<&StorageClass>,
+        precondition: Precondition<'_>,
+    ) -> Result<ChecksumVerification, Failure> {
+        let put = |precondition| self.put_once(name, body.clone(), class, precondition);
+        if precondition == Precondition::None || self.rejects_conditions.load(Ordering::Relaxed) {
+            return put(Precondition::None).await;
+        }
+        match (put(precondition).await, precondition) {
+            (Err(Failure::Unsupported(_)), _) => {
+                let verification = put(Precondition::None).await?;
+                self.rejects_conditions.store(true, Ordering::Relaxed);
+                Ok(verification)
+            }
+            // Ceph compares the header with the ETag without its quotes. Another ETag fails in both
+            // forms, and a strict server rejects the second form.
+            (Err(Failure::Exists), Precondition::Tag(tag)) if tag.starts_with('"') => {
+                put(Precondition::Tag(tag.trim_matches('"'))).await.map_err(|_| Failure::Exists)
+            }
+            (outcome, _) => outcome,
+        }
+    }
+
+    async fn put_once(
+        &self,
+        name: &str,
+        body: Bytes,
+        class: Option<&StorageClass>,
         precondition: Precondition<'_>,
     ) -> Result<ChecksumVerification, Failure> {
         let checksum = header_value(&body);
@@ -138,9 +180,13 @@ impl Bucket {
             Precondition::Absent => request.if_none_match("*"),
             Precondition::Tag(tag) => request.if_match(tag),
         };
-        let request = request.checksum_crc32_c(&checksum).body(ByteStream::from(body));
+        let request = request.checksum_crc32_c(&checksum).body(ByteStream::from(body.clone()));
+        let request = request.set_storage_class(class.cloned());
         let response = request.send().await.map_err(|error| Failure::of(&error, &self.location))?;
-        self.compare_checksums(&checksum, response.checksum_crc32_c())
+        match (response.checksum_crc32_c(), response.e_tag()) {
+            (None, Some(tag)) if is_md5_of(tag, &body) => Ok(ChecksumVerification::ByTag),
+            (reported, _) => self.compare_checksums(&checksum, reported),
+        }
     }
 
     pub(crate) fn compare_checksums(
@@ -158,12 +204,15 @@ impl Bucket {
         }
     }
 
-    /// Deletes an object. Succeeds if there is none.
-    pub(crate) async fn delete(&self, name: &str) -> Result<(), Failure> {
-        let request = self.client.delete_object().bucket(&self.location.bucket).key(name);
-        match request.send().await.map_err(|error| Failure::of(&error, &self.location)) {
-            Ok(_) | Err(Failure::Missing) => Ok(()),
-            Err(failure) => Err(failure),
+    /// Lists name and size of all objects under `prefix`.
+    pub(crate) async fn list_whole(&self, prefix: &str) -> Result<Vec<(String, u64)>, Failure> {
+        let mut all: Vec<(String, u64)> = Vec::new();
+        loop {
+            let page = self.list(prefix, all.last().map(|(name, _)| name.as_str()), 1000).await?;
+            all.extend(page.objects);
+            if !page.has_more {
+                return Ok(all);
+            }
         }
     }
 
@@ -231,7 +280,11 @@ impl Bucket {
         }
         let next = response.next_continuation_token().map(ToOwned::to_owned);
         let has_more = response.is_truncated().unwrap_or(next.is_some());
-        Ok((NamePage { objects, has_more }, next))
+        let archived = response.contents().iter().find(|object| {
+            object.storage_class().is_some_and(|class| ARCHIVE_CLASSES.contains(&class.as_str()))
+        });
+        let archived = archived.and_then(|object| object.key.clone());
+        Ok((NamePage { objects, has_more, archived }, next))
     }
 }
 

@@ -1,16 +1,21 @@
 //! State that all operations on one bucket share.
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use custos_core::DiskId;
 use custos_ports::{ShardError, ShardKey};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::Instant;
 
+use crate::archived::Archived;
 use crate::bucket::Bucket;
 use crate::failure::Failure;
 use crate::health::Health;
+use crate::known_chunks::KnownItems;
 use crate::object_name::ObjectNames;
 use crate::shard_count::ShardCount;
 
@@ -26,6 +31,12 @@ pub(crate) struct BucketDisk {
     pub(crate) names: ObjectNames,
     pub(crate) shard_count: Mutex<ShardCount>,
     pub(crate) health: Mutex<Health>,
+    pub(crate) archived: Mutex<Archived>,
+    pub(crate) known_items: Mutex<KnownItems>,
+    /// The time of the last listing of `is_listed`, and its shards that nobody has asked for yet.
+    pub(crate) listed: Mutex<(Instant, BTreeSet<ShardKey>)>,
+    /// Whether a shard whose ETag was its MD5 has been read back intact.
+    pub(crate) trusts_tags: AtomicBool,
     /// Serializes deletions, so that a shard is subtracted from the count only once.
     pub(crate) deletions: tokio::sync::Mutex<()>,
     pub(crate) operations: Arc<Semaphore>,
@@ -48,6 +59,10 @@ impl BucketDisk {
             names,
             shard_count: Mutex::default(),
             health: Mutex::default(),
+            archived: Mutex::default(),
+            known_items: Mutex::default(),
+            listed: Mutex::new((Instant::now(), BTreeSet::new())),
+            trusts_tags: AtomicBool::new(false),
             deletions: tokio::sync::Mutex::default(),
             operations: Arc::new(Semaphore::new(operations_max)),
             operations_max,

@@ -42,6 +42,10 @@ pub(crate) enum Failure {
     Busy(String),
     /// The server has no space or quota left.
     Full(String),
+    /// The object is in an archive, from which an operator must restore it.
+    Archived(String),
+    /// A version of the object cannot be deleted.
+    Kept(String),
     /// The response was cut off.
     Broken(String),
     Other(String),
@@ -57,6 +61,8 @@ impl fmt::Display for Failure {
             | Self::Setup(reason)
             | Self::Busy(reason)
             | Self::Full(reason)
+            | Self::Archived(reason)
+            | Self::Kept(reason)
             | Self::Broken(reason)
             | Self::Other(reason) => f.write_str(reason),
         }
@@ -68,6 +74,7 @@ impl Failure {
         match self {
             Self::Missing => ErrorKind::NotFound,
             Self::Busy(_) | Self::Full(_) => ErrorKind::Exhausted,
+            Self::Archived(_) | Self::Kept(_) => ErrorKind::FailedPrecondition,
             Self::PastEnd | Self::Exists => ErrorKind::Integrity,
             Self::Unsupported(_) | Self::Setup(_) | Self::Broken(_) | Self::Other(_) => {
                 ErrorKind::Unavailable
@@ -99,14 +106,26 @@ impl Failure {
             _ => {
                 let text = chain(error);
                 if text.contains("credential") || text.contains("identity") {
+                    let cause = credentials_cause(error);
                     return Self::Setup(format!(
-                        "no credentials for {location} ({text}): configure an access key and its \
+                        "no credentials for {location} ({cause}): configure an access key and its \
                          secret, or credentials in the environment"
                     ));
                 }
                 Self::Other(format!("request to {location} failed: {text}"))
             }
         }
+    }
+}
+
+/// Returns the innermost cause of missing credentials. The outer ones only name the providers.
+fn credentials_cause(error: &(dyn Error + 'static)) -> String {
+    let causes = std::iter::successors(Some(error), |error| (*error).source());
+    match causes.last().map(ToString::to_string).unwrap_or_default() {
+        cause if cause.contains("cargo feature") => {
+            "a profile that signs in with a browser needs a credential_process".to_owned()
+        }
+        cause => one_line(&cause),
     }
 }
 
@@ -127,7 +146,21 @@ fn classify(
         _ => shown,
     };
     match (code.unwrap_or(""), status.unwrap_or(0)) {
-        ("NoSuchKey", _) => Failure::Missing,
+        ("NoSuchKey" | "NoSuchVersion", _) => Failure::Missing,
+        ("InvalidObjectState", _) => Failure::Archived(format!(
+            "{location} has archived the object ({detail}): restore the archived objects to a \
+             storage class with immediate access, and remove the lifecycle rule that archives them"
+        )),
+        ("InvalidStorageClass", _) => {
+            Failure::Setup(format!("{location} does not have this storage class ({detail})"))
+        }
+        (
+            "SecondLevelDomainForbidden" | "PathStyleDomainForbidden" | "VirtualHostDomainRequired",
+            _,
+        ) => Failure::Setup(format!(
+            "{location} needs the bucket in the host name ({detail}): set path_style = false for a \
+             disk, and CUSTOS_S3_ADDRESSING=host for backups"
+        )),
         ("NoSuchBucket", _) => Failure::Setup(format!(
             "{location} does not exist ({detail}): create it, or correct its name"
         )),
@@ -163,9 +196,14 @@ fn classify(
         | (_, 503 | 429) => Failure::Busy(format!(
             "{location} is overloaded or out of service ({detail}): retry later"
         )),
-        ("QuotaExceeded" | "XMinioStorageFull" | "InsufficientStorage", _) | (_, 507) => {
-            Failure::Full(format!("{location} has no space left ({detail})"))
-        }
+        (
+            "QuotaExceeded"
+            | "XMinioAdminBucketQuotaExceeded"
+            | "XMinioStorageFull"
+            | "InsufficientStorage",
+            _,
+        )
+        | (_, 507) => Failure::Full(format!("{location} has no space left ({detail})")),
         (
             "InvalidAccessKeyId"
             | "SignatureDoesNotMatch"
@@ -180,9 +218,14 @@ fn classify(
             "{location} rejects the credentials ({detail}): check the access key and its secret, \
              and that they can list the bucket and get, put and delete objects"
         )),
-        ("BadDigest" | "InvalidDigest" | "XAmzContentSHA256Mismatch" | "IncompleteBody", _) => {
-            Failure::Other(format!("{location} received corrupt bytes ({detail})"))
-        }
+        (
+            "BadDigest"
+            | "InvalidDigest"
+            | "XAmzContentSHA256Mismatch"
+            | "XAmzContentChecksumMismatch"
+            | "IncompleteBody",
+            _,
+        ) => Failure::Other(format!("{location} received corrupt bytes ({detail})")),
         ("NotImplemented", _) | (_, 501) => {
             Failure::Unsupported(format!("{location} does not support the request ({detail})"))
         }
@@ -248,6 +291,8 @@ mod tests {
         check("PermanentRedirect", 301, Failure::Setup, "is not in region eu-1");
         check("", 301, Failure::Setup, "is not in region eu-1");
         check("AuthorizationHeaderMalformed", 400, Failure::Setup, "is not in region eu-1");
+        check("InvalidObjectState", 403, Failure::Archived, "restore the archived objects");
+        check("SecondLevelDomainForbidden", 403, Failure::Setup, "bucket in the host name");
         check("SlowDown", 503, Failure::Busy, "retry later");
         check("", 503, Failure::Busy, "HTTP status 503");
         check("Weird", 429, Failure::Busy, "Weird");

@@ -1,26 +1,25 @@
 //! Objects under a prefix that are not shards, such as the files of a backup.
 
-use std::{fs::File, io, os::unix::fs::FileExt, path::Path};
+use std::{mem, sync::Arc};
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use custos_core::ErrorKind;
 
 use crate::bucket::{Bucket, ChecksumVerification, Precondition};
 use crate::error::OpenError;
 use crate::failure::Failure;
-use crate::limits::{PART_BYTES, SINGLE_PUT_BYTES_MAX};
+use crate::limits::PART_BYTES;
+use crate::multipart::SentPart;
 use crate::opening;
 use crate::options::S3Options;
 
-/// Names on one page of a listing.
-const PAGE_ITEMS: usize = 1000;
 /// S3's limit on the parts of one upload.
 const PARTS_MAX: u64 = 10_000;
 
 /// The objects under one prefix of a bucket. Their names are relative to the prefix.
 #[derive(Debug)]
 pub struct BucketFolder {
-    bucket: Bucket,
+    bucket: Arc<Bucket>,
     root: String,
 }
 
@@ -45,7 +44,7 @@ impl BucketFolder {
     /// Invalid options. `mode` and `expected_id` apply to disks only and are ignored.
     pub async fn connect(options: &S3Options) -> Result<Self, OpenError> {
         let root = opening::check(options)?.root().to_owned();
-        Ok(Self { bucket: opening::connect(options).await, root })
+        Ok(Self { bucket: Arc::new(opening::connect(options).await), root })
     }
 
     /// Bucket and prefix, for messages.
@@ -61,20 +60,22 @@ impl BucketFolder {
     /// See [`BucketError`].
     pub async fn list(&self, folder: &str) -> Result<Vec<(String, u64)>, BucketError> {
         let prefix = self.full(folder);
-        let mut all: Vec<(String, u64)> = Vec::new();
-        let mut after: Option<String> = None;
-        loop {
-            let page = self.bucket.list(&prefix, after.as_deref(), PAGE_ITEMS).await;
-            let page = page.map_err(failed("list", folder))?;
-            after = page.objects.last().map(|(name, _)| name.clone());
-            let named = page.objects.into_iter().map(|(name, bytes)| {
-                (name.strip_prefix(&prefix).unwrap_or(&name).to_owned(), bytes)
-            });
-            all.extend(named);
-            if !page.has_more || after.is_none() {
-                return Ok(all);
-            }
-        }
+        let all = self.bucket.list_whole(&prefix).await.map_err(failed("list", folder))?;
+        Ok(all.into_iter().map(|(name, len)| (name[prefix.len()..].to_owned(), len)).collect())
+    }
+
+    /// Like [`list`](Self::list), and also lists deleted objects of which the bucket keeps versions.
+    /// A length is that of all versions.
+    ///
+    /// # Errors
+    /// See [`BucketError`].
+    pub async fn list_with_hidden(&self, folder: &str) -> Result<Vec<(String, u64)>, BucketError> {
+        let prefix = self.full(folder);
+        let all = self.bucket.versions(&prefix).await.map_err(failed("list", folder))?;
+        let all = all.into_iter().map(|(name, versions)| {
+            (name[prefix.len()..].to_owned(), versions.contents.iter().map(|(_, len)| len).sum())
+        });
+        Ok(all.collect())
     }
 
     /// Reads up to `len` bytes of an object from offset `at`. Returns fewer bytes at the end of the
@@ -96,39 +97,31 @@ impl BucketFolder {
     /// # Errors
     /// See [`BucketError`].
     pub async fn write(&self, name: &str, body: Bytes) -> Result<(), BucketError> {
-        let put = self.bucket.put(&self.full(name), body, Precondition::None).await;
+        let put = self.bucket.put(&self.full(name), body, None, Precondition::None).await;
         put.map(drop).map_err(failed("write", name))
     }
 
-    /// Uploads the first `len` bytes of a file atomically, with at most 16 MiB in memory. Returns
-    /// whether the server confirmed the checksums. If not, the caller must read the object back.
-    ///
-    /// # Errors
-    /// See [`BucketError`].
-    pub async fn write_file(&self, name: &str, path: &Path, len: u64) -> Result<bool, BucketError> {
-        let object = self.full(name);
-        let sent = if len <= SINGLE_PUT_BYTES_MAX as u64 {
-            match read_local(path, 0, len).await {
-                Ok(body) => self.bucket.put(&object, body, Precondition::None).await,
-                Err(failure) => Err(failure),
-            }
-        } else {
-            let part_bytes = (PART_BYTES as u64).max(len.div_ceil(PARTS_MAX));
-            let parts = (0..len.div_ceil(part_bytes)).map(|index| {
-                let at = index * part_bytes;
-                read_local(path, at, part_bytes.min(len - at))
-            });
-            self.bucket.put_parts(&object, parts, 1).await
-        };
-        Ok(sent.map_err(failed("write", name))? == ChecksumVerification::ByServer)
+    /// Begins to write an object of `len` bytes in the configured storage class.
+    #[must_use]
+    pub fn create(&self, name: &str, len: u64) -> ObjectWriter {
+        ObjectWriter {
+            bucket: self.bucket.clone(),
+            name: self.full(name),
+            part_bytes: usize::try_from(len.div_ceil(PARTS_MAX))
+                .unwrap_or(usize::MAX)
+                .max(PART_BYTES),
+            buffer: BytesMut::new(),
+            upload_id: None,
+            sent: Vec::new(),
+        }
     }
 
-    /// Deletes an object. Succeeds if there is none.
+    /// Deletes an object with all its versions. Succeeds if there is none.
     ///
     /// # Errors
-    /// See [`BucketError`].
+    /// See [`BucketError`]. The kind is `FailedPrecondition` if the bucket keeps a version.
     pub async fn remove(&self, name: &str) -> Result<(), BucketError> {
-        self.bucket.delete(&self.full(name)).await.map_err(failed("delete", name))
+        self.bucket.erase(&self.full(name)).await.map_err(failed("delete", name))
     }
 
     fn full(&self, name: &str) -> String {
@@ -136,15 +129,72 @@ impl BucketFolder {
     }
 }
 
-async fn read_local(path: &Path, at: u64, len: u64) -> Result<Bytes, Failure> {
-    let file = path.to_owned();
-    let read = tokio::task::spawn_blocking(move || {
-        let mut bytes = vec![0; usize::try_from(len).unwrap_or(usize::MAX)];
-        File::open(file)?.read_exact_at(&mut bytes, at)?;
-        Ok(Bytes::from(bytes))
-    });
-    let read = read.await.unwrap_or_else(|error| Err(io::Error::other(error)));
-    read.map_err(|error| Failure::Other(format!("{}: {error}", path.display())))
+/// Writes an object with one part in memory. The object exists only after [`finish`](Self::finish).
+pub struct ObjectWriter {
+    bucket: Arc<Bucket>,
+    name: String,
+    part_bytes: usize,
+    buffer: BytesMut,
+    /// Set while an upload in parts is incomplete.
+    upload_id: Option<String>,
+    sent: Vec<SentPart>,
+}
+
+impl ObjectWriter {
+    /// Appends bytes.
+    ///
+    /// # Errors
+    /// See [`BucketError`].
+    pub async fn write(&mut self, bytes: &[u8]) -> Result<(), BucketError> {
+        self.buffer.extend_from_slice(bytes);
+        while self.buffer.len() > self.part_bytes {
+            self.send(self.part_bytes).await.map_err(failed("write", &self.name))?;
+        }
+        Ok(())
+    }
+
+    /// Completes the object. Returns whether the server confirmed the checksums. If not, the caller
+    /// must read the object back.
+    ///
+    /// # Errors
+    /// See [`BucketError`].
+    pub async fn finish(mut self) -> Result<bool, BucketError> {
+        let verification = self.complete().await.map_err(failed("write", &self.name))?;
+        self.upload_id = None;
+        Ok(verification == ChecksumVerification::ByServer)
+    }
+
+    async fn complete(&mut self) -> Result<ChecksumVerification, Failure> {
+        let Some(upload_id) = self.upload_id.clone() else {
+            let (body, class) = (self.buffer.split().freeze(), self.bucket.storage_class.as_ref());
+            return self.bucket.put(&self.name, body, class, Precondition::None).await;
+        };
+        self.send(self.buffer.len()).await?;
+        self.bucket.complete_upload(&self.name, &upload_id, mem::take(&mut self.sent)).await
+    }
+
+    /// Sends the first `len` bytes of the buffer as the next part.
+    async fn send(&mut self, len: usize) -> Result<(), Failure> {
+        let upload_id = match &self.upload_id {
+            Some(id) => id,
+            None => self.upload_id.insert(self.bucket.begin_upload(&self.name).await?),
+        };
+        let number = i32::try_from(self.sent.len() + 1).unwrap_or(i32::MAX);
+        let part = self.buffer.split_to(len).freeze();
+        self.sent.push(self.bucket.send_part(&self.name, upload_id, number, part).await?);
+        Ok(())
+    }
+}
+
+impl Drop for ObjectWriter {
+    fn drop(&mut self) {
+        if let Some(upload_id) = self.upload_id.take()
+            && let Ok(runtime) = tokio::runtime::Handle::try_current()
+        {
+            let (bucket, name) = (self.bucket.clone(), mem::take(&mut self.name));
+            runtime.spawn(async move { bucket.abort_upload(&name, &upload_id).await });
+        }
+    }
 }
 
 fn failed(operation: &'static str, name: &str) -> impl FnOnce(Failure) -> BucketError + use<> {

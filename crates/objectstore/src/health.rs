@@ -28,7 +28,8 @@ impl Health {
 
     pub(crate) fn failed(&mut self, failure: &Failure) {
         match failure {
-            Failure::Missing => return self.succeeded(),
+            // The bucket has answered, and its other objects are not affected.
+            Failure::Missing | Failure::Archived(_) | Failure::Kept(_) => return self.succeeded(),
             Failure::Setup(reason) => self.offline = Some(reason.clone()),
             Failure::Full(_) => self.is_full = true,
             _ => {}

@@ -8,10 +8,11 @@
 //! the service: a write succeeds only after the service has confirmed the checksum or returned
 //! the same bytes, and every read is verified against the checksums in the object's head.
 //!
-//! Start reading at [`S3Store::open`]. Only `bucket` and `multipart` send requests, and only
-//! `failure` interprets S3 error codes. [`BucketFolder`] stores other objects, such as the files of
-//! ledger backups.
+//! Start reading at [`S3Store::open`]. Only `bucket`, `multipart` and `versions` send requests,
+//! and only `failure` interprets S3 error codes. [`BucketFolder`] stores other objects, such as the
+//! files of ledger backups.
 
+mod archived;
 mod bucket;
 mod bucket_disk;
 mod checksum;
@@ -20,6 +21,7 @@ mod failure;
 mod folder;
 mod head;
 mod health;
+mod known_chunks;
 pub mod limits;
 mod listing;
 mod multipart;
@@ -30,9 +32,11 @@ mod reader;
 mod removal;
 mod s3_store;
 mod shard_count;
+mod versions;
 mod writer;
 
+pub use archived::is_archived;
 pub use error::OpenError;
-pub use folder::{BucketError, BucketFolder};
+pub use folder::{BucketError, BucketFolder, ObjectWriter};
 pub use options::{Addressing, Deadlines, OpenMode, S3Credentials, S3Options};
 pub use s3_store::S3Store;

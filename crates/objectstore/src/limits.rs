@@ -23,3 +23,11 @@ pub const IDENTITY_BYTES_MAX: usize = 64 << 10;
 pub const CONSECUTIVE_FAILURES_MAX: u32 = 3;
 /// Largest configurable number of concurrent operations.
 pub const OPERATIONS_IN_FLIGHT_MAX: usize = 4096;
+/// Archived shards that are remembered, to notice when they have been restored.
+pub const ARCHIVED_SHARDS_MAX: usize = 64;
+/// Evidence items without a running write whose listing is remembered.
+pub const KNOWN_ITEMS_MAX: usize = 64;
+/// Without a configured budget, the scrub needs this many passes to download every shard.
+pub const SCRUB_PASSES_DEFAULT: u64 = 12;
+/// Without a configured budget, a scrub pass may download at least this: 1 GiB.
+pub const SCRUB_BYTES_MIN: u64 = 1 << 30;

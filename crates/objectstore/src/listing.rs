@@ -1,15 +1,41 @@
 //! Lists shards. Object names sort in the order of the shard keys.
 
+use std::collections::BTreeSet;
+use std::time::Duration;
+
 use custos_core::Timestamp;
 use custos_core::limits::PAGE_ITEMS_MAX;
 use custos_ports::{ShardEntry, ShardError, ShardKey, ShardPage};
 use futures::stream::{self, StreamExt, TryStreamExt};
+use tokio::time::Instant;
 
 use crate::bucket_disk::BucketDisk;
 use crate::limits::HEADS_IN_FLIGHT_MAX;
 use crate::shard_count::payload_len;
 
+/// How long a listing answers for the shards that follow the one that it was made for.
+const LISTING_AGE_MAX: Duration = Duration::from_secs(10);
+
 impl BucketDisk {
+    pub(crate) async fn is_listed(&self, key: &ShardKey) -> Result<bool, ShardError> {
+        {
+            let (at, keys) = &mut *self.listed.lock();
+            if keys.remove(key) && at.elapsed() < LISTING_AGE_MAX {
+                return Ok(true);
+            }
+        }
+        let _no_deletion = self.deletions.lock().await;
+        let prefix = self.names.evidence(key.placement_group, key.evidence_id);
+        let after = self.names.chunk(key.placement_group, key.evidence_id, key.chunk);
+        let page = self.bucket.list(&prefix, Some(&after), PAGE_ITEMS_MAX).await;
+        let objects = self.record("list", page)?.objects;
+        let mut keys: BTreeSet<_> =
+            objects.iter().filter_map(|(name, _)| self.names.parse(name)).collect();
+        let is_listed = keys.remove(key);
+        *self.listed.lock() = (Instant::now(), keys);
+        Ok(is_listed)
+    }
+
     /// Lists up to `limit` shards under `prefix` that follow `after`, and whether there are more.
     /// The entries are derived from names and sizes alone: they have no header and the latest
     /// possible retention time.
@@ -26,6 +52,7 @@ impl BucketDisk {
         while items.len() < limit {
             let page = self.bucket.list(prefix, after.as_deref(), limit - items.len()).await;
             let page = self.record("list", page)?;
+            self.check_listed_class(&page).await;
             items.extend(page.objects.iter().filter_map(|(name, len)| {
                 Some(ShardEntry {
                     key: self.names.parse(name)?,

@@ -10,8 +10,9 @@ use aws_sdk_s3::config::{
 use bytes::Bytes;
 use custos_core::ErrorKind;
 use custos_ports::{DiskIdentity, DiskIdentityError};
+use custos_transport::aws_http_client;
 
-use crate::bucket::{Bucket, Precondition};
+use crate::bucket::{ARCHIVE_CLASSES, Bucket, Precondition};
 use crate::error::OpenError;
 use crate::failure::{Failure, Location};
 use crate::limits::{IDENTITY_BYTES_MAX, OPERATIONS_IN_FLIGHT_MAX};
@@ -34,6 +35,17 @@ pub(crate) fn check(options: &S3Options) -> Result<ObjectNames, OpenError> {
     if !options.endpoint.as_ref().is_none_or(is_url) {
         return invalid("endpoint", "must begin with http:// or https://");
     }
+    if let Some(class) = options.storage_class.as_deref() {
+        if class.is_empty() || !class.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return invalid("storage_class", "must be a name such as STANDARD_IA");
+        }
+        if ARCHIVE_CLASSES.contains(&class) {
+            return invalid(
+                "storage_class",
+                "is an archive: use a class with immediate access, such as GLACIER_IR",
+            );
+        }
+    }
     if options.attempts_max == 0 {
         return invalid("attempts_max", "must be at least 1");
     }
@@ -43,8 +55,8 @@ pub(crate) fn check(options: &S3Options) -> Result<ObjectNames, OpenError> {
     ObjectNames::new(&options.prefix).or_else(|reason| invalid("prefix", reason))
 }
 
-/// Creates a client that takes no configuration from the environment, except for credentials if
-/// the options say so.
+/// Creates a client. It takes only proxies from the environment, and credentials if the options say
+/// so.
 pub(crate) async fn connect(options: &S3Options) -> Bucket {
     let region = Region::new(options.region.clone());
     let credentials = match &options.credentials {
@@ -60,7 +72,7 @@ pub(crate) async fn connect(options: &S3Options) -> Bucket {
         }
         S3Credentials::UsualChain => {
             let loader = aws_config::defaults(BehaviorVersion::latest()).region(region.clone());
-            loader.load().await.credentials_provider()
+            loader.http_client(aws_http_client()).load().await.credentials_provider()
         }
     };
     let timeouts = TimeoutConfig::builder()
@@ -76,6 +88,7 @@ pub(crate) async fn connect(options: &S3Options) -> Bucket {
     let partition = format!("{}-{}-{}", options.name, options.bucket, options.prefix);
     let mut config = aws_sdk_s3::Config::builder()
         .behavior_version(BehaviorVersion::latest())
+        .http_client(aws_http_client())
         .region(region)
         .force_path_style(options.addressing == Addressing::Path)
         .timeout_config(timeouts)
@@ -97,6 +110,9 @@ pub(crate) async fn connect(options: &S3Options) -> Bucket {
             region: options.region.clone(),
         },
         deadline: options.deadlines.operation,
+        storage_class: options.storage_class.as_deref().map(Into::into),
+        rejects_conditions: false.into(),
+        has_hidden: false.into(),
     }
 }
 
@@ -138,6 +154,23 @@ pub(crate) async fn establish(
     }
 }
 
+/// Checks that the service accepts the storage class and returns its objects at once. Otherwise a
+/// mistake would show only when the first shards are old enough to move.
+pub(crate) async fn check_class(bucket: &Bucket, names: &ObjectNames) -> Result<(), OpenError> {
+    let Some(class) = &bucket.storage_class else { return Ok(()) };
+    let name = format!("{}custos-probe", names.root());
+    let probe = async {
+        bucket.put(&name, Bytes::from_static(b"probe"), Some(class), Precondition::None).await?;
+        let read = bucket.get(&name, 0..1).await;
+        bucket.delete(&name, None).await.and(read)
+    };
+    match probe.await {
+        // The shards of a full bucket must stay readable.
+        Ok(_) | Err(Failure::Full(_)) => Ok(()),
+        Err(failure) => Err(OpenError::bucket("use the configured storage_class")(failure)),
+    }
+}
+
 /// Writes the identity and reads it back.
 pub(crate) async fn store(
     bucket: &Bucket,
@@ -146,11 +179,7 @@ pub(crate) async fn store(
     precondition: Precondition<'_>,
 ) -> Result<(), OpenError> {
     let text = Bytes::from(identity.encode());
-    let mut put = bucket.put(&names.identity(), text.clone(), precondition).await;
-    // Some servers reject conditional writes.
-    if matches!(put, Err(Failure::Unsupported(_))) && precondition != Precondition::None {
-        put = bucket.put(&names.identity(), text, Precondition::None).await;
-    }
+    let put = bucket.put(&names.identity(), text, None, precondition).await;
     put.map_err(OpenError::bucket("write custos-disk.json"))?;
     match load(bucket, names).await? {
         Some(found) if found.identity == *identity => Ok(()),

@@ -12,13 +12,18 @@ pub struct S3Options {
     pub endpoint: Option<String>,
     /// Region for request signatures. Most services other than AWS accept `us-east-1`.
     pub region: String,
-    /// Name of an existing bucket without versioning and object lock.
+    /// Name of an existing bucket.
     pub bucket: String,
     /// Prefix of all object names: letters, digits, `-`, `_`, `.`, and `/` between parts, at most
     /// 256 bytes. May be empty. The prefix of one disk must not contain that of another.
     pub prefix: String,
     /// Where requests name the bucket. Most services other than AWS need [`Addressing::Path`].
     pub addressing: Addressing,
+    /// Storage class of shards and of the files of backups. `None` for the default of the bucket.
+    pub storage_class: Option<String>,
+    /// Payload bytes that one scrub pass may download. By default a twelfth of the bucket, and at
+    /// least 1 GiB.
+    pub scrub_bytes_max: Option<u64>,
     /// Credentials for request signatures.
     pub credentials: S3Credentials,
     /// Whether to open an existing disk or to create one.
@@ -124,6 +129,8 @@ impl S3Options {
             bucket: bucket.into(),
             prefix: String::new(),
             addressing: Addressing::Path,
+            storage_class: None,
+            scrub_bytes_max: None,
             credentials,
             mode,
             expected_id: None,

@@ -88,6 +88,9 @@ impl BucketDisk {
                 self.health.lock().succeeded();
                 Err(ShardError::NotFound { store, key: Box::new(*key) })
             }
+            Err(ReadFailure::Bucket(Failure::Archived(reason))) => {
+                Err(self.found_archived(key, &reason))
+            }
             Err(ReadFailure::Bucket(failure)) => Err(self.failed("read", failure)),
             Err(ReadFailure::Range { start, end, len }) => {
                 Err(ShardError::Range { store, start, end, len })

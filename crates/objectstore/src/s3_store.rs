@@ -16,6 +16,7 @@ use tokio::task::AbortHandle;
 
 use crate::bucket_disk::BucketDisk;
 use crate::error::OpenError;
+use crate::limits::{SCRUB_BYTES_MIN, SCRUB_PASSES_DEFAULT};
 use crate::opening;
 use crate::options::S3Options;
 
@@ -36,6 +37,7 @@ pub struct S3Store {
     identity: Mutex<DiskIdentity>,
     generation: parking_lot::Mutex<DiskGeneration>,
     count_task: Option<AbortHandle>,
+    scrub_bytes_max: Option<u64>,
 }
 
 impl S3Store {
@@ -43,11 +45,12 @@ impl S3Store {
     /// counts the shards. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// See [`OpenError`]. Writes nothing unless the mode is to create a disk.
+    /// See [`OpenError`]. Changes nothing unless the mode is to create a disk.
     pub async fn open(options: S3Options) -> Result<Self, OpenError> {
         let names = opening::check(&options)?;
         let bucket = opening::connect(&options).await;
         let identity = opening::establish(&bucket, &names, &options).await?;
+        opening::check_class(&bucket, &names).await?;
         let name = match names.root() {
             "" => format!("{} (bucket {})", options.name, options.bucket),
             root => format!("{} (bucket {}, prefix {root})", options.name, options.bucket),
@@ -57,12 +60,41 @@ impl S3Store {
         let operations = options.operations_in_flight_max;
         let disk = Arc::new(BucketDisk::new(name, identity.id, bucket, names, operations));
         disk.shard_count.lock().count(&disk.names, &first.objects, !first.has_more);
+        disk.check_listed_class(&first).await;
         let last = first.objects.last().filter(|_| first.has_more);
         let count_task = last
             .map(|(last, _)| tokio::spawn(count_from(disk.clone(), last.clone())).abort_handle());
         tracing::info!(disk = %disk.name, id = %disk.id, "bucket open");
         let generation = parking_lot::Mutex::new(identity.generation);
-        Ok(Self { disk, identity: Mutex::new(identity), generation, count_task })
+        let scrub_bytes_max = options.scrub_bytes_max;
+        Ok(Self { disk, identity: Mutex::new(identity), generation, count_task, scrub_bytes_max })
+    }
+
+    /// Payload bytes that one scrub pass may download.
+    #[must_use]
+    pub fn scrub_budget(&self) -> u64 {
+        let share = self.disk.shard_count.lock().payload_bytes.div_ceil(SCRUB_PASSES_DEFAULT);
+        self.scrub_bytes_max.unwrap_or(share.max(SCRUB_BYTES_MIN))
+    }
+
+    /// Returns false if the bucket certainly lacks the shard. Calls and writes for the same evidence
+    /// share one request.
+    ///
+    /// # Errors
+    /// `Offline`, `Io`, `Overloaded`.
+    pub async fn may_have(&self, key: &ShardKey) -> Result<bool, ShardError> {
+        let _permit = self.disk.permit().await?;
+        Ok(self.disk.known_chunks(key).await?.chunks.lock().contains(&key.chunk))
+    }
+
+    /// Returns whether the bucket has an object for the shard, without reading it. Calls for
+    /// consecutive shards share one request.
+    ///
+    /// # Errors
+    /// `Offline`, `Io`, `Overloaded`.
+    pub async fn is_listed(&self, key: &ShardKey) -> Result<bool, ShardError> {
+        let _permit = self.disk.permit().await?;
+        self.disk.is_listed(key).await
     }
 
     /// Disk ID.
@@ -178,6 +210,7 @@ async fn count_from(disk: Arc<BucketDisk>, mut last: String) {
         match disk.bucket.list(disk.names.root(), Some(&last), COUNT_PAGE).await {
             Ok(page) => {
                 disk.shard_count.lock().count(&disk.names, &page.objects, !page.has_more);
+                disk.check_listed_class(&page).await;
                 match page.objects.into_iter().next_back() {
                     Some((name, _)) if page.has_more => last = name,
                     _ => return,
@@ -272,10 +305,10 @@ impl ShardStore for S3Store {
     async fn remove(
         &self,
         keys: &[ShardKey],
-        _authorization: DeletionAuthorization,
+        authorization: DeletionAuthorization,
     ) -> Result<(), ShardError> {
         let _permit = self.disk.permit().await?;
-        self.disk.delete_shards(keys).await
+        self.disk.delete_shards(keys, authorization.reason).await
     }
 
     /// Probes the bucket first if it was unhealthy, for up to 2 s.
@@ -288,13 +321,17 @@ impl ShardStore for S3Store {
             if let Ok(Ok(_)) = tokio::time::timeout(PROBE_DEADLINE, probe).await {
                 disk.health.lock().succeeded();
             }
+        } else if !is_closed {
+            // The next status continues a check that takes too long.
+            let _ = tokio::time::timeout(PROBE_DEADLINE, disk.check_archived()).await;
         }
+        let archived = disk.archived.lock().alarm();
         let health = disk.health.lock();
         let shard_count = disk.shard_count.lock();
         DiskReport {
             kind: Some(DiskKind::S3),
             offline: if is_closed { Some("closed".to_owned()) } else { health.offline.clone() },
-            suspect: health.suspect(),
+            suspect: health.suspect().or(archived),
             shards: shard_count.shards,
             payload_bytes: shard_count.payload_bytes,
             stored_bytes: 0,

@@ -5,8 +5,8 @@ use bytes::Bytes;
 use custos_codec::{EvidenceManifest, ShardHeader};
 use custos_core::{
     ChunkIndex, DeletionAuthorization, DiskReport, Epoch, ErrorKind, EvidenceId, ManifestRoot,
-    PlacementGroupId, Quarantined, ShardEntry, ShardKey, ShardPage, ShardRead, ShardWrite,
-    limits::PAGE_ITEMS_MAX,
+    PlacementGroupId, Quarantined, Salt, ShardEntry, ShardKey, ShardPage, ShardRead, ShardSlot,
+    ShardWrite, limits::PAGE_ITEMS_MAX,
 };
 use custos_ledger::holdings::{Holding, HoldingRequest};
 use serde::{Deserialize, Serialize};
@@ -113,7 +113,7 @@ pub trait ShardStore: Send + Sync {
     /// `Offline`, `Io`.
     async fn quarantine(&self, limit: usize) -> Result<Vec<Quarantined>, ShardError>;
 
-    /// Deletes shards durably. Missing shards are ignored.
+    /// Deletes shards durably. Missing shards are ignored. See also [`remains_key`].
     ///
     /// # Errors
     /// `NotAuthorized`, `Offline`, `Io`.
@@ -124,6 +124,14 @@ pub trait ShardStore: Send + Sync {
     ) -> Result<(), ShardError>;
 
     async fn status(&self) -> DiskReport;
+}
+
+/// Returns the key that stands for everything of an evidence item that a store does not list, such
+/// as the hidden versions and damaged objects in a bucket. A destruction removes it last (ADR 33).
+#[must_use]
+pub fn remains_key(placement_group: PlacementGroupId, evidence_id: EvidenceId) -> ShardKey {
+    let (chunk, slot, salt) = (ChunkIndex::MANIFEST, ShardSlot(0), Salt([0xff; 16]));
+    ShardKey { placement_group, evidence_id, chunk, slot, salt }
 }
 
 /// The header of a shard, and a range of its payload in consecutive pieces.
@@ -170,6 +178,18 @@ pub async fn held_runs(
             _ => return Ok(request.runs(chunks)),
         }
     }
+}
+
+/// Returns whether a store lists a shard.
+///
+/// # Errors
+/// `Offline`, `Io`.
+pub async fn has_shard(
+    store: &(impl ShardStore + ?Sized),
+    key: &ShardKey,
+) -> Result<bool, ShardError> {
+    let listed = store.list_chunk(key.placement_group, key.evidence_id, key.chunk).await?;
+    Ok(listed.iter().any(|entry| entry.key == *key))
 }
 
 /// Returns a stored manifest if it matches `root`.

@@ -83,6 +83,8 @@ fn s3_options(config: &BucketConfig) -> Result<S3Options, ServerError> {
     let mut options = S3Options::new(name, &config.region, &config.bucket, credentials, mode);
     options.endpoint.clone_from(&config.endpoint);
     options.prefix.clone_from(&config.prefix);
+    options.storage_class.clone_from(&config.storage_class);
+    options.scrub_bytes_max = config.scrub_budget_mib.map(|mib| u64::from(mib) << 20);
     options.addressing = if config.path_style { Addressing::Path } else { Addressing::Host };
     Ok(options)
 }

@@ -1,5 +1,5 @@
 use custos_core::records::{RecordKind, RecordsPolicy};
-use custos_ledger::{GetDestructionRecord, GetRetentionStatus};
+use custos_ledger::GetRetentionStatus;
 use custos_remote::actor_of;
 use custos_wire::v1::{
     ApproveDispositionRequest, ApproveDispositionResponse, CancelDispositionRequest,
@@ -124,8 +124,8 @@ impl RetentionService for Api {
         request: Request<GetDestructionRecordRequest>,
     ) -> Reply<GetDestructionRecordResponse> {
         let reader = actor_of(&request)?;
-        let query = GetDestructionRecord(parse("evidence", request.into_inner().evidence)?);
-        let record = self.gateway.read_as(&reader, query).await?;
+        let evidence = parse("evidence", request.into_inner().evidence)?;
+        let record = self.gateway.destruction_record(&reader, evidence).await?;
         Ok(Response::new(GetDestructionRecordResponse { record: Some(record.to_proto()) }))
     }
 }

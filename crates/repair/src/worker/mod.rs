@@ -57,6 +57,14 @@ pub trait OwnStore: ShardStore {
     /// `Offline`, `Io`.
     async fn remove_moved(&self, keys: &[ShardKey]) -> Result<(), ShardError>;
 
+    /// Returns whether the disk has a shard, which may be damaged.
+    ///
+    /// # Errors
+    /// `Offline`, `Io`.
+    async fn has(&self, key: &ShardKey) -> Result<bool, ShardError> {
+        custos_ports::has_shard(self, key).await
+    }
+
     /// Signs a statement with the key of the node.
     async fn sign(&self, statement: Vec<u8>) -> custos_ledger::holdings::NodeSignature;
 }

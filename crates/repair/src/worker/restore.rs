@@ -304,11 +304,7 @@ impl OwnSlot<'_> {
         wanted: Wanted,
     ) -> Result<Restored, RepairError> {
         let (worker, key) = (self.worker, wanted.key);
-        if !self.verifies
-            && let Ok(listed) =
-                worker.store.list_chunk(key.placement_group, key.evidence_id, key.chunk).await
-            && listed.iter().any(|it| it.key == key)
-        {
+        if !self.verifies && worker.store.has(&key).await.unwrap_or(false) {
             return Ok(Restored::default());
         }
         worker.throttle(0).await;

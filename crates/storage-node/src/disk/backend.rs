@@ -34,6 +34,11 @@ pub(crate) trait Backend: ShardStore {
         None
     }
 
+    /// The bucket of the disk, where requests and downloads cost money.
+    fn bucket(&self) -> Option<&S3Store> {
+        None
+    }
+
     /// The stored generation.
     fn generation(&self) -> DiskGeneration;
 
@@ -93,6 +98,10 @@ impl Backend for S3Store {
 
     fn kind(&self) -> DiskKind {
         DiskKind::S3
+    }
+
+    fn bucket(&self) -> Option<&S3Store> {
+        Some(self)
     }
 
     fn generation(&self) -> DiskGeneration {

@@ -11,7 +11,7 @@ use custos_core::{
 use custos_ledger::holdings::{Holding, HoldingRequest, NodeSignature};
 use custos_ports::{
     DeletionAuthorization, DiskReport, Quarantined, RemovalReason, ShardEntry, ShardError,
-    ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite, held_runs,
+    ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite, has_shard, held_runs, remains_key,
 };
 use custos_repair::OwnStore;
 use parking_lot::{Mutex, RwLock};
@@ -23,6 +23,7 @@ use super::byte_budget::{ByteBudget, Reservation};
 use super::health::{Ended, Health, Ticket};
 use super::{Authorizer, Backend, HealthLimits, Signer};
 use crate::limits::DISK_READS_IN_FLIGHT_MAX;
+use crate::scrub::ScrubbedStore;
 
 /// Initial estimate of the size of a shard.
 const PAYLOAD_BYTES_GUESS: usize = 4 << 20;
@@ -117,6 +118,14 @@ impl NodeStore {
         let backend = self.backend.write().take();
         if let Some(backend) = backend {
             backend.close().await;
+        }
+    }
+
+    /// Whether this is a tiered disk whose directory has the shard.
+    async fn is_in_directory(&self, key: &ShardKey) -> Result<bool, ShardError> {
+        match self.in_service()?.directory() {
+            Some(directory) => has_shard(directory, key).await,
+            None => Ok(false),
         }
     }
 
@@ -304,11 +313,27 @@ impl Drop for WriteWatch<'_> {
 }
 
 #[async_trait]
+impl ScrubbedStore for NodeStore {
+    async fn download_budget(&self, key: &ShardKey) -> Option<u64> {
+        let budget = self.in_service().ok()?.bucket()?.scrub_budget();
+        (!self.is_in_directory(key).await.ok()?).then_some(budget)
+    }
+}
+
+#[async_trait]
 impl OwnStore for NodeStore {
     async fn remove_moved(&self, keys: &[ShardKey]) -> Result<(), ShardError> {
         let ledger_index = self.authorizer.newest_entry(self).await?;
         let authorization = DeletionAuthorization { reason: RemovalReason::Moved, ledger_index };
         self.record_outcome(self.in_service()?.remove(keys, authorization).await)
+    }
+
+    async fn has(&self, key: &ShardKey) -> Result<bool, ShardError> {
+        let backend = self.in_service()?;
+        match backend.bucket() {
+            None => has_shard(self, key).await,
+            Some(bucket) => Ok(self.is_in_directory(key).await? || bucket.is_listed(key).await?),
+        }
     }
 
     async fn sign(&self, statement: Vec<u8>) -> NodeSignature {
@@ -403,6 +428,13 @@ impl ShardStore for NodeStore {
         authorization: DeletionAuthorization,
     ) -> Result<(), ShardError> {
         self.in_service()?;
+        // Each destruction asks every disk. A directory has no remains, so it need not ask the ledger.
+        if let (DiskKind::Local, [key]) = (self.kind, keys)
+            && *key == remains_key(key.placement_group, key.evidence_id)
+            && !has_shard(self, key).await?
+        {
+            return Ok(());
+        }
         let checked = self.authorizer.check_deletion(self, keys, authorization).await;
         checked.map_err(|failure| failure.of_store(self))?;
         // Another node may have taken over the disk meanwhile.

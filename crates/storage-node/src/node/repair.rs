@@ -15,7 +15,7 @@ use crate::scrub::DamageReporter;
 
 /// Intervals at which a disk looks for shards of other disks. Requests to buckets cost money.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(20);
-const BUCKET_SEARCH_INTERVAL: Duration = Duration::from_secs(1800);
+const BUCKET_SEARCH_INTERVAL: Duration = Duration::from_hours(6);
 
 /// Shortest time between two scrub passes that damage causes.
 const EXTRA_SCRUB_INTERVAL: Duration = Duration::from_secs(86_400);

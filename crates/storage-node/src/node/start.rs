@@ -14,6 +14,7 @@ use crate::disk::{
 };
 use crate::duplicate_node;
 use crate::error::address_of;
+use crate::ledger_watch::LedgerWatch;
 use crate::limits::{DISKS_MAX, READS_IN_FLIGHT_MAX, WEIGHT_WITHOUT_SIZE};
 use crate::node_folder::{Location, Locations, NodeFolder, Origin};
 use crate::registrar::{NotRegistered, Registered, Registrar};
@@ -38,6 +39,9 @@ pub(crate) async fn start(
         Ok((folder, locations))
     });
     let (mut folder, locations) = opened.await.expect("opening the folder does not panic")?;
+    let file = folder.checkpoint_file();
+    let ledger_watch = LedgerWatch::open(deps.ledger.clone(), file.clone());
+    let ledger_watch = Arc::new(ledger_watch.map_err(StartError::io("read", &file))?);
     let specs = specs(&options, &locations)?;
     let opener = Opener {
         local: options.local.clone(),
@@ -58,6 +62,8 @@ pub(crate) async fn start(
         }
     };
     tracing::info!(node = options.name, id = %folder.node_id(), %run, "node registered");
+    // The first status must have the alarm. The node checks again if this fails.
+    let _ = ledger_watch.check().await;
 
     let node = Arc::new(Node {
         own: OwnNode { node_id: folder.node_id(), run, registered },
@@ -69,7 +75,9 @@ pub(crate) async fn start(
             deps.ledger.clone(),
             Arc::downgrade(&deps.cluster),
             deps.clock.clone(),
-        ),
+        )
+        .watched_by(ledger_watch.clone()),
+        ledger_watch,
         reporter: DamageReporter {
             ledger: deps.ledger.clone(),
             entropy: deps.entropy.clone(),
@@ -316,7 +324,8 @@ impl Node {
         let scrub = scrubber.start(self.options.scrub);
         let MovingOptions { bytes_per_second, pause } = self.options.moving;
         let mover = disk.tiered.map(|store| {
-            Mover { store, authorizer: self.authorizer.clone(), bytes_per_second, pause }.start()
+            let (ledger, authorizer) = (self.deps.ledger.clone(), self.authorizer.clone());
+            Mover { store, ledger, authorizer, bytes_per_second, pause }.start()
         });
         ServingDisk::new(store, scrub, mover, location, epoch)
     }

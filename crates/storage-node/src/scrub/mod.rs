@@ -1,6 +1,7 @@
 //! The scrubber reads and verifies every shard of a disk once per period, at a limited rate.
 //!
 //! Damage is recorded in the ledger before the cursor passes the shard, so that no damage is lost.
+//! Of a bucket, a pass downloads only its budget, and the next pass continues there.
 
 mod damage_reporter;
 
@@ -13,5 +14,5 @@ pub(crate) mod tests;
 pub(crate) use damage_reporter::DamageReporter;
 
 pub use progress::ScrubProgress;
-pub(crate) use scrubber::{RETRY_PAUSE, ScrubHandle, Scrubber};
+pub(crate) use scrubber::{RETRY_PAUSE, ScrubHandle, ScrubbedStore, Scrubber};
 pub use settings::ScrubSettings;

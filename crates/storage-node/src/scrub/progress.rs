@@ -31,6 +31,12 @@ pub struct ScrubProgress {
     pub damaged_ever: u64,
     /// Damaged shards that the ledger refused to record, in all passes.
     pub unrecorded_ever: u64,
+    /// Payload bytes that this pass has downloaded from a bucket.
+    pub downloaded: u64,
+    /// The first shard that this pass downloads. Earlier passes have downloaded those before it.
+    pub download_from: Option<ShardKey>,
+    /// The first shard for which the budget of this pass did not suffice.
+    pub deferred_from: Option<ShardKey>,
 }
 
 /// The next action of the scrubber.
@@ -64,8 +70,17 @@ impl ScrubProgress {
             pass_ended: self.pass_ended,
             damaged_ever: self.damaged_ever,
             unrecorded_ever: self.unrecorded_ever,
+            download_from: self.deferred_from.or(self.download_from),
             ..Self::default()
         };
+    }
+
+    /// Whether this pass downloads a shard. Remembers where the budget has ended.
+    pub(crate) fn may_download(&mut self, key: ShardKey, budget: u64) -> bool {
+        if self.downloaded >= budget {
+            self.deferred_from.get_or_insert(key);
+        }
+        self.deferred_from.is_none() && self.download_from <= Some(key)
     }
 
     pub(crate) fn checked(&mut self, key: ShardKey, bytes: u64) {
@@ -77,6 +92,7 @@ impl ScrubProgress {
     pub(crate) fn end(&mut self, now: Timestamp) {
         self.in_pass = false;
         self.after = None;
+        self.download_from = self.deferred_from.take();
         self.pass_ended = Some(now);
     }
 
@@ -111,7 +127,7 @@ impl ScrubProgress {
 
     fn render(&self, disk: DiskId) -> String {
         let millis = |time: Option<Timestamp>| time.map(Timestamp::as_millis);
-        let after = self.after.map(|key| {
+        let key = |key: ShardKey| {
             json!({
                 "chunk": key.chunk.0,
                 "evidence_id": key.evidence_id.to_string(),
@@ -119,9 +135,9 @@ impl ScrubProgress {
                 "slot": key.slot.0,
                 "placement_group": key.placement_group.0,
             })
-        });
-        let value = json!({
-            "after": after,
+        };
+        let mut value = json!({
+            "after": self.after.map(key),
             "bytes_checked": self.bytes_checked,
             "damaged": self.damaged,
             "damaged_ever": self.damaged_ever,
@@ -134,6 +150,11 @@ impl ScrubProgress {
             "unrecorded_ever": self.unrecorded_ever,
             "version": 1,
         });
+        if self.downloaded > 0 || self.download_from.is_some() {
+            value["downloaded"] = json!(self.downloaded);
+            value["download_from"] = json!(self.download_from.map(key));
+            value["deferred_from"] = json!(self.deferred_from.map(key));
+        }
         format!("{value:#}\n")
     }
 }
@@ -144,21 +165,24 @@ fn parse(text: &[u8], disk: DiskId) -> Result<ScrubProgress, String> {
         return Err(format!("it does not belong to disk {disk}"));
     }
     let number = |name: &str| value[name].as_u64().ok_or_else(|| format!("it has no {name}"));
-    let after = match &value["after"] {
-        Value::Null => None,
-        key => Some(parse_key(key).ok_or_else(|| format!("invalid shard key: {key}"))?),
+    let key = |name: &str| match &value[name] {
+        Value::Null => Ok(None),
+        key => parse_key(key).map(Some).ok_or_else(|| format!("invalid shard key: {key}")),
     };
     let time = |name: &str| value[name].as_i64().map(Timestamp::from_millis);
     Ok(ScrubProgress {
         pass_started: time("pass_started_ms"),
         pass_ended: time("pass_ended_ms"),
         in_pass: value["in_pass"].as_bool().ok_or("it has no in_pass")?,
-        after,
+        after: key("after")?,
         shards_checked: number("shards_checked")?,
         bytes_checked: number("bytes_checked")?,
         damaged: number("damaged")?,
         damaged_ever: number("damaged_ever")?,
         unrecorded_ever: number("unrecorded_ever")?,
+        downloaded: number("downloaded").unwrap_or(0),
+        download_from: key("download_from")?,
+        deferred_from: key("deferred_from")?,
     })
 }
 
@@ -210,6 +234,23 @@ mod tests {
         progress.begin(at(9));
         assert_eq!((progress.shards_checked, progress.damaged_ever), (0, 4));
         assert_eq!(progress.pass_ended, Some(at(1000)));
+    }
+
+    #[test]
+    fn passes_download_the_shards_of_a_bucket_in_turn() {
+        let mut progress = ScrubProgress::default();
+        for expected in [[0, 1], [2, 3], [0, 1]] {
+            progress.begin(at(5));
+            let downloads = (0..4).filter(|chunk| {
+                progress = parse(progress.render(DISK).as_bytes(), DISK).expect("valid");
+                let is_due =
+                    progress.may_download(ShardKey { chunk: ChunkIndex(*chunk), ..key() }, 2);
+                progress.downloaded += u64::from(is_due);
+                is_due
+            });
+            assert_eq!(downloads.collect::<Vec<_>>(), expected);
+            progress.end(at(6));
+        }
     }
 
     #[test]

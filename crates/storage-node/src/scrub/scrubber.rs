@@ -2,9 +2,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use custos_core::{
     DiskId, DiskKind, Pace, ScrubChange, ScrubStatus, ShardDamage, ShardEntry, ShardKey,
 };
+use custos_objectstore::is_archived;
 use custos_ports::{Clock, LedgerError, ShardError, ShardStore};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -92,11 +94,20 @@ impl ScrubHandle {
     }
 }
 
+/// A disk as the scrubber sees it.
+#[async_trait]
+pub(crate) trait ScrubbedStore: ShardStore {
+    /// If the shard must be downloaded from a bucket: the bytes that one pass may download.
+    async fn download_budget(&self, _key: &ShardKey) -> Option<u64> {
+        None
+    }
+}
+
 /// Verifies the shards of one disk, pass after pass.
 pub(crate) struct Scrubber {
     pub(crate) disk_id: DiskId,
     pub(crate) kind: DiskKind,
-    pub(crate) store: Arc<dyn ShardStore>,
+    pub(crate) store: Arc<dyn ScrubbedStore>,
     pub(crate) reporter: DamageReporter,
     pub(crate) clock: Arc<dyn Clock>,
     /// File of the cursor.
@@ -246,11 +257,17 @@ impl Run {
         if let After::ListAgain = self.wait_for_pace().await? {
             return Ok(After::ListAgain);
         }
+        let budget = self.scrubber.store.download_budget(&entry.key).await;
+        if budget.is_some_and(|budget| !self.progress.may_download(entry.key, budget)) {
+            self.progress.checked(entry.key, 0);
+            self.published.send_replace(self.progress);
+            return Ok(After::NextShard);
+        }
         let verified = self.verify(entry).await;
         self.pace.charge(entry.payload_len);
         match verified {
             Ok(()) => self.unreadable_in_row = 0,
-            Err(Found::Gone) => {}
+            Err(Found::Gone | Found::Archived) => {}
             Err(Found::Unavailable(error)) if self.is_shard_at_fault(entry.key).await => {
                 let what = format!("cannot be read: {error}");
                 self.report(ShardDamage { key: entry.key, what }).await?;
@@ -264,6 +281,7 @@ impl Run {
             }
         }
         self.progress.checked(entry.key, entry.payload_len);
+        self.progress.downloaded += budget.map_or(0, |_| entry.payload_len);
         self.unsaved += 1;
         if self.unsaved >= SAVE_AFTER_SHARDS {
             self.save().await;
@@ -294,6 +312,7 @@ impl Run {
         let store = &self.scrubber.store;
         let first = store.verify(&entry.key).await;
         let outcome = match first {
+            Err(error) if is_archived(&error) => return Err(Found::Archived),
             // Retry once, because temporary errors are not damage.
             Err(ShardError::Io { .. }) => store.verify(&entry.key).await,
             other => other,
@@ -399,6 +418,8 @@ impl Run {
 enum Found {
     /// The shard was removed meanwhile.
     Gone,
+    /// The shard is not damaged, and the bucket raises its own alarm.
+    Archived,
     Damage(String),
     /// The store is unavailable.
     Unavailable(ShardError),

@@ -11,8 +11,10 @@ use custos_ports::fakes::conformance;
 use custos_ports::fakes::{CountingEntropy, Fault, FixedClock, MemoryLedger};
 use custos_ports::{Ledger, ShardKey, ShardStore};
 
-use super::{DamageReporter, ScrubHandle, ScrubSettings, Scrubber};
+use super::{DamageReporter, ScrubHandle, ScrubSettings, ScrubbedStore, Scrubber};
 use crate::disk::MemoryDisk;
+
+impl ScrubbedStore for MemoryDisk {}
 
 fn now() -> Timestamp {
     Timestamp::from_millis(1_800_000_000_000)
@@ -22,7 +24,7 @@ const DISK: DiskId = DiskId([7; 16]);
 
 pub(crate) fn start_scrub(
     dir: &tempfile::TempDir,
-    store: Arc<dyn ShardStore>,
+    store: Arc<dyn ScrubbedStore>,
     kind: DiskKind,
 ) -> ScrubHandle {
     start_with(Arc::new(MemoryLedger::new(now())), dir, store, kind)
@@ -31,7 +33,7 @@ pub(crate) fn start_scrub(
 fn start_with(
     ledger: Arc<MemoryLedger>,
     dir: &tempfile::TempDir,
-    store: Arc<dyn ShardStore>,
+    store: Arc<dyn ScrubbedStore>,
     kind: DiskKind,
 ) -> ScrubHandle {
     let scrubber = Scrubber {

@@ -1,7 +1,7 @@
 //! A tiered disk: a directory for new (hot) shards and a bucket for old (cold) ones.
 //!
-//! Shards move only from the directory to the bucket: a shard is copied, the copy is verified, and
-//! then the original is removed.
+//! Shards move only from the directory to the bucket: a shard is copied, and the original is
+//! removed after the bucket has confirmed the checksum of the copy.
 
 mod age;
 mod merge;

@@ -2,9 +2,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use custos_core::{
-    DeletionAuthorization, LogIndex, Pace, RemovalReason, ShardEntry, ShardWrite, WritePurpose,
+    DeletionAuthorization, EvidenceId, LogIndex, Pace, RemovalReason, ShardEntry, ShardWrite,
+    WritePurpose,
 };
-use custos_ports::{ShardError, ShardKey, ShardStore};
+use custos_ledger::GetShardPolicy;
+use custos_ports::{Ledger, LedgerExt, ShardError, ShardKey, ShardStore};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -17,10 +19,13 @@ use crate::disk::Authorizer;
 const PAGE_ITEMS: usize = 256;
 /// Longest pause after a round that failed.
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(60);
+/// First pause before the mover looks at open uploads again. It doubles while none gets a shard.
+const SEAL_PAUSE_MIN: Duration = Duration::from_millis(250);
 
 /// Moves cold shards from the directory to the bucket, in rounds.
 pub(crate) struct Mover {
     pub(crate) store: Arc<TieredStore>,
+    pub(crate) ledger: Arc<dyn Ledger>,
     pub(crate) authorizer: Authorizer,
     /// Rate in bytes per second.
     pub(crate) bytes_per_second: u64,
@@ -70,13 +75,17 @@ impl Mover {
                 pace: Pace::default(),
                 began: Instant::now(),
                 stopped: stopped.clone(),
+                last_item: None,
+                awaits_seal: false,
             };
+            let mut seal_pause = SEAL_PAUSE_MIN;
             loop {
                 let round = run.round().await;
                 run.published.send_modify(|progress| progress.rounds += 1);
                 let Mover { store, pause, .. } = &run.mover;
                 // Writes do not trigger a new round while the bucket is unhealthy.
                 let (pause, is_well) = match round {
+                    Ok(()) if run.awaits_seal => (seal_pause.min(*pause), true),
                     Ok(()) => (*pause, true),
                     Err(error) => {
                         let disk = store.name();
@@ -85,9 +94,13 @@ impl Mover {
                     }
                 };
                 tokio::select! {
-                    () = tokio::time::sleep(pause) => {}
-                    () = store.written_cold(), if is_well => {}
+                    () = tokio::time::sleep(pause) => seal_pause = RETRY_PAUSE_MAX.min(2 * seal_pause),
+                    () = store.written_cold(), if is_well => seal_pause = SEAL_PAUSE_MIN,
                     _ = stopped.changed() => return,
+                }
+                // A running upload must not cause a round for each shard.
+                if run.awaits_seal {
+                    tokio::time::sleep(SEAL_PAUSE_MIN).await;
                 }
             }
         });
@@ -101,12 +114,17 @@ struct Run {
     pace: Pace,
     began: Instant,
     stopped: watch::Receiver<()>,
+    /// The evidence of the last shard of this round, and whether it is an open upload.
+    last_item: Option<(EvidenceId, bool)>,
+    /// Whether this round has left shards of an open upload.
+    awaits_seal: bool,
 }
 
 impl Run {
     /// Moves all cold shards in the directory.
     async fn round(&mut self) -> Result<(), ShardError> {
         let store = self.mover.store.clone();
+        (self.last_item, self.awaits_seal) = (None, false);
         let mut after: Option<ShardKey> = None;
         // One custody log index for the whole round. It documents the state of the log at that
         // time.
@@ -116,6 +134,10 @@ impl Run {
             for entry in page.items.iter().filter(|entry| store.is_cold(entry.key.evidence_id)) {
                 if self.wait_for_pace().await.is_none() {
                     return Ok(());
+                }
+                if store.moves_immediately() && self.is_open(entry.key.evidence_id).await? {
+                    self.awaits_seal = true;
+                    continue;
                 }
                 let index = match cited {
                     Some(index) => index,
@@ -130,6 +152,22 @@ impl Run {
                 return Ok(());
             }
         }
+    }
+
+    /// Whether evidence is still being uploaded. Its seal reads the header of every shard, which
+    /// would cost a request for each one in the bucket.
+    async fn is_open(&mut self, evidence_id: EvidenceId) -> Result<bool, ShardError> {
+        if let Some((_, is_open)) = self.last_item.filter(|(last, _)| *last == evidence_id) {
+            return Ok(is_open);
+        }
+        let Mover { store, ledger, .. } = &self.mover;
+        let policy = ledger.read(GetShardPolicy(evidence_id)).await.map_err(|error| {
+            let (store, reason) = (store.name().to_owned(), error.to_string());
+            ShardError::Io { store, operation: "asking the ledger", reason }
+        })?;
+        let is_open = policy.placement_group.is_some() && policy.manifest.is_none();
+        self.last_item = Some((evidence_id, is_open));
+        Ok(is_open)
     }
 
     /// Counts the outcome of a move. Only a failure of a store ends the round.
@@ -162,7 +200,7 @@ impl Run {
     }
 }
 
-/// Copies a shard to the bucket, verifies the copy and removes the original.
+/// Copies a shard to the bucket, which verifies the copy, and removes the original.
 async fn move_one(
     store: &TieredStore,
     entry: &ShardEntry,
@@ -179,7 +217,6 @@ async fn move_one(
         payload: read.payload,
     };
     store.cold().write(copy).await?;
-    store.cold().verify(&key).await?;
     let authorization = DeletionAuthorization { reason: RemovalReason::Moved, ledger_index: cited };
     store.hot().remove(&[key], authorization).await
 }

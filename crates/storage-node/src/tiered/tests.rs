@@ -53,6 +53,7 @@ impl Parts {
     fn mover(&self) -> Mover {
         Mover {
             store: self.store.clone(),
+            ledger: Arc::new(MemoryLedger::new(now())),
             authorizer: Authorizer::new(
                 Arc::new(MemoryLedger::new(now())),
                 Weak::<MemoryCluster>::new(),

@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use custos_core::{
     ChunkIndex, DiskGeneration, DiskId, DiskKind, EvidenceId, PlacementGroupId, RunId,
 };
+use custos_objectstore::S3Store;
 use custos_ports::{
     Clock, DeletionAuthorization, DiskReport, Quarantined, RemovalReason, ShardEntry, ShardError,
     ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite,
@@ -61,6 +62,10 @@ impl TieredStore {
         self.written_cold.notified().await;
     }
 
+    pub(super) fn moves_immediately(&self) -> bool {
+        self.age.days == 0
+    }
+
     pub(super) fn is_cold(&self, evidence_id: EvidenceId) -> bool {
         self.age.is_cold(evidence_id, self.clock.now())
     }
@@ -87,6 +92,11 @@ impl TieredStore {
     /// Compares a shard with the one in the bucket. Returns `None` if there is none or the bucket
     /// fails. Writes then go to the directory, and the mover detects a conflict later.
     async fn in_cold(&self, shard: &ShardWrite) -> Option<Sameness> {
+        if let Some(bucket) = self.bucket()
+            && !timeout(COLD_LOOK_MAX, bucket.may_have(&shard.key)).await.ok()?.ok()?
+        {
+            return None;
+        }
         match timeout(COLD_LOOK_MAX, self.cold.read(&shard.key, None)).await {
             Ok(Ok(read)) if read.payload == shard.payload && read.header == shard.header => {
                 Some(Sameness::Same)
@@ -122,7 +132,7 @@ impl ShardStore for TieredStore {
         }
         self.hot.write(shard).await?;
         // With other ages, cold shards are rarely written and can wait for the next round.
-        if self.age.days == 0 {
+        if self.moves_immediately() {
             self.written_cold.notify_one();
         }
         Ok(())
@@ -266,6 +276,10 @@ impl Backend for TieredStore {
 
     fn directory(&self) -> Option<&dyn ShardStore> {
         Some(&*self.hot)
+    }
+
+    fn bucket(&self) -> Option<&S3Store> {
+        self.cold.bucket()
     }
 
     fn generation(&self) -> DiskGeneration {

@@ -2,8 +2,8 @@ use custos_core::{
     CustodyAction, EvidenceId,
     records::{
         ApproveDisposition, CancelDisposition, CreateDisposition, CreateHold, DestructionRecord,
-        EvidenceFilter, ExecuteDisposition, ExtendRetention, RecordKind, ReleaseHold,
-        RetentionStatus,
+        DispositionState, EvidenceFilter, ExecuteDisposition, ExtendRetention, Record, RecordKind,
+        ReleaseHold, RetentionStatus,
     },
     text,
 };
@@ -119,9 +119,26 @@ pub(super) async fn dispose(session: &Session<'_>, command: DisposeCommand) -> R
             };
             session.ls(request, args.limit).await
         }
-        DisposeCommand::Show(args) => session.show::<GetDispositionRequest>(&args.id).await,
+        DisposeCommand::Show(args) => show_disposition(session, &args.id).await,
         DisposeCommand::Certificate { evidence } => show_certificate(session, evidence).await,
     }
+}
+
+/// Shows a disposition. While it is executing, warns about what delays its first pending item.
+async fn show_disposition(session: &Session<'_>, id: &str) -> Result<()> {
+    let revision = session.client.get::<GetDispositionRequest>(id).await?;
+    session.show_revision(&revision)?;
+    let Record::Disposition(it) = &revision.record else { return Ok(()) };
+    let is_pending = |id: &&EvidenceId| {
+        !it.destroyed.contains(id) && it.excluded.iter().all(|excluded| excluded.evidence != **id)
+    };
+    if it.state == DispositionState::Executing
+        && let Some(pending) = it.evidence.iter().find(is_pending)
+        && let Err(error) = session.client.destruction_record(*pending).await
+    {
+        session.console.warn(&error.to_string());
+    }
+    Ok(())
 }
 
 /// Shows what remains of destroyed evidence, with the proofs of the entries that record its sealing
