@@ -55,7 +55,8 @@ impl Agency {
         })
     }
 
-    fn register_with(developer: &Cli, mut add: impl FnMut(&str, &[&str]) -> Cli) -> Self {
+    /// Registers the agency. `add` runs the command that adds a person, and returns their client.
+    pub fn register_with(developer: &Cli, mut add: impl FnMut(&str, &[&str]) -> Cli) -> Self {
         developer.run_json(&["unit", "add", "city", "--title", "City bureau"]);
         let squad = ["unit", "add", "traffic", "--title", "Traffic squad", "--parent", "city"];
         developer.run_json(&squad);

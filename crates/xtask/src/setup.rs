@@ -63,6 +63,11 @@ const BROWSER_PACKAGES: &str = "chromium curl ffmpeg fonts-noto-cjk";
 /// For the long form of the test of formats.
 const PLAYER_PACKAGES: &str = "firefox-esr vlc-bin vlc-plugin-base";
 
+/// Lets a ledger seal evidence in the past.
+const BUCKET_PACKAGES: &str = "libfaketime";
+/// For the long form of the tests of buckets.
+const CEPH_PACKAGES: &str = "ceph-mon ceph-osd radosgw";
+
 /// How packages can be installed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Installer {
@@ -136,7 +141,7 @@ pub(crate) fn run() -> Result<()> {
             line_to_run(installer, &missing)
         ));
     }
-    console::say("The first build takes about 12 minutes on two cores, mostly for RocksDB.");
+    console::say("The first build takes at least 15 to 23 minutes on two cores.");
     Ok(())
 }
 
@@ -175,6 +180,16 @@ pub(crate) fn for_browser_tests(is_long: bool) -> Result<bool> {
 /// The installation fails.
 pub(crate) fn for_proof_tests() -> Result<bool> {
     for_tests_of("proofs", PROOF_PACKAGES)
+}
+
+/// Installs the packages of the tests of buckets, and with `is_long` Ceph. Returns whether all are
+/// installed.
+///
+/// # Errors
+/// The installation fails.
+pub(crate) fn for_bucket_tests(is_long: bool) -> Result<bool> {
+    let packages = format!("{BUCKET_PACKAGES} {}", if is_long { CEPH_PACKAGES } else { "" });
+    for_tests_of("buckets", &packages)
 }
 
 fn for_tests_of(subject: &str, packages: &str) -> Result<bool> {

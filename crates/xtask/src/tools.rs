@@ -1,5 +1,6 @@
 //! Tools from package registries that some checks need: `buf` for the protobuf schema, Python
-//! packages, drivers of browsers, and Kubernetes. They are installed below the target directory.
+//! packages, drivers of browsers, S3 servers and Kubernetes. They are installed below the target
+//! directory.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -29,6 +30,8 @@ const PYTHON_PACKAGES: [&str; 13] = [
 ];
 const KUBERNETES_PACKAGES: [&str; 4] =
     ["kubernetes-server=1.34.3", "kubernetes-node=1.34.3", "kubernetes-client=1.34.3", "etcd"];
+const S3_PACKAGES: [&str; 3] =
+    ["minio-server=2025.01.20.14.49.07", "seaweedfs=4.18", "garage=2.2.0"];
 
 /// Returns the directory of `buf`, or `None` if it cannot be installed.
 ///
@@ -103,15 +106,32 @@ pub(crate) fn kubernetes(workspace: &Workspace) -> Result<Option<PathBuf>> {
     if !setup::for_deployment_tests()? {
         return Ok(None);
     }
-    let directory = workspace.tools().join("kubernetes");
+    from_conda(workspace, "kubernetes", &KUBERNETES_PACKAGES)
+}
+
+/// Returns the directory of MinIO, SeaweedFS and Garage, or `None` if they or the system packages
+/// of the tests of buckets cannot be installed. With `is_long`, these include Ceph.
+///
+/// # Errors
+/// In CI, if an installation fails.
+pub(crate) fn s3_servers(workspace: &Workspace, is_long: bool) -> Result<Option<PathBuf>> {
+    if !setup::for_bucket_tests(is_long)? {
+        return Ok(None);
+    }
+    from_conda(workspace, "s3", &S3_PACKAGES)
+}
+
+/// Installs packages of conda-forge, and returns the directory of their programs.
+fn from_conda(workspace: &Workspace, name: &str, packages: &[&str]) -> Result<Option<PathBuf>> {
+    let directory = workspace.tools().join(name);
     let complete = directory.join("complete");
-    if std::fs::read_to_string(&complete).ok() != Some(KUBERNETES_PACKAGES.join(" ")) {
+    if std::fs::read_to_string(&complete).ok() != Some(packages.join(" ")) {
         let mut create = Command::new("micromamba");
         create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
-        if !installed("Kubernetes", create.arg(&directory).args(KUBERNETES_PACKAGES))? {
+        if !installed(name, create.arg(&directory).args(packages))? {
             return Ok(None);
         }
-        std::fs::write(complete, KUBERNETES_PACKAGES.join(" "))?;
+        std::fs::write(complete, packages.join(" "))?;
     }
     Ok(Some(directory.join("bin")))
 }

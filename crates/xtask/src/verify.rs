@@ -17,6 +17,20 @@ use crate::{
 const FOOTAGE_VARIABLE: &str = "CUSTOS_FOOTAGE_DIR";
 /// Directory of `custosd` and `custos`, for tests.
 const BINARIES_VARIABLE: &str = "CUSTOS_BIN_DIR";
+/// The test programs that have a long form.
+const LONG_TESTS: &[&str] = &[
+    "api_guide",
+    "buckets",
+    "cluster_chaos",
+    "cluster_repair",
+    "console",
+    "deployment",
+    "media",
+    "proofs",
+    "search",
+    "statistics",
+    "upgrade",
+];
 
 /// Runs all checks and tests, fast ones first. Changes no files.
 ///
@@ -94,25 +108,9 @@ pub(crate) fn run_matching_tests(workspace: &Workspace, filters: &[OsString]) ->
 pub(crate) fn run_long_tests(workspace: &Workspace, filters: &[OsString]) -> Result<()> {
     show_and_run(cargo(workspace).args(["build", "--release", "--workspace", "--bins"]))?;
     let mut tests = cargo(workspace);
-    tests.args(["test", "--workspace", "--test", "cluster_repair", "--test", "cluster_chaos"]);
-    tests.args([
-        "--test",
-        "deployment",
-        "--test",
-        "api_guide",
-        "--test",
-        "search",
-        "--test",
-        "statistics",
-        "--test",
-        "media",
-        "--test",
-        "console",
-        "--test",
-        "proofs",
-        "--test",
-        "upgrade",
-    ]);
+    tests.args(["test", "--workspace"]);
+    tests.args(LONG_TESTS.iter().flat_map(|name| ["--test", name]));
+    tools::s3_servers(workspace, true)?;
     tools::browser(workspace, true)?;
     with_environment(&mut tests, workspace, &footage::ready(workspace)?)?;
     tests.args(["--", "--nocapture", "--test-threads=1"]).args(filters);
@@ -161,6 +159,9 @@ fn with_environment<'a>(
     }
     if let Some(browser) = tools::browser(workspace, false)? {
         command.env("CUSTOS_BROWSER_DIR", browser);
+    }
+    if let Some(servers) = tools::s3_servers(workspace, false)? {
+        command.env("CUSTOS_S3_DIR", servers);
     }
     if let Some(kubernetes) = tools::kubernetes(workspace)? {
         command.env("CUSTOS_KUBERNETES_DIR", kubernetes);

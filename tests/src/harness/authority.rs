@@ -50,9 +50,20 @@ impl Authority {
     /// Issues the certificate of a node at `address` with these roles, such as `storage`.
     #[allow(clippy::disallowed_methods, reason = "an authority dates its certificates")]
     pub fn issue_node(&self, name: &str, roles: &[&str], address: IpAddr) -> TlsFiles {
-        let mut params = params(name);
         // As OpenSSL does. Revocations depend on it.
-        params.not_before = SystemTime::now().into();
+        self.issue_node_since(name, roles, address, SystemTime::now())
+    }
+
+    /// Issues the certificate of a node that is valid from `since`.
+    pub fn issue_node_since(
+        &self,
+        name: &str,
+        roles: &[&str],
+        address: IpAddr,
+        since: SystemTime,
+    ) -> TlsFiles {
+        let mut params = params(name);
+        params.not_before = since.into();
         params.subject_alt_names = vec![
             SanType::DnsName("localhost".try_into().expect("ASCII")),
             SanType::IpAddress(address),

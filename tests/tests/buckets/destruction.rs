@@ -1,0 +1,154 @@
+//! No certificate of destruction is issued while a version of a shard exists.
+
+use custos_objectstore::S3Store;
+use custos_ports::{
+    DeletionAuthorization, RemovalReason, ShardKey, ShardStore,
+    fakes::conformance::{AUTHORIZATION, key, shard},
+    remains_key,
+};
+use custos_tests::{Agency, Content, put_args, short_or_long, wait_until};
+
+use crate::{
+    LIMIT,
+    cluster::{Cluster, DISKS, Setup},
+    installation::Make,
+    relay::{Behaviour, Relay},
+    server::{Protection, RETAINED_UNTIL, Server, name, options},
+};
+
+/// Three items whose retention has ended.
+struct Expired<'a> {
+    server: &'a Server,
+    cluster: Cluster,
+    agency: Agency,
+    ids: [String; 3],
+}
+
+impl<'a> Expired<'a> {
+    fn new(server: &'a Server, setup: Setup) -> Self {
+        let mut cluster = Setup { days_ago: 4000, ..setup }.start(&server.scratch);
+        let agency = cluster.agency();
+        agency.create_case("C-1");
+        let ids = [1, 2, 3].map(|seed| {
+            let file = server.scratch.source_file("photo.bin", Content { seed, size: 300_000 });
+            let options = ["--kind", "photo", "--case", "C-1", "--stage", "investigation"];
+            let id = agency.officer.run(put_args(&file.path, &options)).receipt().evidence_id;
+            wait_until("shards in the bucket", LIMIT, || server.versions(&id).len() == DISKS);
+            id
+        });
+        cluster.set_ledger_clock(10);
+        agency.confirm_clock();
+        Self { server, cluster, agency, ids }
+    }
+
+    /// Approves a disposition and ends its grace period.
+    fn dispose(&mut self) -> String {
+        let id = self.agency.approved_disposition(&self.ids.each_ref().map(String::as_str));
+        self.cluster.set_ledger_clock(0);
+        self.agency.confirm_clock();
+        id
+    }
+
+    /// Returns why there is no certificate. If there is one, checks that it is true.
+    fn obstacle(&self, id: &str) -> Option<String> {
+        let run = self.agency.custodian.run(["dispose", "certificate", id]);
+        if run.exit_code != Some(0) {
+            return Some(run.stderr);
+        }
+        assert_eq!(self.server.versions(id).len(), 0, "versions are left after the certificate");
+        None
+    }
+
+    fn expect_certificate(&self, id: &str) {
+        wait_until("the certificate", LIMIT, || self.obstacle(id).is_none());
+    }
+
+    fn expect_obstacle(&self, id: &str, text: &str) {
+        wait_until(text, LIMIT, || self.obstacle(id).expect("no certificate").contains(text));
+    }
+}
+
+#[test]
+fn i3_a_destruction_deletes_current_hidden_and_damaged_versions() {
+    let all = [Protection::Versioning, Protection::None];
+    for server in short_or_long(&all[..1], &all[..]).iter().copied().flat_map(Server::each) {
+        let mut expired =
+            Expired::new(&server, Setup { is_tiered: true, ..Setup::new(server.address) });
+        server.hide(name(&server.versions(&expired.ids[1])[0]));
+        assert!(server.overwrite(name(&server.versions(&expired.ids[2])[0])));
+        expired.dispose();
+        expired.ids.iter().for_each(|id| expired.expect_certificate(id));
+    }
+}
+
+#[test]
+fn i3_object_lock_delays_a_destruction_and_is_named() {
+    for server in Server::each(Protection::ObjectLock) {
+        let mut expired = Expired::new(&server, Setup::new(server.address));
+        let ids = expired.ids.clone();
+        let [compliance, governance, held] = ids.each_ref().map(|id| server.versions(id).remove(0));
+        server.retain(&compliance, "COMPLIANCE");
+        server.retain(&governance, "GOVERNANCE");
+        server.hide(name(&governance));
+        server.set_legal_hold(&held, "ON");
+        let disposition = expired.dispose();
+        expired.expect_obstacle(&ids[0], &format!("COMPLIANCE mode until {}", RETAINED_UNTIL.0));
+        expired.expect_obstacle(&ids[1], &format!("GOVERNANCE mode until {}", RETAINED_UNTIL.0));
+        expired.expect_obstacle(&ids[2], "a legal hold");
+        assert_eq!(ids.each_ref().map(|id| server.versions(id).len()), [1, 1, 1]);
+
+        server.set_legal_hold(&held, "OFF");
+        expired.expect_certificate(&ids[2]);
+        let shown = expired.agency.custodian.run(["dispose", "show", &disposition]);
+        println!("{}", shown.expect_exit(0).stderr);
+        assert!(String::from_utf8_lossy(&shown.stdout).contains("executing"));
+        assert!(shown.stderr.contains(RETAINED_UNTIL.0));
+        // A lock is not a fault of the disk.
+        expired.cluster.wait_for("all disks to work", |it| it.disks().all(|disk| disk.works()));
+    }
+}
+
+#[test]
+fn credentials_that_cannot_see_versions_destroy_only_without_versioning() {
+    use RemovalReason::{Disposition, Moved};
+    for server in Server::each(Protection::None).filter(|it| it.make != Make::Garage) {
+        let (relay, runtime) = (Relay::before(&server), &server.runtime);
+        let store =
+            runtime.block_on(S3Store::open(options(relay.address, "disk"))).expect("created");
+        let remove = |key: ShardKey, reason| {
+            let authorization = DeletionAuthorization { reason, ..AUTHORIZATION };
+            runtime.block_on(store.remove(&[key], authorization)).map_err(|it| it.to_string())
+        };
+        let write = |number| runtime.block_on(store.write(shard(number, 100))).expect("written");
+        let left = || {
+            let versions = server.versions(&key(1).evidence_id.to_string());
+            versions.iter().filter(|it| !name(it).ends_with("custos-probe")).count()
+        };
+        let remains = remains_key(key(1).placement_group, key(1).evidence_id);
+        let denials = [Behaviour::Deny("versions"), Behaviour::Deny("versionId")];
+        for denial in denials {
+            *relay.behaviour.lock() = denial;
+            write(1);
+            let error = remove(remains, Disposition).expect_err("nobody has checked its retention");
+            assert!(error.contains("still has a shard"), "{error}");
+            remove(key(1), Disposition).and(remove(remains, Disposition)).expect("destroyed");
+            assert_eq!(left(), 0);
+        }
+
+        write(1);
+        server.set_versioning("Enabled");
+        for denial in denials {
+            *relay.behaviour.lock() = denial;
+            write(1);
+            remove(key(1), Disposition).expect_err("a version would stay");
+            remove(key(1), Moved).expect("hidden");
+            let error = remove(remains, Disposition).expect_err("a version is left");
+            assert!(error.contains("s3:DeleteObjectVersion"), "{error}");
+        }
+        assert_eq!(left(), 2);
+        server.set_versioning("Suspended");
+        *relay.behaviour.lock() = Behaviour::Unchanged;
+        remove(remains, Disposition).expect("destroyed");
+        assert_eq!(left(), 0);
+    }
+}
