@@ -4,19 +4,21 @@
     verify.py PATH --keys KEYFILE [--witness VERIFIER-KEY]... [--tsa-ca PEMFILE] [--json]
 
 Get the keys and certificates from a source that you trust, never from the package. The exit status is 0 if PATH
-verifies, 1 if not, and 2 for wrong usage. Needs Python 3.9 or later, and `openssl` for --tsa-ca. Large content files
-verify much faster if the module `blake3` is installed.
+verifies, 1 if not, 2 for wrong usage, and 3 if a time-stamp cannot be checked and everything else verifies. Needs
+Python 3.9 or later, and `openssl` for --tsa-ca. Large content files verify much faster if the module `blake3` is
+installed.
 """
-import argparse, base64, binascii, json, os, re, stat, subprocess, sys, tempfile, uuid
+import argparse, base64, binascii, hashlib, json, os, re, stat, subprocess, sys, tempfile, uuid
 from array import array
 from collections import namedtuple
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta
 from functools import lru_cache, reduce
 from hashlib import sha256, sha512
 from itertools import chain, zip_longest
 from pathlib import Path
 from types import SimpleNamespace
+from typing import Callable, Iterator, Optional
 
 try:
     from blake3 import blake3 as native_blake3
@@ -32,6 +34,9 @@ LEDGER_KEY, WITNESS_KEY = 1, 4  # key types
 
 class Invalid(Exception):
     """The input does not verify. The message names the file and the fault."""
+
+class Undecided(Invalid):
+    """No check has failed, but one is not possible. The time-stamp can be genuine or false."""
 
 def require(condition, fault):
     if not condition:
@@ -433,54 +438,281 @@ def check_seal(seal, read_back, content, entries, withheld):
             "durable_shards": sealed.get(7, int), "read_back_chunks": read_back.leaf.get(12, int) if read_back else 0,
             "clip": None}
 
-# Time-stamps (RFC 3161).
-INTEGER, OCTETS, OID, GENERALIZED_TIME, SEQUENCE, SET, EXPLICIT = 0x02, 0x04, 0x06, 0x18, 0x30, 0x31, 0xA0
+# Time-stamps (RFC 3161). `openssl` verifies single signatures only, because its own verdict on a time-stamp depends
+# on its version, and does not tell an unknown algorithm from a false signature.
+BOOLEAN, INTEGER, BITS, OCTETS, OID, UTC_TIME, GENERALIZED_TIME = 0x01, 0x02, 0x03, 0x04, 0x06, 0x17, 0x18
+SEQUENCE, SET, EXPLICIT, DIRECTORY_NAME = 0x30, 0x31, 0xA0, 0xA4
+PKCS, NIST, MALFORMED = "1.2.840.113549.1", "2.16.840.1.101.3.4", "malformed time-stamp"
 OID_SIGNED_DATA, OID_TST_INFO = bytes.fromhex("2a864886f70d010702"), bytes.fromhex("2a864886f70d0109100104")
-SHA256_ALGORITHMS = (bytes.fromhex("0609608648016503040201"), bytes.fromhex("06096086480165030402010500"))
+CONTENT_TYPE, MESSAGE_DIGEST = f"{PKCS}.9.3", f"{PKCS}.9.4"
+SIGNING_CERTIFICATES = {f"{PKCS}.9.16.2.47": "sha256", f"{PKCS}.9.16.2.12": "sha1"}  # attributes, and their hash
+RSA, MGF1, RSA_PSS, EC = f"{PKCS}.1.1", f"{PKCS}.1.8", f"{PKCS}.1.10", "1.2.840.10045.2.1"
+SHA2 = ("sha256", "sha384", "sha512")
+HASHES = {f"{NIST}.2.{arc}": name for arc, name in enumerate(SHA2, 1)}
+SIGNATURES = {RSA: {f"{PKCS}.1.{arc}": name for arc, name in enumerate(SHA2, 11)},
+              EC: {f"1.2.840.10045.4.3.{arc}": name for arc, name in enumerate(SHA2, 2)}}
+PURE_SIGNATURES = ("1.3.101.112", f"{NIST}.3.17", f"{NIST}.3.18", f"{NIST}.3.19")  # Ed25519 and ML-DSA
+NIST_CURVES = ("1.2.840.10045.3.1.7", "1.3.132.0.34", "1.3.132.0.35")
+BRAINPOOL_CURVES = tuple(f"1.3.36.3.3.2.8.1.1.{arc}" for arc in (7, 11, 13))
+KNOWN_EXTENSIONS = [f"2.5.29.{arc}" for arc in (14, 15, 17, 19, 30, 37, 31, 32, 33, 54)]
+KEY_ID, KEY_USAGE, OTHER_NAMES, BASIC_CONSTRAINTS, NAME_CONSTRAINTS, PURPOSES = KNOWN_EXTENSIONS[:6]
+TIME_STAMPING, ANY_PURPOSE, SIGNS_DATA, SIGNS_CERTIFICATES = "1.3.6.1.5.5.7.3.8", "2.5.29.37.0", 0xC0, 0x04
 
-def der(data, *tags, more=False):
-    """Returns the contents of consecutive DER values with these tags. Others may follow only if `more` is set."""
-    values = []
-    for tag in tags:
-        require(len(data) >= 2 and data[0] == tag, "malformed time-stamp")
-        length, start = data[1], 2
-        if length >= 0x80:
-            start += length - 0x80
-            length = int.from_bytes(data[2:start], "big")
-            require(length >= 0x80 and data[2] != 0, "the time-stamp is not in DER")
-        require(start + length <= len(data), "truncated time-stamp")
-        values.append(data[start:start + length])
-        data = data[start + length:]
-    require(more or not data, "the time-stamp has excess bytes")
-    return values
+class Der:
+    """Consecutive values, which reading removes from `data`. `whole` is the value that contains them."""
 
-def parse_time_stamp(data, digest):
-    """Checks status and imprint, but not the signature. Returns genTime in whole seconds."""
-    response, = der(data, SEQUENCE)
-    status, = der(*der(response, SEQUENCE, more=True), INTEGER, more=True)
-    require(status in (b"\0", b"\1"), "the time-stamp was not granted")
-    outer_type, signed = der(der(response, SEQUENCE, SEQUENCE)[1], OID, EXPLICIT)
-    _, _, encapsulated = der(*der(signed, SEQUENCE), INTEGER, SET, SEQUENCE, more=True)
-    inner_type, content = der(encapsulated, OID, EXPLICIT)
-    info, = der(*der(content, OCTETS), SEQUENCE)
-    version, _, imprint, _, time = der(info, INTEGER, OID, SEQUENCE, INTEGER, GENERALIZED_TIME, more=True)
-    require((outer_type, inner_type, version) == (OID_SIGNED_DATA, OID_TST_INFO, b"\1"), "not a time-stamp token")
-    algorithm, hashed = der(imprint, SEQUENCE, OCTETS)
-    require(algorithm in SHA256_ALGORITHMS and hashed == digest, "the imprint is not the SHA-256 of the checkpoint")
-    match = re.fullmatch(rb"(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(?:\.\d+)?Z", time)
+    def __init__(self, data: bytes, whole: bytes = b"") -> None:
+        self.data, self.whole = data, whole
+
+    def __iter__(self) -> Iterator["Der"]:
+        rest = Der(self.data)
+        with suppress(Invalid):
+            while True:
+                yield rest.take()
+
+    def take(self, tag: Optional[int] = None) -> "Der":
+        data = self.data
+        require(len(data) >= 2 and tag in (None, data[0]) and data[1] != 0x80 and data[1] <= 0x82, MALFORMED)
+        start = 2 + max(data[1] - 0x80, 0)
+        end = start + int.from_bytes(data[2:start] or data[1:2], "big")
+        require(end <= len(data), "truncated time-stamp")
+        self.data = data[end:]
+        return Der(data[start:end], data[:end])
+
+    def optional(self, tag: int) -> Optional["Der"]:
+        return self.take() if self.data[:1] == bytes([tag]) else None
+
+    def skip(self, *tags: int) -> "Der":
+        for tag in tags:
+            self.take(tag)
+        return self
+
+    def number(self) -> int:
+        return int.from_bytes(self.take(INTEGER).data, "big")
+
+    def flag(self) -> bool:
+        value = self.optional(BOOLEAN)
+        return value is not None and value.data != b"\0"
+
+    def oid(self) -> str:
+        data = self.take(OID).data
+        require(1 <= len(data) <= 64, MALFORMED)
+        both, *arcs = (reduce(lambda total, byte: total << 7 | byte & 0x7F, arc, 0)
+                       for arc in re.findall(rb"[\x80-\xff]*.", data, re.DOTALL))
+        first = min(both // 40, 2)
+        return ".".join(map(str, [first, both - 40 * first, *arcs]))
+
+def can_check(condition: object, what: str) -> None:
+    if not condition:
+        raise Undecided(f"cannot check {what}")
+
+def check_all(*checks: Callable[[], object]) -> None:
+    """A check that is not possible never hides one that fails."""
+    undecided = None
+    for check in checks:
+        try:
+            check()
+        except Undecided as error:
+            undecided = undecided or error
+    if undecided:
+        raise undecided
+
+def hash_named(oid: str, known: dict[str, str] = HASHES) -> str:
+    can_check(oid in known, f"the algorithm {oid}")
+    return known[oid]
+
+def pss_options(fields: Der) -> dict[str, object]:
+    named, mask, salt = (fields.optional(EXPLICIT + number) for number in range(3))
+    can_check(named and mask, "the algorithm RSA-PSS with SHA-1")
+    mask = mask.take(SEQUENCE)
+    can_check(mask.oid() == MGF1, "the algorithm RSA-PSS without MGF1")
+    return {"digest": hash_named(named.take(SEQUENCE).oid()), "rsa_padding_mode": "pss",
+            "rsa_mgf1_md": hash_named(mask.take(SEQUENCE).oid()), "rsa_pss_saltlen": salt.number() if salt else 20}
+
+@lru_cache(maxsize=256)
+def check_signature(key: bytes, algorithm: bytes, message: bytes, signature: bytes, cms_hash: str = "") -> None:
+    """In CMS, `algorithm` can name just the type of the key, and `cms_hash` then applies."""
+    fields, parameters, options = Der(key).take(), Der(algorithm), {}
+    kind, public = fields.take(SEQUENCE), fields.take(BITS).data[1:]
+    key_type, name = kind.oid(), parameters.oid()
+    if key_type in (RSA, RSA_PSS):
+        numbers = Der(public).take(SEQUENCE)
+        bits, exponent = numbers.number().bit_length(), numbers.number().bit_length()
+        can_check(2048 <= bits <= 8192 and 2 <= exponent <= 33,
+                  f"an RSA key of {bits} bits with an exponent of {exponent} bits")
+    if key_type in (RSA, RSA_PSS) and name == RSA_PSS:
+        options = pss_options(parameters.take(SEQUENCE))
+    elif key_type in SIGNATURES:
+        is_bare = cms_hash and name == key_type
+        options = {"digest": hash_named(cms_hash) if is_bare else hash_named(name, SIGNATURES[key_type])}
+    else:
+        can_check(name == key_type and name in PURE_SIGNATURES, f"the algorithm {name}")
+    if key_type == EC:
+        can_check(kind.data[:1] == bytes([OID]), "a curve without a name")
+        can_check((curve := kind.oid()) in NIST_CURVES + BRAINPOOL_CURVES, f"the algorithm {curve}")
+        can_check(curve in NIST_CURVES or public[:1] == b"\4", "a compressed Brainpool key")
+    command = "openssl pkeyutl -verify -pubin -keyform DER -inkey key -in message -sigfile signature".split()
+    command += [word for option, value in options.items() for word in ("-pkeyopt", f"{option}:{value}")] or ["-rawin"]
+    message = hashlib.new(options["digest"], message).digest() if options else message
+    try:
+        with tempfile.TemporaryDirectory() as directory:
+            for file, data in ("key", key), ("message", message), ("signature", signature):
+                Path(directory, file).write_bytes(data)
+            run = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise Undecided(f"cannot check signatures without openssl ({error})") from None
+    require(signature and b"Signature Verification Failure" not in run.stdout, "has no valid signature")
+    can_check(b"Signature Verified Successfully" in run.stdout, f"the algorithm {name} with this openssl")
+
+class Certificate:
+    """An X.509 certificate (RFC 5280)."""
+
+    def __init__(self, whole: bytes) -> None:
+        outer = Der(whole).take(SEQUENCE)
+        fields = outer.take(SEQUENCE)
+        self.whole, self.signed, self.signature = whole, fields.whole, outer.skip(SEQUENCE).take(BITS).data[1:]
+        fields.optional(EXPLICIT)
+        self.serial = fields.take(INTEGER).data
+        self.algorithm, self.issuer, times, self.subject = (fields.take(SEQUENCE).data for _ in range(4))
+        self.key, self.validity, self.extensions, self.critical = fields.take(SEQUENCE).whole, [], {}, []
+        for time in Der(times):
+            century = b"" if time.whole[0] != UTC_TIME else b"19" if time.data >= b"5" else b"20"
+            self.validity.append(century + time.data)
+        require(len(self.validity) == 2 and all(re.fullmatch(rb"\d{14}Z", it) for it in self.validity), MALFORMED)
+        listed = next((it.take(SEQUENCE) for it in fields if it.whole[0] == EXPLICIT + 3), Der(b""))
+        while listed.data:
+            extension = listed.take(SEQUENCE)
+            require((oid := extension.oid()) not in self.extensions, MALFORMED)
+            self.critical += [oid] if extension.flag() else []
+            self.extensions[oid] = extension.take(OCTETS).data
+
+    def extension(self, oid: str, tag: int = SEQUENCE) -> Der:
+        return Der(self.extensions[oid]).take(tag) if oid in self.extensions else Der(b"")
+
+    def purposes(self) -> list[str]:
+        return [Der(it.whole).oid() for it in self.extension(PURPOSES)]
+
+    def allows(self, usage: int) -> bool:
+        return KEY_USAGE not in self.extensions or any(it & usage for it in self.extension(KEY_USAGE, BITS).data[1:2])
+
+    def has_id(self, signer: Der) -> bool:
+        if signer.whole[0] == SEQUENCE:
+            return [it.data for it in signer] == [self.issuer, self.serial]
+        return KEY_ID in self.extensions and self.extension(KEY_ID, OCTETS).data == signer.data
+
+    def check_time(self, time: bytes) -> None:
+        start, end = self.validity
+        require(start <= time <= end, "its certificate had expired or was not valid yet at its time")
+
+    def check_critical_extensions(self) -> None:
+        for oid in self.critical:
+            can_check(oid in KNOWN_EXTENSIONS, f"the critical extension {oid}")
+
+    def check_stamps_time(self) -> None:
+        require(TIME_STAMPING in self.purposes() and self.allows(SIGNS_DATA),
+                "is signed with a certificate for another purpose")
+        can_check(len(self.purposes()) == 1 and PURPOSES in self.critical,
+                  "a certificate that is not for time-stamps only, as RFC 3161 requires")
+
+    def check_issues(self, below: list["Certificate"], is_trusted: bool) -> None:
+        """`below` starts with the signer of the time-stamp."""
+        if BASIC_CONSTRAINTS in self.extensions:
+            fields, between = self.extension(BASIC_CONSTRAINTS), sum(it.subject != it.issuer for it in below[1:])
+            is_issuer = fields.flag() and (not fields.data or between <= fields.number())
+        else:
+            is_issuer = is_trusted and self.subject == self.issuer
+        has_purpose = is_trusted or not self.purposes() or {TIME_STAMPING, ANY_PURPOSE} & set(self.purposes())
+        require(is_issuer and has_purpose and self.allows(SIGNS_CERTIFICATES),
+                "has a certificate whose issuer may not issue it")
+        for tag in (tag for trees in self.extension(NAME_CONSTRAINTS) for tree in trees for tag in tree.data[:1]):
+            kinds = [name.whole[0] for it in below for name in it.extension(OTHER_NAMES)]
+            can_check(tag not in (DIRECTORY_NAME, *kinds), "the name constraints of a certificate")
+
+def parse_authorities(pem: bytes) -> list[Certificate]:
+    blocks = re.findall(rb"-----BEGIN (?:TRUSTED )?CERTIFICATE-----([^-]*)-----END", pem)
+    require(blocks, "has no certificate in PEM")
+    return [Certificate(Der(base64.b64decode(block)).take().whole) for block in blocks]
+
+def check_chain(signer: Certificate, enclosed: list[Certificate], roots: list[Certificate], time: bytes) -> None:
+    """Succeeds if any chain leads to one of the roots. It tries at most 32 issuers."""
+    trusted, attempts = {it.whole for it in roots}, iter(range(32))
+
+    def check_above(below: list[Certificate]) -> None:
+        last, best = below[-1], Invalid("is not from a trusted authority")
+        if last.whole in trusted:
+            return
+        issuers = [it for it in roots + enclosed if it.subject == last.issuer and all(it.whole != b.whole for b in below)]
+        for issuer, _ in zip(issuers, attempts):
+            signature, is_trusted = (issuer.key, last.algorithm, last.signed, last.signature), issuer.whole in trusted
+            try:
+                with suppress(Undecided):
+                    check_signature(*signature)
+            except Invalid:
+                continue
+            try:
+                return check_all(lambda: check_signature(*signature), lambda: check_above([*below, issuer]),
+                                 lambda: issuer.check_time(time), lambda: issuer.check_issues(below, is_trusted),
+                                 lambda: is_trusted or issuer.check_critical_extensions())
+            except Invalid as error:
+                best = best if isinstance(best, Undecided) else error
+        raise best
+
+    check_all(lambda: check_above([signer]), signer.check_critical_extensions)
+
+def parse_time_stamp(data: bytes, digest: bytes) -> SimpleNamespace:
+    """Checks status and imprint, but not the signature. `seconds` is genTime in whole seconds."""
+    response = Der(data).take(SEQUENCE)
+    require(response.take(SEQUENCE).take(INTEGER).data in (b"\0", b"\1"), "the time-stamp was not granted")
+    token = response.take(SEQUENCE)
+    outer_type, signed = token.take(OID).data, token.take(EXPLICIT).take(SEQUENCE)
+    content = signed.skip(INTEGER, SET).take(SEQUENCE)
+    inner_type, info = content.take(OID).data, content.take(EXPLICIT).take(OCTETS).data
+    certificates, _ = signed.optional(EXPLICIT) or [], signed.optional(EXPLICIT + 1)
+    signer, fields = signed.take(SET).take(SEQUENCE), Der(info).take(SEQUENCE)
+    version, imprint = fields.take(INTEGER).data, fields.skip(OID).take(SEQUENCE)
+    require(imprint.take(SEQUENCE).take(OID).data.hex() == "608648016503040201" and imprint.take(OCTETS).data == digest,
+            "the imprint is not the SHA-256 of the checkpoint")
+    time = fields.skip(INTEGER).take(GENERALIZED_TIME).data
+    match = re.fullmatch(rb"(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)([0-5]\d|60).*Z", time, re.DOTALL)
     require(match, "malformed time in the time-stamp")
-    return (datetime(*map(int, match.groups())) - EPOCH) // timedelta(seconds=1)
+    *minute, second = map(int, match.groups())
+    return SimpleNamespace(seconds=(datetime(*minute, min(second, 59)) - EPOCH) // timedelta(seconds=1),
+                           time=time[:14] + b"Z", kind=(outer_type, inner_type, version), info=info, signer=signer,
+                           certificates=list(certificates)[:16])
 
-@lru_cache(maxsize=64)
-def check_time_stamp_signature(data, digest, seconds, authorities):
-    with within("openssl"), tempfile.TemporaryDirectory() as directory:  # It gets the bytes that were parsed here.
-        Path(directory, "response").write_bytes(data)
-        Path(directory, "roots").write_bytes(authorities)
-        command = ["openssl", "ts", "-verify", "-in", "response", "-digest", digest.hex(), "-CAfile", "roots",
-                   "-untrusted", "roots", "-partial_chain", "-attime", str(seconds)]
-        run = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
-    reason = run.stderr.decode(errors="replace").strip().rpartition("\n")[2].split(":", 5)[-1][:300]
-    require(run.returncode == 0 and b"Verification: OK" in run.stdout, f"the time-stamp does not verify ({reason})")
+def check_time_stamp_signature(stamp: SimpleNamespace, roots: list[Certificate]) -> None:
+    require(stamp.kind == (OID_SIGNED_DATA, OID_TST_INFO, b"\1"), "is not a time-stamp of RFC 3161")
+    signer, enclosed, attributes = stamp.signer.skip(INTEGER), [], {}
+    signer_id, hash_oid, listed = signer.take(), signer.take(SEQUENCE).oid(), signer.take(EXPLICIT)
+    algorithm, signature = signer.take(SEQUENCE).data, signer.take(OCTETS).data
+    for attribute in listed:
+        attributes.setdefault(attribute.oid(), attribute.take(SET))
+    for certificate in stamp.certificates:
+        with suppress(Invalid):
+            enclosed.append(Certificate(certificate.whole))
+    own = next((it for it in enclosed + roots if it.has_id(signer_id)), None)
+
+    def check_content() -> None:
+        require(CONTENT_TYPE in attributes and MESSAGE_DIGEST in attributes, MALFORMED)
+        kind, digest = attributes[CONTENT_TYPE].take(OID).data, attributes[MESSAGE_DIGEST].take(OCTETS).data
+        require(kind == OID_TST_INFO and digest == hashlib.new(hash_named(hash_oid), stamp.info).digest(),
+                "was changed after it was signed")
+
+    def check_names_certificate() -> None:
+        oid = next((it for it in SIGNING_CERTIFICATES if it in attributes), None)
+        can_check(oid, "a time-stamp that does not name its certificate as RFC 3161 requires")
+        first = attributes[oid].take(SEQUENCE).take(SEQUENCE).take(SEQUENCE)
+        name = hash_named(named.oid()) if (named := first.optional(SEQUENCE)) else SIGNING_CERTIFICATES[oid]
+        require(first.take(OCTETS).data == hashlib.new(name, own.whole).digest(), "was signed with another certificate")
+
+    def check_signer() -> None:
+        can_check(own, "a time-stamp without the certificate of its signer")
+        signed = bytes([SET]) + listed.whole[1:]  # The attributes are signed with the tag of a set.
+        check_all(lambda: check_signature(own.key, algorithm, signed, signature, hash_oid), check_names_certificate,
+                  lambda: own.check_time(stamp.time), own.check_stamps_time,
+                  lambda: check_chain(own, enclosed, roots, stamp.time))
+
+    check_all(check_content, check_signer)
 
 # Descriptions for people. They do not affect the verdict.
 CAPTURE_TIMES = {2: "start of capture", 11: "end of capture"}
@@ -674,10 +906,13 @@ def check_earlier(bag, checkpoint, witnesses, authorities, report):
             times += [(seconds, size) for seconds in [cosigned_at(key, old.note)] if seconds is not None]
         if f"data/earlier/{size}.tsr" in bag.unread:
             with bag.open(f"data/earlier/{size}.tsr", 32 * KIB) as file:
-                data = file.read(file.size)
-                stamped.append((parse_time_stamp(data, digest), size))
+                stamp = parse_time_stamp(file.read(file.size), digest)
+                stamped.append((stamp.seconds, size))
                 if authorities is not None:
-                    check_time_stamp_signature(data, digest, stamped[-1][0], authorities)
+                    try:
+                        check_time_stamp_signature(stamp, authorities)
+                    except Undecided as error:
+                        report.undecided.append(f"data/earlier/{size}.tsr: {error}")
     sources = [(f"the witness {key.name}", times) for key, times in cosigned.items()]
     for source, times in sources + ([] if authorities is None else [("a time-stamp authority", stamped)]):
         for item in report.items:
@@ -743,7 +978,8 @@ def check_receipt(path, trusted, witnesses, authorities, report):
     return checkpoint
 
 def examine(path, keys_text, witnesses, tsa_ca):
-    report, authorities = SimpleNamespace(trust=[], items=[], details=[], proven=[], unproven=[], warnings=[]), None
+    report = SimpleNamespace(trust=[], items=[], details=[], proven=[], unproven=[], warnings=[], undecided=[])
+    authorities = None
     with within("key file"):
         data = keys_text.encode() if isinstance(keys_text, str) else keys_text
         trusted = parse_key_set([parse_line(line) for line in data.splitlines(keepends=True)])
@@ -752,11 +988,13 @@ def examine(path, keys_text, witnesses, tsa_ca):
         witnesses = [parse_key(parse_line(key.encode() + b"\n"), WITNESS_KEY) for key in witnesses]
     if tsa_ca is not None:
         with within(tsa_ca), open_file(tsa_ca, 4 * MIB) as file:
-            authorities = file.read(file.size)
+            authorities = parse_authorities(file.read(file.size))
     path = path and str(Path(path))  # Removes a final slash, which would make the system follow a symbolic link.
     check = check_package if os.path.isdir(path) and not os.path.islink(path) else check_receipt
     report.proven.append("A quorum of the trusted ledger keys has signed a log that contains these entries.")
     checkpoint = check(path, trusted, witnesses, authorities, report)
+    if report.undecided:
+        raise Undecided(report.undecided[0])
     if withheld := sum(item["withheld"] for item in report.items):
         report.unproven.append(f"What {withheld} withheld private part(s) say. They can include the texts of notes and "
                                "corrections. Any holder of this copy can have removed them.")
@@ -794,6 +1032,10 @@ def main():
         for line in (report.trust if options.json else []) + [f"WARNING: {warning}" for warning in report.warnings]:
             print(escape(line), file=sys.stderr if options.json else sys.stdout, flush=True)
         return 0
+    except Undecided as error:
+        print(escape(f"UNDECIDED: {error}. This is no sign of forgery, but the time is not proven. Everything else "
+                     "verifies; run without --tsa-ca to see it."), file=sys.stderr)
+        return 3
     except (Exception, KeyboardInterrupt) as error:
         print(escape(f"NOT VERIFIED: {error if isinstance(error, Invalid) else repr(error)}"), file=sys.stderr)
         return 1

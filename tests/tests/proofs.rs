@@ -196,3 +196,17 @@ fn i7_the_page_verifies_a_package_and_a_receipt_without_a_server() {
         assert_eq!(status.code(), Some(exit_code), "{}", path.display());
     }
 }
+
+#[test]
+fn i7_all_verifiers_agree_on_each_time_stamp_of_one_table() {
+    let Some(python) = tool_dir("CUSTOS_PYTHON_DIR") else { return };
+    let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
+    let scratch = Scratch::new("proofs-time-stamps");
+    let status = Command::new(python.join("python"))
+        .arg(repository().join("tests/tests/time_stamps.py"))
+        .args([program("custos"), drivers])
+        .env("PYTHONDONTWRITEBYTECODE", "1")
+        .current_dir(scratch.path())
+        .status();
+    assert!(status.expect("python starts").success());
+}

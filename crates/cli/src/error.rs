@@ -59,6 +59,12 @@ pub(crate) enum CliError {
     /// The proven entry is not about this evidence.
     #[error("entry {index} of the custody log does not prove {evidence_id}: {reason}")]
     OtherEntry { evidence_id: EvidenceId, index: u64, reason: String },
+    /// A package has no fault, but one of its time-stamps cannot be checked.
+    #[error(
+        "{path} is UNDECIDED: {reason}. This is no sign of forgery, but the time is not proven. \
+         Everything else verifies; run without --tsa-ca to see it"
+    )]
+    Undecided { path: PathBuf, reason: String },
     /// Some of several files failed. Each was reported before.
     #[error("{failed} of {total} files were not put")]
     SomeFailed { failed: usize, total: usize, most_severe: ErrorKind },
@@ -97,6 +103,7 @@ impl CliError {
             | Self::Name { source: NameError::Several { .. }, .. } => ErrorKind::Invalid,
             // As when the ledger rejects the values of a policy.
             Self::PolicyFile { .. } | Self::RejectedLines { .. } => ErrorKind::FailedPrecondition,
+            Self::Undecided { .. } => ErrorKind::FailedPrecondition,
             Self::Output(error) => error.kind(),
             Self::Authority(error) => error.kind(),
             Self::NoEntries { .. }

@@ -16,7 +16,7 @@ use crate::{
     receipt,
     report::{Item, Report, Stamp},
     text,
-    time_stamp::{Authorities, TIME_STAMP_BYTES_MAX, TimeStamp},
+    time_stamp::{Authorities, NotVerified, TIME_STAMP_BYTES_MAX, TimeStamp},
     within,
 };
 
@@ -45,13 +45,27 @@ pub struct Trusted {
 /// `visit` with the evidence ID and each entry of its history.
 ///
 /// # Errors
-/// The first fault.
+/// The first fault, or a time-stamp that cannot be checked. [`examine`] tells these apart.
 pub fn verify(
     files: &dyn Files,
     trusted: &Trusted,
     progress: &mut dyn FnMut(u64),
     visit: &mut dyn FnMut(&str, &Entry),
 ) -> Result<Report> {
+    Ok(examine(files, trusted, progress, visit)?)
+}
+
+/// Works as [`verify`] does.
+///
+/// # Errors
+/// The first fault. [`NotVerified::Undecided`] means that a time-stamp cannot be checked, and that
+/// everything else verifies.
+pub fn examine(
+    files: &dyn Files,
+    trusted: &Trusted,
+    progress: &mut dyn FnMut(u64),
+    visit: &mut dyn FnMut(&str, &Entry),
+) -> std::result::Result<Report, NotVerified> {
     let mut bag = Bag::open(files, progress)?;
     let key_sets = bag.read_text(KEY_SETS, KEY_SETS_BYTES_MAX)?;
     let trust = within(KEY_SETS, || Trust::new(trusted.keys.clone()).follow(&key_sets))?;
@@ -68,14 +82,18 @@ pub fn verify(
         }
         items.push(item);
     }
+    let mut undecided = None;
     for size in earlier_sizes(&bag)? {
-        check_earlier(&mut bag, size, &checkpoint, trusted, &mut items)?;
+        undecided = undecided.or(check_earlier(&mut bag, size, &checkpoint, trusted, &mut items)?);
     }
     if let Some(path) = bag.unused.keys().next() {
-        return Err(Invalid(format!("{path}: does not belong to a package")));
+        return Err(Invalid(format!("{path}: does not belong to a package")).into());
     }
     for item in &items {
         within(format_args!("evidence {}", item.evidence_id), || check_required(item, trusted))?;
+    }
+    if let Some(reason) = undecided {
+        return Err(NotVerified::Undecided(reason));
     }
     Ok(Report { checkpoint, signatures, trust, package: Some(bag.manifest), items })
 }
@@ -112,14 +130,14 @@ fn earlier_sizes(bag: &Bag<'_>) -> Result<BTreeSet<u64>> {
 }
 
 /// Verifies an earlier checkpoint, and notes its time-stamp and witnesses in the items that it
-/// covers.
+/// covers. If its time-stamp cannot be checked, returns the reason.
 fn check_earlier(
     bag: &mut Bag<'_>,
     size: u64,
     current: &Checkpoint,
     trusted: &Trusted,
     items: &mut [Item],
-) -> Result<()> {
+) -> Result<Option<String>> {
     let [note_path, proof_path, stamp_path] =
         ["checkpoint", "consistency", "tsr"].map(|it| format!("data/earlier/{size}.{it}"));
     let file = bag.read_text(&note_path, NOTE_BYTES_MAX)?;
@@ -134,13 +152,18 @@ fn check_earlier(
         )
     })?;
 
-    let mut stamp = None;
+    let (mut stamp, mut undecided) = (None, None);
     if bag.unused.contains_key(&stamp_path) {
         let response = bag.read(&stamp_path, TIME_STAMP_BYTES_MAX)?;
         stamp = Some(within(&stamp_path, || {
             let parsed = TimeStamp::parse(&response, &Sha256::digest(&file).into())?;
-            trusted.authorities.iter().try_for_each(|it| parsed.verify(it))?;
-            Ok(Stamp { time_ms: parsed.time_ms, is_verified: trusted.authorities.is_some() })
+            let verdict = trusted.authorities.as_ref().map(|it| parsed.examine(Some(it)));
+            match &verdict {
+                Some(Err(NotVerified::Invalid(fault))) => return Err(fault.clone()),
+                Some(Err(reason)) => undecided = Some(format!("{stamp_path}: {reason}")),
+                Some(Ok(())) | None => {}
+            }
+            Ok(Stamp { time_ms: parsed.time_ms, is_verified: verdict == Some(Ok(())) })
         })?);
     }
     // Under another origin, a witness would also sign another version of the log.
@@ -155,7 +178,7 @@ fn check_earlier(
         item.witnesses.retain(|(key, _)| !witnesses.contains(&key));
         item.witnesses.extend(witnesses.iter().map(|key| ((*key).clone(), size)));
     }
-    Ok(())
+    Ok(undecided)
 }
 
 fn check_required(item: &Item, trusted: &Trusted) -> Result<()> {

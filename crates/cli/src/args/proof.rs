@@ -26,7 +26,8 @@ Examples:
   custos verify C-2026-17.tar --keys custos.keys --tsa-ca authority.pem --history
 
 Needs no configuration and no network. Get the key file from the agency by another way than
-the package. The exit code is 0 if the package verifies, and 5 if it does not.
+the package. The exit code is 0 if the package verifies, and 5 if it does not. It is 3 if
+--tsa-ca is given, a time-stamp cannot be checked, and everything else verifies.
 
 JSON: origin, size, signatures, keys_sha256, proven, not_proven, items (evidence_id, size,
 blake3, sha256, seal_index, sealed_at, entries, withheld, time_stamp, durable_shards,

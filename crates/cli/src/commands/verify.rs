@@ -16,7 +16,7 @@ use custos_verify::{
     receipt,
     report::{Item, Report},
     text::format_time,
-    time_stamp::Authorities,
+    time_stamp::{Authorities, NotVerified},
 };
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
@@ -96,7 +96,7 @@ pub(super) async fn check(
         let send = |event| drop(sender.blocking_send(event));
         let mut visit =
             |id: &str, entry: &Entry| send(Event::Entry(id.to_owned(), entry.clone().into()));
-        package::verify(&*files, &trusted, &mut |bytes| send(Event::Hashed(bytes)), &mut visit)
+        package::examine(&*files, &trusted, &mut |bytes| send(Event::Hashed(bytes)), &mut visit)
     });
     let mut hashed = 0;
     while let Some(event) = events.recv().await {
@@ -109,7 +109,10 @@ pub(super) async fn check(
         }
     }
     let verified = verifying.await.map_err(|it| CliError::Internal { reason: it.to_string() })?;
-    let report = verified.map_err(|error| not_verified(path, error))?;
+    let report = verified.map_err(|error| match error {
+        NotVerified::Invalid(fault) => not_verified(path, fault),
+        NotVerified::Undecided(reason) => CliError::Undecided { path: path.to_owned(), reason },
+    })?;
     transfer.finish();
     Ok(report)
 }
