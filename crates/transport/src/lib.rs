@@ -4,16 +4,21 @@
 //! are plain gRPC. Must not know what a message means, or who may send it.
 //!
 //! Start with [`Direct`], which gives a handler or caller the HTTP body of a call, then
-//! [`MessageReader`] and [`Encoded`]. [`WebClient`] makes the few calls that are plain HTTP.
+//! [`MessageReader`] and [`Encoded`]. [`WebClient`] makes the few calls that are plain HTTP, and
+//! `proxy.rs` decides which of them go through a proxy.
 
 #![allow(missing_docs, reason = "fields and variants whose names are sufficient have no comment")]
 
+#[cfg(feature = "aws")]
+mod aws;
 mod config;
 mod direct;
 mod frame_batch;
 pub mod memcpy;
 mod payload;
 mod pieces;
+mod proxy;
+mod proxy_connector;
 mod reader;
 #[cfg(test)]
 mod tests;
@@ -21,6 +26,8 @@ mod tls;
 mod web;
 mod writer;
 
+#[cfg(feature = "aws")]
+pub use aws::aws_http_client;
 pub use config::{Connector, Credentials, TlsError};
 pub use direct::{Direct, DirectFuture, Responses, request, respond};
 pub use frame_batch::{EncodedFrames, FrameBatchBuffer};

@@ -1,25 +1,39 @@
 //! HTTP calls to other services, such as witnesses, time-stamp authorities and identity providers.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, Once},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use custos_core::with_causes;
 use http_body_util::{BodyExt, Full, Limited};
-use hyper::{Method, Request, header::CONTENT_TYPE};
-use hyper_rustls::{ConfigBuilderExt, HttpsConnector, HttpsConnectorBuilder};
+use hyper::{
+    Method, Request,
+    header::{CONTENT_TYPE, PROXY_AUTHORIZATION, USER_AGENT},
+};
+use hyper_rustls::{ConfigBuilderExt, HttpsConnector};
 use hyper_util::{
-    client::legacy::{Client, connect::HttpConnector},
+    client::legacy::{Client, ResponseFuture, connect::HttpConnector},
     rt::TokioExecutor,
 };
 use rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs};
 use tokio::time::timeout;
 
-const CALL_TIME_MAX: Duration = Duration::from_secs(30);
+use crate::{proxy::proxy_for, proxy_connector::ProxyConnector};
 
-/// A client for `http` and `https`. It trusts the certificates of the operating system.
+const CALL_TIME_MAX: Duration = Duration::from_secs(30);
+/// Statuses with which a proxy says that it does not forward a request.
+const NOT_FORWARDED: [u16; 6] = [403, 407, 500, 502, 503, 504];
+
+pub(crate) type Failure = Box<dyn std::error::Error + Send + Sync>;
+
+/// A client for `http` and `https`. It trusts the certificates of the operating system, and
+/// uses the proxy that the environment names.
 #[derive(Clone)]
 pub struct WebClient {
-    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    proxied: Client<HttpsConnector<ProxyConnector>, Full<Bytes>>,
+    direct: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     body_bytes_max: usize,
 }
 
@@ -51,9 +65,11 @@ impl WebClient {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls.with_no_client_auth());
-        let connector = connector.https_or_http().enable_http1().wrap_connector(tcp);
-        Self { client: Client::builder(TokioExecutor::new()).build(connector), body_bytes_max }
+        let tls = Arc::new(tls.with_no_client_auth());
+        let direct = HttpsConnector::from((tcp, tls.clone()));
+        let proxied = HttpsConnector::from((ProxyConnector(direct.clone()), tls));
+        let client = Client::builder(TokioExecutor::new());
+        Self { proxied: client.build(proxied), direct: client.build(direct), body_bytes_max }
     }
 
     /// Returns the body of a response with status 200.
@@ -97,24 +113,60 @@ impl WebClient {
         headers: &[(&str, &str)],
         body: Vec<u8>,
     ) -> Result<WebResponse, WebError> {
+        let failed = |reason| WebError { url: url.to_owned(), reason };
+        // Firewalls in front of public services reject requests without this header.
+        let request = Request::builder().method(method).uri(url).header(USER_AGENT, "custos");
+        let request = headers.iter().fold(request, |it, (name, value)| it.header(*name, *value));
+        let request = request.body(body.into()).map_err(|error| failed(with_causes(&error)))?;
+        self.send(request).await.map_err(failed)
+    }
+
+    /// Connects directly if the proxy fails: an installation can name a proxy for its buckets, and
+    /// have services in its own network that `NO_PROXY` does not list.
+    async fn send(&self, request: Request<Full<Bytes>>) -> Result<WebResponse, String> {
+        static WARNING: Once = Once::new();
+        let Some(proxy) = proxy_for(request.uri()) else {
+            return self.receive(self.direct.request(request)).await;
+        };
+        // In a tunnel, the service would receive the password, and each status is its own.
+        let (url, mut proxied) = (request.uri().clone(), request.clone());
+        let is_forwarded = url.scheme_str() == Some("http");
+        if let Some(credentials) = proxy.basic_auth().filter(|_| is_forwarded) {
+            proxied.headers_mut().insert(PROXY_AUTHORIZATION, credentials.clone());
+        }
+        let cause = match self.receive(self.proxied.request(proxied)).await {
+            Ok(it) if is_forwarded && NOT_FORWARDED.contains(&it.status) => {
+                format!("status {}", it.status)
+            }
+            Ok(response) => return Ok(response),
+            Err(cause) => cause,
+        };
+        let cause = format!("through the proxy {}: {cause}", proxy.uri());
+        let response = self.receive(self.direct.request(request)).await;
+        let response = response.map_err(|direct| format!("{cause}; without it: {direct}"))?;
+        if response.status == 200 {
+            WARNING.call_once(|| {
+                tracing::warn!(
+                    host = url.host(),
+                    cause,
+                    "connected directly; add the host to NO_PROXY"
+                );
+            });
+        }
+        Ok(response)
+    }
+
+    async fn receive(&self, response: ResponseFuture) -> Result<WebResponse, String> {
         let call = async {
-            let request = Request::builder().method(method).uri(url);
-            let request =
-                headers.iter().fold(request, |it, (name, value)| it.header(*name, *value));
-            let response = self.client.request(request.body(body.into())?).await?;
+            let response = response.await?;
             let status = response.status().as_u16();
             let body = Limited::new(response.into_body(), self.body_bytes_max).collect().await?;
-            Ok::<_, Box<dyn std::error::Error + Send + Sync>>(WebResponse {
-                status,
-                body: body.to_bytes(),
-            })
+            Ok::<_, Failure>(WebResponse { status, body: body.to_bytes() })
         };
-        let reason = match timeout(CALL_TIME_MAX, call).await {
-            Ok(Ok(response)) => return Ok(response),
-            Ok(Err(error)) => with_causes(&*error),
-            Err(_) => format!("no response within {} s", CALL_TIME_MAX.as_secs()),
-        };
-        Err(WebError { url: url.to_owned(), reason })
+        match timeout(CALL_TIME_MAX, call).await {
+            Ok(result) => result.map_err(|error| with_causes(&*error)),
+            Err(_) => Err(format!("no response within {} s", CALL_TIME_MAX.as_secs())),
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use aws_config::{BehaviorVersion, Region, timeout::TimeoutConfig};
 use aws_sdk_kms::{error::SdkError, primitives::Blob};
 use custos_core::{ErrorKind, with_causes};
 use custos_ledger::sign_on::is_secure;
-use custos_transport::WebClient;
+use custos_transport::{WebClient, aws_http_client};
 use data_encoding::BASE64;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
@@ -150,6 +150,7 @@ async fn vault(url: &str, request: &Value, field: &str) -> Result<String, Failur
 async fn kms(region: &str) -> aws_sdk_kms::Client {
     let timeouts = TimeoutConfig::builder().operation_timeout(DEADLINE).build();
     let loader = aws_config::defaults(BehaviorVersion::latest()).timeout_config(timeouts);
+    let loader = loader.http_client(aws_http_client());
     aws_sdk_kms::Client::new(&loader.region(Region::new(region.to_owned())).load().await)
 }
 
