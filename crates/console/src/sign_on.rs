@@ -21,7 +21,8 @@ use crate::{Console, failure::Failure, form::Form};
 pub(crate) async fn authorization(State(console): State<Console>) -> Result<Response, Failure> {
     let state = console.gateway.sign_on_state().await?;
     let (policy, provider) = state.ready().map_err(WireError::from)?;
-    let scopes = [&["openid".to_owned()][..], &policy.scopes].concat().join(" ");
+    let scopes = policy.scopes.iter().filter(|it| *it != "openid");
+    let scopes = scopes.fold("openid".to_owned(), |all, it| format!("{all} {it}"));
     let query = Serializer::new(String::new())
         .extend_pairs([("response_type", "code"), ("code_challenge_method", "S256")])
         .extend_pairs([("client_id", &policy.client_id), ("scope", &scopes)])
@@ -51,29 +52,54 @@ impl Console {
         let state = self.gateway.sign_on_state().await?;
         let (policy, provider) = state.ready().map_err(WireError::from)?;
         let form = Serializer::new(String::new())
-            .extend_pairs([("grant_type", "authorization_code"), ("client_id", &policy.client_id)])
+            .append_pair("grant_type", "authorization_code")
             .extend_pairs([("code", code), ("code_verifier", verifier)])
             .append_pair("redirect_uri", &self.redirect_uri())
             .finish();
+        let with_id =
+            Serializer::new(form.clone()).append_pair("client_id", &policy.client_id).finish();
         let basic = self.client_secret().await?.map(|secret| {
             let escaped = |text: &str| byte_serialize(text.as_bytes()).collect::<String>();
             let pair = format!("{}:{}", escaped(&policy.client_id), escaped(secret.trim()));
             format!("Basic {}", BASE64.encode(pair.as_bytes()))
         });
-        let mut headers = vec![("content-type", "application/x-www-form-urlencoded")];
-        headers.extend(basic.as_deref().map(|it| ("authorization", it)));
+        // A client names itself in one place (RFC 6749, section 4.1.3), and Okta insists on that.
+        // A provider that wants the ID in the body as well gets a second request.
+        let (url, basic) = (&provider.token_endpoint, basic.as_deref());
+        let form = if basic.is_some() { &form } else { &with_id };
+        let (status, first) = self.request_token(url, basic, form).await?;
+        let error = first["error"].as_str().unwrap_or("no ID token");
+        let found = match basic.is_some() && matches!(error, "invalid_request" | "invalid_client") {
+            true => self.request_token(url, basic, &with_id).await?.1,
+            false => first.clone(),
+        };
+        if let Some(token) = found["id_token"].as_str() {
+            return Ok(token.to_owned());
+        }
+        let mut message = format!("the provider responded with status {status}: {error:.100}");
+        if let Some(cause) = first["error_description"].as_str().and_then(|it| it.lines().next()) {
+            message = format!("{message}: {cause:.300}");
+        }
+        Err(WireError::new(ErrorKind::PermissionDenied, message).into())
+    }
+
+    /// Returns the status and the body of the response.
+    async fn request_token(
+        &self,
+        url: &str,
+        authorization: Option<&str>,
+        form: &str,
+    ) -> Result<(u16, Value), WireError> {
+        let mut headers = vec![
+            ("content-type", "application/x-www-form-urlencoded"),
+            ("accept", "application/json"),
+        ];
+        headers.extend(authorization.map(|it| ("authorization", it)));
         let web = self.web.get_or_init(|| WebClient::new(4 * TOKEN_BYTES_MAX));
-        let response = web.post_with(&provider.token_endpoint, &headers, form.into()).await;
+        let response = web.post_with(url, &headers, form.into()).await;
         let response =
             response.map_err(|it| WireError::new(ErrorKind::Unavailable, it.to_string()))?;
-        let mut found: Value = serde_json::from_slice(&response.body).unwrap_or_default();
-        if let Some(Value::String(token)) = found.get_mut("id_token").map(Value::take) {
-            return Ok(token);
-        }
-        let error = found["error"].as_str().unwrap_or("no ID token");
-        let message =
-            format!("the provider responded with status {}: {error:.100}", response.status);
-        Err(WireError::new(ErrorKind::PermissionDenied, message).into())
+        Ok((response.status, serde_json::from_slice(&response.body).unwrap_or_default()))
     }
 
     /// Reads the file each time, so that the secret can change without a restart.

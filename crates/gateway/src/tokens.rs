@@ -12,6 +12,7 @@ use custos_ledger::{
         SignIn, SignOn, TokenAccess, TokenKind, id_of, public_key_info,
     },
 };
+use custos_ports::LedgerError;
 use custos_verify::approval;
 use custos_wire::statement::Statement;
 use data_encoding::BASE64URL_NOPAD;
@@ -86,7 +87,8 @@ impl Gateway {
         key: [u8; SESSION_KEY_BYTES],
     ) -> Result<String, GatewayError> {
         let state = self.sign_on_state().await?;
-        let name = state.verify(&id_token, self.now())?.person(&key)?.to_owned();
+        let claims = state.verify(&id_token, self.now())?;
+        let name = claims.person(&key)?.to_owned();
         let found = self.read(RecordName { kind: RecordKind::Person, id: name.clone() }).await?;
         let Some(Record::Person(person)) = found.map(|it| it.record) else {
             let (code, reason) =
@@ -95,8 +97,12 @@ impl Gateway {
         };
         let fingerprint = Sha256::digest(public_key_info(&key)).into();
         let (actor, secret) = (Actor { name, role: person.role, fingerprint }, self.new_secret());
-        self.submit(&actor, SignOn { id_token, session: id_of(&secret), key }.into()).await?;
-        Ok(secret)
+        let command = SignOn { id_token, session: id_of(&secret), key };
+        let mut submitted = self.submit(&actor, command.into()).await;
+        if let Err(GatewayError::Ledger(LedgerError::Rejected(rejection))) = &mut submitted {
+            claims.explain(actor.role, rejection);
+        }
+        submitted.map(|_| secret)
     }
 
     /// Ends all sessions of the person that a logout token names.

@@ -1,6 +1,8 @@
 //! Verifies the tokens of an OpenID Connect provider (ADR 30). The ledger does this itself, so that a
 //! gateway cannot invent a session.
 
+mod advice;
+
 use aws_lc_rs::signature::{
     ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents,
     UnparsedPublicKey,
