@@ -29,3 +29,8 @@ fn i8_neither_a_gateway_nor_one_person_nor_a_stolen_key_weakens_protection() {
 fn keys_rotate_under_load_and_quotas_and_single_sign_on_work() {
     play("keys");
 }
+
+#[test]
+fn outside_services_work_as_documented_and_through_a_proxy() {
+    play("providers");
+}

@@ -1,7 +1,12 @@
 //! Has checkpoints cosigned by witnesses (c2sp.org/tlog-witness) and time-stamped (RFC 3161). The
 //! leader does this in the background, so an outsider that fails delays nothing else.
 
-use std::{error::Error, time::Duration};
+use std::{
+    error::Error,
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use custos_core::RaftRole;
@@ -13,7 +18,7 @@ use custos_ports::LedgerExt;
 use custos_transport::WebClient;
 use custos_verify::{
     note::{Checkpoint, Note, VerifierKey},
-    time_stamp::{self, TIME_STAMP_BYTES_MAX},
+    time_stamp::{self, Authorities, NotVerified, TIME_STAMP_BYTES_MAX, TimeStamp},
 };
 use data_encoding::BASE64;
 use futures::future::join_all;
@@ -40,11 +45,22 @@ pub struct Endorser {
     pub witnesses: Vec<Witness>,
     /// Address of a time-stamp authority.
     pub time_stamp_url: Option<String>,
+    /// Its root certificates. The file is read for each time-stamp, so it can change.
+    pub time_stamp_ca_file: Option<PathBuf>,
     /// Pause between two rounds.
     pub interval: Duration,
 }
 
 impl Endorser {
+    /// Reads the root certificates of time-stamp authorities.
+    ///
+    /// # Errors
+    /// The file cannot be read, or has no certificates in PEM.
+    pub fn read_authorities(file: &Path) -> Result<Authorities> {
+        let read = || -> Result<_> { Ok(Authorities::parse(&fs::read(file)?)?) };
+        read().map_err(|error| format!("{}: {error}", file.display()).into())
+    }
+
     /// Endorses the newest checkpoint in each interval. Returns only if there are no outsiders.
     pub async fn run(self, checkpoints: Checkpoints) {
         if self.witnesses.is_empty() && self.time_stamp_url.is_none() {
@@ -90,11 +106,34 @@ impl Endorser {
             return Ok(());
         }
         let note = if cosigned.starts_with(&signed) { cosigned.clone() } else { signed };
-        let request = time_stamp::request(digest(&SHA256, note.as_bytes()).as_ref().try_into()?);
-        let response = web.post(url, "application/timestamp-query", request).await?;
-        let time_stamp = Some(response.into_body(url)?.to_vec());
+        let time_stamp =
+            Some(time_stamp_of(&note, web, url, self.time_stamp_ca_file.as_deref()).await?);
         Ok(log.submit(Publication::Endorsement(Endorsement { note, time_stamp })).await?)
     }
+}
+
+/// Requests a time-stamp, and checks it. A stored one is never replaced, so a bad one would leave
+/// the evidence before it without proof of its time.
+async fn time_stamp_of(
+    note: &str,
+    web: &WebClient,
+    url: &str,
+    ca_file: Option<&Path>,
+) -> Result<Vec<u8>> {
+    let authorities = ca_file.map(Endorser::read_authorities).transpose()?;
+    let hash = digest(&SHA256, note.as_bytes()).as_ref().try_into()?;
+    let response = web.post(url, "application/timestamp-query", time_stamp::request(&hash)).await?;
+    let response = response.into_body(url)?;
+    let parsed = TimeStamp::parse(&response, &hash).map_err(NotVerified::from);
+    match parsed.and_then(|it| it.examine(authorities.as_ref())) {
+        Ok(()) => {}
+        // A court can have other tools for it, for example for a national algorithm.
+        Err(NotVerified::Undecided(reason)) if authorities.is_none() => {
+            warn!(url, reason, "storing a time-stamp that the verifiers of Custos cannot check");
+        }
+        Err(error) => return Err(format!("the time-stamp of {url} is not stored: {error}").into()),
+    }
+    Ok(response.to_vec())
 }
 
 impl Witness {

@@ -9,7 +9,9 @@ use custos_verify::{
     package::HISTORY_HEADER,
     receipt,
     tiles::TILE_WIDTH,
+    time_stamp::{NotVerified, TimeStamp},
 };
+use sha2::{Digest, Sha256};
 
 use super::{
     checks::reject, context::sealed, history, no_such_evidence, read_back, reading::Reader,
@@ -167,8 +169,22 @@ fn endorsements(
         let path = merkle::prove_consistency(&Tree(kv), old, size);
         Some(EndorsementProof { signed_note: note, time_stamp, path })
     };
-    let found = signatures::time_stamp_after(kv, entry.0).into_iter().chain(cosigned);
+    let found = time_stamp_for(kv, entry.0).into_iter().chain(cosigned);
     Ok(Endorsements { endorsements: found.filter_map(prove).collect() })
+}
+
+/// Returns the first time-stamp after an entry that is not damaged, or else the first. The ledger
+/// can hold damaged ones, because `apply` does not verify their signatures.
+fn time_stamp_for(kv: &impl KvRead, entry: u64) -> Option<Endorsement> {
+    const TRIED_MAX: usize = 300;
+    let is_damaged = |Endorsement { note, time_stamp }: &Endorsement| {
+        let response = time_stamp.as_deref().unwrap_or_default();
+        let parsed = TimeStamp::parse(response, &Sha256::digest(note).into());
+        parsed.is_ok_and(|it| matches!(it.examine(None), Err(NotVerified::Invalid(_))))
+    };
+    let first = signatures::time_stamp_after(kv, entry);
+    let next = |it: &Endorsement| signatures::time_stamp_after(kv, signatures::size_of(&it.note));
+    std::iter::successors(first.clone(), next).take(TRIED_MAX).find(|it| !is_damaged(it)).or(first)
 }
 
 fn tile_items(

@@ -3,13 +3,14 @@
 use custos_core::{Actor, LogIndex, RejectionCode};
 use custos_ledger::{
     Command, Outcome, ReadAs, RecoverEvidence, check_successor,
-    proofs::{Endorsement, GetReceipt, LogState, Publication, checkpoint_at},
+    proofs::{Endorsement, GetEndorsements, GetReceipt, LogState, Publication, checkpoint_at},
 };
 use custos_verify::{
     key_set::{KeySet, recovery_message},
     note::{KeyType, SigningKey},
     receipt,
 };
+use sha2::{Digest, Sha256};
 
 use crate::world::{World, ask, complete, developer, id, parts, station};
 
@@ -122,4 +123,33 @@ fn i3_only_a_restored_ledger_recovers_evidence_and_it_replaces_nothing() {
     );
     assert_eq!(recover(&mut world, &developer(), &signed_by(9, &other)), recovered);
     assert_eq!(world.checkpoint().size, size + 2);
+}
+
+#[test]
+fn a_damaged_time_stamp_of_an_old_log_is_replayed_but_a_package_gets_the_next_one() {
+    const SHA256: &[u8] = b"\x60\x86\x48\x01\x65\x03\x04\x02\x01";
+    let golden =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../verify/tests/golden/package/data/earlier");
+    let mut files = std::fs::read_dir(golden).expect("exists").flatten().map(|it| it.path());
+    let file = files.find(|it| it.extension() == Some("tsr".as_ref())).expect("a time-stamp");
+    let token = std::fs::read(file).expect("readable");
+    let ends: Vec<_> = (0..token.len()).filter(|end| token[..*end].ends_with(SHA256)).collect();
+    let [_, of_imprint, of_signer] = ends[..] else { panic!("SHA-256 is named at {ends:?}") };
+
+    let mut world = World::begun();
+    let keys = signed(&next_keys(&world, &[1]).to_string(), &[1]);
+    assert_eq!(publish(&mut world, Publication::KeySet(keys)), "");
+    let mut tokens = Vec::new();
+    // A new imprint damages the token. If its signer names an unknown hash, nobody can tell.
+    for (number, hash, expected) in [(1, 0x01, 0), (2, 0x01, 0), (3, 0x7f, 2), (4, 0x7f, 2)] {
+        world.sealed(&station(), number, complete());
+        let (note, mut token) = (signed(&head(&world), &[1]), token.clone());
+        token[of_imprint + 4..][..32].copy_from_slice(&Sha256::digest(&note));
+        token[of_signer - 1] = hash;
+        tokens.push(Some(token.clone()));
+        let endorsement = Endorsement { note, time_stamp: Some(token) };
+        assert_eq!(publish(&mut world, Publication::Endorsement(endorsement)), "");
+        let query = GetEndorsements { entry: LogIndex(0), size: world.checkpoint().size };
+        assert_eq!(ask(&world.kv, query).endorsements[0].time_stamp, tokens[expected], "{number}");
+    }
 }
