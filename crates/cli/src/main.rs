@@ -29,7 +29,7 @@ mod table;
 
 use std::{env, ffi::OsString, process::ExitCode};
 
-use clap::Parser;
+use clap::FromArgMatches;
 use tokio::runtime::Runtime;
 
 use crate::{args::Cli, error::CliError, output::Console};
@@ -37,7 +37,8 @@ use crate::{args::Cli, error::CliError, output::Console};
 fn main() -> ExitCode {
     custos_transport::memcpy::restart_with_tunable();
     let arguments: Vec<OsString> = env::args_os().collect();
-    let cli = match Cli::try_parse_from(&arguments) {
+    let matches = args::definition().try_get_matches_from(&arguments);
+    let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(usage) => return reject_usage(&usage, &arguments),
     };

@@ -16,6 +16,7 @@ mod link;
 mod log;
 mod ls;
 mod node;
+mod overview;
 mod proof;
 mod put;
 mod records;
@@ -45,6 +46,7 @@ pub(crate) use link::{LOGIN_HELP, LinkCommand, LinkCreateArgs};
 pub(crate) use log::{LogCommand, LogProveArgs, LogShowArgs};
 pub(crate) use ls::LsArgs;
 pub(crate) use node::NodeCommand;
+pub(crate) use overview::definition;
 pub(crate) use proof::{
     AuditArgs, ExportArgs, KeysArgs, PackageCommand, ReceiptCommand, RecoveryCommand, RegisterArgs,
     VerifyArgs, WitnessArgs, WitnessCommand,

@@ -1,0 +1,62 @@
+//! The list of commands in `custos --help`, grouped by who uses them.
+
+use clap::{Command, CommandFactory};
+
+use super::Cli;
+
+/// The main users of each command. The ledger decides who may run it.
+const GROUPS: [(&str, &str); 7] = [
+    ("everybody", "login logout tasks find ls show get note grant approve completions"),
+    ("stations and other programs", "put receipt link watch"),
+    (
+        "custodians",
+        "case evidence recording volume hold retention dispose export package media-copy",
+    ),
+    ("reviewers and unit heads", "sample review finding stats assessment"),
+    ("courts and auditors", "verify log witness"),
+    ("administrators of the agency", "unit person recorder station import policy key change"),
+    (
+        "administrators of the cluster",
+        "cluster ledger node disk repair scrub damage ca kek recovery",
+    ),
+];
+
+/// Returns the definition of the command line. Clap has only one heading for commands, so the
+/// groups are part of the template of the help.
+pub(crate) fn definition() -> Command {
+    let custos = Cli::command();
+    let (header, literal) = (custos.get_styles().get_header(), custos.get_styles().get_literal());
+    let width = custos.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or_default();
+    let mut template = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
+    for (users, names) in GROUPS {
+        template += &format!("\n{header}Commands for {users}:{header:#}\n");
+        for command in names.split(' ').filter_map(|name| custos.find_subcommand(name)) {
+            let (name, about) =
+                (command.get_name(), command.get_about().cloned().unwrap_or_default());
+            template += &format!("  {literal}{name:width$}{literal:#}  {about}\n");
+        }
+    }
+    template +=
+        "\n`custos help COMMAND` explains a command. Your role decides which ones you may run.\n";
+    template += &format!("\n{header}Options:{header:#}\n{{options}}{{after-help}}");
+    custos.help_template(template)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_help_has_each_command_in_exactly_one_group() {
+        let custos = Cli::command();
+        let mut all: Vec<_> = custos.get_subcommands().map(Command::get_name).collect();
+        let mut grouped: Vec<_> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
+        all.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, all);
+        let help = definition().render_help().to_string();
+        for name in all {
+            assert_eq!(help.matches(&format!("\n  {name}  ")).count(), 1, "{name} in {help}");
+        }
+    }
+}
