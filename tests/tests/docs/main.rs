@@ -1,0 +1,15 @@
+//! Checks the links of the documentation, and generates the pages in `docs/reference/`.
+//!
+//! `CUSTOS_BLESS=1 cargo xtask test reference_page` writes these pages.
+
+mod commands;
+mod configuration;
+mod generated;
+mod links;
+mod markdown;
+
+use std::path::Path;
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the directory of the workspace")
+}
