@@ -196,3 +196,43 @@ fn put_into_case(agency: &Agency, scratch: &Scratch, case: &str) -> String {
     let content = Content { seed: 3, size: 300_000 };
     agency.put_into_case(&scratch.source_file(&format!("{case}.mp4"), content).path, case)
 }
+
+#[test]
+fn r19_holds_and_dispositions_show_classified_evidence_only_to_cleared_readers() {
+    let scratch = Scratch::new("classified-holds");
+    let mut cluster = DevCluster::start(&scratch);
+    let agency = Agency::register(&cluster, &scratch);
+    let Agency { developer: cleared, head: uncleared, .. } = &agency;
+    agency.create_case("C-1");
+    let [secret, plain] = [1, 2].map(|seed| {
+        let file = scratch.source_file(&format!("{seed}.bin"), Content { seed, size: 100 });
+        agency.put_into_case(&file.path, "C-1")
+    });
+    cluster.restart_ahead(800);
+    agency.confirm_clock();
+    cleared.run_json(&["dispose", "propose", &secret, &plain, "--reason", "the informant"]);
+    cleared.run_json(&["evidence", "classify", &secret, "--to", "privacy", "--reason", "a face"]);
+    let place = ["hold", "place", "--evidence", &secret, "--reason", "other"];
+    agency.officer.run_json(&[&place[..], &["--text", "the informant"]].concat());
+
+    let output = |reader: &Cli, line: &str| {
+        String::from_utf8_lossy(&reader.run(line.split(' ')).expect_exit(0).stdout).into_owned()
+    };
+    let expect_withheld = |line: &str| {
+        let shown = output(uncleared, line);
+        assert!(!shown.contains(&secret) && !shown.contains("informant"), "{line}: {shown}");
+        assert!(shown.contains("(classified)"), "{line}: {shown}");
+        assert_eq!(shown.contains(&plain), line.starts_with("dispose"), "{line}: {shown}");
+    };
+    for line in
+        ["hold show H1", "hold ls", "hold ls --json", "dispose show D1", "dispose ls --json"]
+    {
+        assert!(output(cleared, line).contains(&secret), "{line}");
+        expect_withheld(line);
+    }
+    assert!(output(cleared, "log show --json").contains("informant"));
+    assert!(!output(uncleared, "log show --json").contains("informant"));
+    expect_withheld("dispose cancel D1 --reason doubts --json");
+    expect_withheld("hold release H1 --reason settled --json");
+    assert_eq!(cleared.run_json(&["dispose", "show", "D1"])["state"], "cancelled");
+}

@@ -2,6 +2,7 @@ use custos_core::{
     DeletionAuthorization, Descriptor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex,
     Rejection, RejectionCode, RemovalReason, Rule, Timestamp,
     limits::{PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
+    records::RecordKind,
     records::{Record, Revision},
     repair::{RepairCounts, SlotSet},
 };
@@ -128,6 +129,12 @@ fn respond(
             match reader.zip(page.record.as_deref().and_then(|path| path.split_once('/'))) {
                 Some((reader, ("person", person))) => reader.check_person(kv, person)?,
                 Some((reader, ("case", case))) => reader.check_case(kv, case)?,
+                Some((reader, ("hold", id))) => {
+                    reader.check_nothing_withheld(kv, RecordKind::Hold, id)?;
+                }
+                Some((reader, ("disposition", id))) => {
+                    reader.check_nothing_withheld(kv, RecordKind::Disposition, id)?;
+                }
                 _ => {}
             }
             QueryResponse::Entries(list_entries(kv, page, reader))

@@ -46,7 +46,7 @@ pub(crate) fn respond(
     let Some(clock) = clock::load(kv) else {
         return reject(RejectionCode::NotFound, Rule::R10, "cluster", "is not initialized");
     };
-    Ok(match query {
+    let mut response = match query {
         RecordsQuery::Record(name) => {
             let found = current(kv, name.kind, &name.id);
             check(found.as_ref())?;
@@ -92,6 +92,7 @@ pub(crate) fn respond(
         RecordsQuery::Clock(_) => RecordsResponse::Clock(clock.into()),
         RecordsQuery::DestructionRecord(name) => match evidence::load(kv, name.evidence) {
             Some(EvidenceLifecycle::Destroyed(destroyed)) => {
+                reader.map_or(Ok(()), |reader| reader.check_cleared(destroyed.classification))?;
                 let days = policy::backup_days_since(kv, destroyed.destruction_index);
                 let mut record = destroyed.destruction_record(name.evidence, days);
                 // After an unconfirmed step of the clock, the evidence has a later time than its entry proves.
@@ -104,7 +105,13 @@ pub(crate) fn respond(
                 return reject(RejectionCode::NotFound, Rule::I3, "evidence", reason);
             }
         },
-    })
+    };
+    match (reader, &mut response) {
+        (Some(reader), RecordsResponse::Records(page)) => reader.withhold(kv, &mut page.items),
+        (Some(reader), RecordsResponse::RetentionStatus(it)) => reader.withhold(kv, &mut it.holds),
+        _ => {}
+    }
+    Ok(response)
 }
 
 /// Returns the current revision of a record.

@@ -86,8 +86,10 @@ async fn compare(client: &Client, audit: &Audit) -> Result<Vec<EvidenceId>> {
         let is_explained = match client.evidence(id).await.map_err(|it| (it.kind(), it)) {
             Err((ErrorKind::PermissionDenied, _)) => true,
             Err((ErrorKind::NotFound | ErrorKind::FailedPrecondition, _)) => {
-                let record = client.destruction_record(id).await;
-                record.is_ok_and(|it| it.destruction_index.0 >= audit.entries())
+                match client.destruction_record(id).await {
+                    Ok(record) => record.destruction_index.0 >= audit.entries(),
+                    Err(error) => error.kind() == ErrorKind::PermissionDenied,
+                }
             }
             Err((_, error)) => return Err(error.into()),
             Ok(_) => false,

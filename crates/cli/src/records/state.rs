@@ -140,6 +140,10 @@ fn disposition(disposition: &Disposition) -> String {
 
 /// Returns what a hold covers in a few words.
 pub(super) fn held(target: &EvidenceFilter) -> String {
+    // No hold has an empty target, so the ledger has withheld it.
+    if target.is_empty() {
+        return "(classified)".to_owned();
+    }
     let fields = [
         ("evidence", target.evidence.map(|id| id.to_string())),
         ("recording", target.recording.clone()),

@@ -54,6 +54,7 @@ pub(crate) mod sign_on;
 pub(crate) mod tokens;
 mod uploads;
 mod views;
+mod withholding;
 
 use custos_core::{
     Actor, CustodyAction, EvidenceId, NodeRecord, ParameterKey, Parameters, Rejection,
@@ -88,7 +89,7 @@ use crate::{
 /// (invariant I6). Requests are remembered for [`REQUEST_MEMORY_MS`](crate::REQUEST_MEMORY_MS), or
 /// until [`REQUEST_MEMORY_ITEMS_MAX`](crate::REQUEST_MEMORY_ITEMS_MAX) others have followed.
 /// Reopening an upload returns its current state. A retried view is rejected if the actor no longer
-/// has access.
+/// has access. A returned hold or disposition lacks what the actor is not cleared for.
 ///
 /// # Errors
 /// A rejection that names rule and field. The rejected command changes nothing, but the rejection
@@ -97,6 +98,17 @@ use crate::{
 /// # Panics
 /// If a stored value does not decode.
 pub fn apply<K: Kv>(
+    kv: &mut K,
+    envelope: &Envelope,
+    stamped: Timestamp,
+) -> Result<Outcome, Rejection> {
+    let mut outcome = apply_once(kv, envelope, stamped)?;
+    withholding::withhold_in_outcome(kv, envelope, &mut outcome);
+    Ok(outcome)
+}
+
+/// Executes and remembers a command, or returns its remembered result.
+fn apply_once<K: Kv>(
     kv: &mut K,
     envelope: &Envelope,
     stamped: Timestamp,

@@ -21,7 +21,7 @@ use super::{
     keys,
     permissions::{Permission, PermissionScope},
     principal::Principal,
-    reviews, samples, views,
+    reviews, samples, views, withholding,
 };
 use crate::{
     KvRead, custody,
@@ -265,6 +265,31 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Removes what the reader is not cleared for from holds and dispositions.
+    pub(crate) fn withhold(&self, kv: &impl KvRead, revisions: &mut [Revision]) {
+        for revision in revisions {
+            withholding::withhold(kv, self.principal.clearance(), &mut revision.record);
+        }
+    }
+
+    pub(crate) fn check_cleared(&self, classification: Classification) -> Result<(), Rejection> {
+        self.principal.check_cleared(classification)
+    }
+
+    /// Checks that the reader is cleared for all that a hold or disposition names.
+    pub(crate) fn check_nothing_withheld(
+        &self,
+        kv: &impl KvRead,
+        kind: RecordKind,
+        id: &str,
+    ) -> Result<(), Rejection> {
+        if self.principal.clearance() == Classification::StateSecret {
+            return Ok(());
+        }
+        let found = revisions::load(kv, kind, id);
+        found.map_or(Ok(()), |it| self.check_cleared(withholding::classification(kv, &it.record)))
+    }
+
     /// Removes actor, parameters and case from an entry of the custody log, unless the reader is the
     /// actor or may read the subject of the entry. The public part remains, so that the entry can
     /// be verified.
@@ -280,10 +305,18 @@ impl<'a> Reader<'a> {
         if entry.action == CustodyAction::Reviewed {
             self.principal.check(kv, Permission::Supervise, None)?;
         }
+        let named = entry.record.as_deref().and_then(|path| path.split_once('/'));
+        match named {
+            Some(("hold", id)) => self.check_nothing_withheld(kv, RecordKind::Hold, id)?,
+            // The entry about one item says nothing about the others.
+            Some(("disposition", id)) if entry.evidence_id.is_none() => {
+                self.check_nothing_withheld(kv, RecordKind::Disposition, id)?;
+            }
+            _ => {}
+        }
         if let Some(id) = entry.evidence_id.filter(|id| evidence::load(kv, *id).is_some()) {
             return self.check_evidence_id(kv, id);
         }
-        let named = entry.record.as_deref().and_then(|path| path.split_once('/'));
         let found =
             named.and_then(|(kind, id)| revisions::load(kv, RecordKind::from_name(kind)?, id));
         match (found, entry.action) {

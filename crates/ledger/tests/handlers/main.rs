@@ -33,4 +33,5 @@ mod stored_text;
 mod successor;
 mod tokens;
 mod uploads;
+mod withholding;
 mod world;

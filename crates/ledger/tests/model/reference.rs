@@ -47,6 +47,7 @@ mod registers;
 mod retention_status;
 mod uploads;
 mod view;
+mod withholding;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -126,6 +127,7 @@ pub(crate) enum EvidenceLifecycle {
 
 #[derive(Debug, Clone)]
 pub(crate) struct Destroyed {
+    pub(crate) classification: Classification,
     pub(crate) record: EvidenceRecord,
     pub(crate) disposition: String,
     /// Entry that ordered the destruction.

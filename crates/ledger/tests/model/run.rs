@@ -295,7 +295,8 @@ impl World {
                 format!("{entry:?}\nmodel: {named:?}")
             })?;
         }
-        self.check_record(step, record, expected.record.as_ref(), log_index)
+        let shown = expected.record.map(|it| self.model.shown_to(&step.actor, it));
+        self.check_record(step, record, shown.as_ref(), log_index)
     }
 
     /// Checks that a restore has cancelled all dispositions that can be cancelled. Returns its other

@@ -228,6 +228,7 @@ impl Model {
     pub(super) fn do_complete_destruction(&mut self, it: &CompleteDestruction) -> Disposition {
         let sealed = self.sealed(it.evidence).expect("checked before");
         let destroyed = Destroyed {
+            classification: self.classification_of(sealed),
             record: sealed.record.clone(),
             disposition: it.disposition.clone(),
             authorized_at: sealed.metadata.authorized_at,
