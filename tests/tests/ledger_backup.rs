@@ -424,3 +424,67 @@ fn backups_in_a_bucket_are_incremental_and_can_be_verified_and_restored() {
     restore("damaged", &[]).expect_exit(5).expect_message(&["was altered"]);
     assert!(!scratch.path().join("damaged/custosd.json").exists());
 }
+
+#[test]
+fn after_the_key_is_replaced_old_backups_restore_and_the_old_key_opens_no_new_one() {
+    let scratch = Scratch::new("backup-key-replaced");
+    let path = |name: &str| scratch.path().join(name).to_str().expect("UTF-8").to_owned();
+    let [to, old_file, new_file] = ["backups", "old-key", "new-key"].map(path);
+    let mut group = LedgerGroup::start(&scratch, 3);
+    let cli = group.cli.clone();
+    let files = [0, 1, 2].map(|it| group.members[it].config.data_dir().join("backup-key"));
+    let restore = |key: &str, options: &[&str]| {
+        let data = tempfile::tempdir_in(scratch.path()).expect("a directory");
+        let dir = data.path().to_str().expect("UTF-8");
+        let args = ["restore", "--from", &to, "--data", dir, "--key", key];
+        let run = run_custosd([&args, options].concat(), &[]);
+        if run.exit_code == Some(0) {
+            assert_eq!(fs::read(data.path().join("backup-key")).ok(), fs::read(key).ok());
+        }
+        run
+    };
+    let expect_new_key = || {
+        let backup = back_up(&cli, &to, &[]);
+        restore(&old_file, &[]).expect_exit(5).expect_message(&["is encrypted with key"]);
+        restore(&new_file, &[]).expect_exit(0);
+        backup
+    };
+    put_some(&cli, &scratch, "before", 2);
+    let old = back_up(&cli, &to, &[]);
+    let old = text(&old, "name");
+    for copy in [&old_file, &new_file] {
+        fs::copy(&files[0], copy).expect("copied");
+    }
+    run_custosd(["key", "add", &new_file], &[]).expect_exit(0);
+    let shown = String::from_utf8(run_custosd(["key", "show", &new_file], &[]).stdout);
+    let shown = shown.expect("UTF-8");
+    let states: Vec<_> = shown.lines().filter_map(|it| it.split_whitespace().nth(1)).collect();
+    assert_eq!(states, ["replaced", "current"]);
+    // The newest backup could be a forgery by the holder of the old key.
+    restore(&new_file, &[]).expect_exit(2).expect_message(&["was replaced", "--backup"]);
+
+    // The members that lack the new key leave the backup to the one that has it.
+    fs::copy(&new_file, &files[2]).expect("copied");
+    expect_new_key();
+    assert!(group.member(0).log().contains("lacks backup key"));
+    // The first member must not reuse anything that it has encrypted with the old key.
+    for file in &files[..2] {
+        fs::copy(&new_file, file).expect("copied");
+    }
+    let new = expect_new_key();
+    let [before, after] = [old, text(&new, "name")].map(|name| files_of(to.as_ref(), name));
+    assert!(after.iter().all(|new| new.len == 0 || before.iter().all(|it| it.hash != new.hash)));
+    restore(&new_file, &["--backup", old]).expect_exit(0).expect_message(&["was replaced"]);
+    restore(&old_file, &["--backup", old]).expect_exit(0);
+
+    let joined = group.add(1);
+    let received = group.members[joined].config.data_dir().join("backup-key");
+    assert_eq!(fs::read(received).ok(), fs::read(&new_file).ok());
+
+    // An old copy of the file does not bring the old key back, with or without a restart.
+    fs::copy(&old_file, &files[0]).expect("copied");
+    expect_new_key();
+    group.member(0).kill9();
+    let started = group.members[0].config.prepare().spawn().wait_until_ready();
+    started.expect_err("an old key file").expect(5, &["but this ledger encrypts backups with key"]);
+}

@@ -16,6 +16,7 @@ mod pages;
 mod range;
 mod session;
 mod sign_on;
+mod throttles;
 mod throughput;
 
 use std::{
@@ -38,6 +39,7 @@ use custos_core::{
 use custos_gateway::Gateway;
 use custos_transport::WebClient;
 
+pub use crate::throttles::{ClientAddress, Throttles};
 use crate::{failure::Failure, page::Page, throughput::Throughput};
 
 /// Longest body of a request. A note can have 12 KiB in the encoding of forms.
@@ -59,6 +61,7 @@ pub struct ConsoleOptions {
 pub struct Console {
     gateway: Gateway,
     options: Arc<ConsoleOptions>,
+    throttles: Arc<Throttles>,
     throughput: Arc<Throughput>,
     /// For the provider of single sign-on.
     web: Arc<OnceLock<WebClient>>,
@@ -67,10 +70,11 @@ pub struct Console {
 impl Console {
     /// Creates a console.
     #[must_use]
-    pub fn new(gateway: Gateway, options: ConsoleOptions) -> Self {
+    pub fn new(gateway: Gateway, options: ConsoleOptions, throttles: Throttles) -> Self {
         Self {
             gateway,
             options: Arc::new(options),
+            throttles: Arc::new(throttles),
             throughput: Arc::default(),
             web: Arc::default(),
         }
@@ -81,7 +85,7 @@ impl Console {
         self.throughput.record(self.gateway.metrics()).await;
     }
 
-    /// Returns the handler of all requests.
+    /// Returns the handler of all requests. Each must have its [`ClientAddress`].
     pub fn router(self) -> Router {
         let signed_in = Router::new()
             .route("/", get(async || Redirect::to("/search")))
@@ -114,6 +118,7 @@ impl Console {
             .fallback(async || Failure::not_found())
             .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
             .layer(from_fn_with_state(self.clone(), frame))
+            .layer(from_fn_with_state(self.clone(), throttles::wait_for_turn))
             .with_state(self)
     }
 

@@ -67,8 +67,9 @@ impl Console {
         let name = self.cookie_name(&Self::code_cookie(secret));
         let code = cookie(headers, &name).map(str::to_owned).or_else(|| password(headers));
         let access = self.gateway.link(secret, code.as_deref()).await.map_err(link_failure)?;
-        if let Some(session) = &access.session {
-            self.check_session(headers, session).await?;
+        match &access.session {
+            Some(session) => self.check_session(headers, session).await?,
+            None => self.throttles.recognize(&access.token),
         }
         Ok(access)
     }

@@ -26,7 +26,7 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tracing::{info, warn};
 
-use crate::{BackupKey, BackupSignature, backup_key::PIECE_BYTES};
+use crate::{BackupKey, BackupKeys, BackupSignature, backup_key::PIECE_BYTES};
 
 /// Most simultaneous backups of a member.
 const BACKUPS_MAX: usize = 2;
@@ -45,7 +45,7 @@ type Blake3 = [u8; 32];
 #[derive(Clone)]
 pub(crate) struct BackupSource {
     store: RaftStoreHandle,
-    key: BackupKey,
+    keys: BackupKeys,
     permits: Arc<Semaphore>,
     hashes: Arc<Mutex<HashMap<FileIdentity, Blake3>>>,
 }
@@ -54,6 +54,8 @@ pub(crate) struct BackupSource {
 /// its name, and each backup has a hard link to it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct FileIdentity {
+    /// The hash is that of the encrypted file.
+    key_id: [u8; 8],
     name: String,
     device: u64,
     inode: u64,
@@ -80,8 +82,8 @@ enum Aborted {
 }
 
 impl BackupSource {
-    pub(crate) fn new(store: RaftStoreHandle, key: BackupKey) -> Self {
-        Self { store, key, permits: Arc::new(Semaphore::new(BACKUPS_MAX)), hashes: Arc::default() }
+    pub(crate) fn new(store: RaftStoreHandle, keys: BackupKeys) -> Self {
+        Self { store, keys, permits: Arc::new(Semaphore::new(BACKUPS_MAX)), hashes: Arc::default() }
     }
 
     /// Streams a copy of the ledger without the files whose hashes are in `known_files`.
@@ -91,9 +93,10 @@ impl BackupSource {
             let reason = format!("{BACKUPS_MAX} backups are already running; retry later");
             LedgerError::Unavailable { reason }
         })?;
+        let key = self.keys.current(&self.store).await?;
         let export = self.store.export().await?;
         let (parts, receiver) = mpsc::channel(PARTS_AHEAD);
-        let (store, key, hashes) = (self.store.clone(), self.key.clone(), self.hashes.clone());
+        let (store, hashes) = (self.store.clone(), self.hashes.clone());
         let backup = Backup { store, key, export, known_files, hashes, parts, _permit: permit };
         tokio::spawn(backup.run());
         Ok(Box::pin(ReceiverStream::new(receiver)))
@@ -103,7 +106,8 @@ impl BackupSource {
 impl Backup {
     async fn run(self) {
         let position = self.export.position;
-        info!(index = position.index, term = position.term, "backup started");
+        let key = format!("{:016x}", u64::from_be_bytes(self.key.id));
+        info!(index = position.index, term = position.term, key, "backup started");
         match self.stream().await {
             Ok(()) => info!(index = position.index, "backup completed"),
             Err(Aborted::CallerGone) => warn!("backup aborted: the caller has closed the stream"),
@@ -171,7 +175,7 @@ impl Backup {
         let (file, key, hashes) = (file.clone(), self.key.clone(), self.hashes.clone());
         blocking(move || {
             let failed = |error: io::Error| read_error(&file, &error);
-            let identity = identity(&file).map_err(failed)?;
+            let identity = identity(&file, &key).map_err(failed)?;
             let is_table = file.name.ends_with(".sst");
             let known = hashes.lock().get(&identity).copied().filter(|_| is_table);
             let hash = match known {
@@ -240,9 +244,10 @@ async fn blocking<T: Send + 'static>(
     done.map_err(Aborted::Failed)
 }
 
-fn identity(file: &ExportedFile) -> io::Result<FileIdentity> {
+fn identity(file: &ExportedFile, key: &BackupKey) -> io::Result<FileIdentity> {
     let found = fs::metadata(&file.path)?;
     Ok(FileIdentity {
+        key_id: key.id,
         name: file.name.clone(),
         device: found.dev(),
         inode: found.ino(),

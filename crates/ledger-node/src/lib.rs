@@ -8,6 +8,7 @@
 
 mod backup;
 mod backup_key;
+mod backup_keys;
 mod bootstrap;
 mod checkpoints;
 mod endorser;
@@ -17,8 +18,10 @@ mod raft_admin;
 mod raft_service;
 mod service;
 mod signer;
+mod signing_files;
 
 pub use backup_key::{BackupKey, BackupSignature};
+pub use backup_keys::BackupKeys;
 pub use bootstrap::Bootstrap;
 pub use checkpoints::{Checkpoints, Group};
 pub use endorser::{Endorser, Witness};

@@ -11,7 +11,7 @@ use custos_remote::BackupParts;
 use tokio::time::timeout;
 use tracing::info;
 
-use crate::{BackupKey, backup::BackupSource};
+use crate::{BackupKeys, backup::BackupSource};
 
 /// Longest wait for the names of the members, which are unavailable without a leader.
 const RECORD_DEADLINE: Duration = Duration::from_millis(1500);
@@ -26,8 +26,8 @@ pub struct RaftAdmin {
 impl RaftAdmin {
     /// Administers the group of `store`.
     #[must_use]
-    pub fn new(store: RaftStoreHandle, backup_key: BackupKey) -> Self {
-        Self { backups: BackupSource::new(store.clone(), backup_key), store }
+    pub fn new(store: RaftStoreHandle, backup_keys: BackupKeys) -> Self {
+        Self { backups: BackupSource::new(store.clone(), backup_keys), store }
     }
 
     /// Returns the number of members of the Raft group.

@@ -18,7 +18,8 @@ use custos_wire::{
     WireError,
     internal_v1::{
         CallRequest, CallResponse, CompareSignedRequest, CompareSignedResponse, ExchangeRequest,
-        ExchangeResponse, JoinRequest, JoinResponse, JoinedMember, SignRequest, SignResponse,
+        ExchangeResponse, GetBackupKeyIdRequest, GetBackupKeyIdResponse, JoinRequest, JoinResponse,
+        JoinedMember, SignRequest, SignResponse,
         raft_service_server::{RaftService, RaftServiceServer},
     },
 };
@@ -27,7 +28,7 @@ use parking_lot::RwLock;
 use tonic::{Extensions, Request, Response, Status, Streaming};
 use tracing::info;
 
-use crate::{BackupKey, Checkpoints};
+use crate::{BackupKeys, Checkpoints};
 
 /// Serves a member of the ledger's Raft group to the other members. Rejects all other callers.
 /// It responds from the start of the process, so that members can start in any order (ADR 20).
@@ -60,8 +61,8 @@ pub struct Admission {
     pub origin: String,
     /// Source of request IDs.
     pub entropy: Arc<dyn Entropy>,
-    /// The key that new members receive.
-    pub backup_key: BackupKey,
+    /// The keys that new members receive.
+    pub backup_keys: BackupKeys,
 }
 
 impl RaftHandler {
@@ -147,6 +148,8 @@ impl Admission {
             let reason = format!("is {} bytes; must be 16", given.len());
             Rejection::new(RejectionCode::InvalidValue, Rule::R14, "token", reason)
         })?;
+        // A member gets the whole ledger anyway.
+        let backup_keys = self.backup_keys.encode().await?;
         self.remove_predecessor(token, &name, &endpoint).await?;
         let envelope = Envelope {
             signature: None,
@@ -165,13 +168,11 @@ impl Admission {
             .into_iter()
             .map(|RaftPeer { id, name, endpoint }| JoinedMember { id: id.0, endpoint, name });
         let origin = self.origin.clone();
-        // A member gets the whole ledger anyway.
-        let backup_key = [&self.backup_key.id[..], &self.backup_key.secret[..]].concat();
         Ok(JoinResponse {
             origin,
             id: id.0,
             members: members.collect(),
-            backup_key,
+            backup_key: backup_keys.to_vec(),
             configured_members: Vec::new(),
         })
     }
@@ -215,6 +216,19 @@ impl RaftService for RaftHandler {
         let signature = checkpoints.respond(&node.name, request.into_inner()).await;
         let signature = signature.map_err(|error| ledger_error_to_status(&error))?;
         Ok(Response::new(SignResponse { signature }))
+    }
+
+    async fn get_backup_key_id(
+        &self,
+        request: Request<GetBackupKeyIdRequest>,
+    ) -> Result<Response<GetBackupKeyIdResponse>, Status> {
+        let RaftPhase::Admitting(member) = self.phase.read().clone() else {
+            return Err(starting());
+        };
+        check_not_revoked(request.extensions(), &member.store.revocations())?;
+        let id = member.backup_keys.newest_id().await;
+        let id = id.map_err(|error| ledger_error_to_status(&error))?;
+        Ok(Response::new(GetBackupKeyIdResponse { id }))
     }
 
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {

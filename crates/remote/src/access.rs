@@ -6,7 +6,11 @@ use custos_core::{
     NodeRole::{self, Gateway, Ledger, Storage},
     PlacementGroupId, Rule,
 };
-use custos_ledger::{Command, Query, maintenance::MaintenanceCommand};
+use custos_ledger::{
+    Command, Query,
+    maintenance::MaintenanceCommand,
+    proofs::{GetSignedCheckpoint, ProofQuery},
+};
 use custos_wire::WireError;
 use tonic::Extensions;
 
@@ -15,7 +19,7 @@ pub use crate::key_check::{KeyChecked, KeyChecks};
 use crate::{identity::rejected, node_of};
 
 /// The internal calls, and the roles that may make them.
-pub const CALLS: [(&str, &[NodeRole]); 24] = [
+pub const CALLS: [(&str, &[NodeRole]); 25] = [
     ("/custos.internal.v1.LedgerService/Submit", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/Query", &[Storage, Gateway]),
     ("/custos.internal.v1.LedgerService/ListMembers", &[Gateway]),
@@ -27,6 +31,7 @@ pub const CALLS: [(&str, &[NodeRole]); 24] = [
     ("/custos.internal.v1.RaftService/Join", &[Ledger]),
     ("/custos.internal.v1.RaftService/Sign", &[Ledger]),
     ("/custos.internal.v1.RaftService/CompareSigned", &[Ledger]),
+    ("/custos.internal.v1.RaftService/GetBackupKeyId", &[Ledger]),
     ("/custos.internal.v1.ShardService/Write", &[Gateway]),
     // `check_shard_reader` limits storage nodes to their placement groups.
     ("/custos.internal.v1.ShardService/Read", &[Gateway, Storage]),
@@ -124,6 +129,8 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::ClusterMap { .. }
         | Query::ListDamage(_)
         | Query::Checkpoint
+        | Query::ProveConsistency(_)
+        | Query::Proof(ProofQuery::GetSignedCheckpoint(GetSignedCheckpoint { min_size: 1 }))
         | Query::GroupItems(_)
         | Query::RepairCounts { .. }
         | Query::ShardPolicy(_) => &[Storage, Gateway],
@@ -133,7 +140,6 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Upload(_)
         | Query::ListEvidence(_)
         | Query::ProveInclusion(_)
-        | Query::ProveConsistency(_)
         | Query::Proof(_)
         | Query::LedgerMembers
         | Query::Records(_)

@@ -7,8 +7,8 @@ use custos_ports::{PeerFault, PeerLane, PeerTransport, RaftPeer};
 use custos_wire::{
     WireError,
     internal_v1::{
-        CallRequest, CompareSignedRequest, JoinRequest, JoinResponse, JoinedMember, SignRequest,
-        raft_service_client::RaftServiceClient,
+        CallRequest, CompareSignedRequest, GetBackupKeyIdRequest, JoinRequest, JoinResponse,
+        JoinedMember, SignRequest, raft_service_client::RaftServiceClient,
     },
 };
 use parking_lot::RwLock;
@@ -48,7 +48,7 @@ pub struct Joined {
     pub id: LedgerMemberId,
     /// The members of the group.
     pub members: Vec<RaftPeer>,
-    /// ID and secret of the key of backups.
+    /// ID and secret of each key of backups, the oldest first.
     pub backup_key: Vec<u8>,
 }
 
@@ -119,6 +119,18 @@ impl RaftTransport {
         let response = peer.call(Call::Control(Instant::now() + limit), |channel| async move {
             let request = CompareSignedRequest { checkpoint };
             Ok(client(channel).compare_signed(request).await?.into_inner().checkpoint)
+        });
+        response.await.map_err(|error| peer.error(error))
+    }
+
+    /// Returns the ID of the newest backup key of the member at the endpoint `member`.
+    ///
+    /// # Errors
+    /// If the member does not respond within `limit`, or its release does not have the call.
+    pub async fn backup_key_id(&self, member: &str, limit: Duration) -> Result<u64, PeerError> {
+        let peer = self.channels.peer(member)?;
+        let response = peer.call(Call::Control(Instant::now() + limit), |channel| async move {
+            Ok(client(channel).get_backup_key_id(GetBackupKeyIdRequest {}).await?.into_inner().id)
         });
         response.await.map_err(|error| peer.error(error))
     }

@@ -73,6 +73,8 @@ Examples:
   custosd key new keys/backup-key --kind backup
   custosd key add keys/gateway-key
       Add the next key. Copy the file to all gateways, then run `custos kek rotate`.
+  custosd key add keys/backup-key
+      Replace the backup key. Copy the file to all ledger members, then take a backup.
   custosd key copy keys/gateway-key encrypted --service https://vault:8200/v1/transit/keys/custos
       Encrypt the file with Vault or OpenBao; set VAULT_ADDR, and VAULT_TOKEN_FILE or VAULT_TOKEN.
   custosd key copy keys/gateway-key encrypted --service arn:aws:kms:REGION:ACCOUNT:key/ID
@@ -206,15 +208,15 @@ pub(crate) enum KeyCommand {
         #[arg(long, value_name = "URL|ARN")]
         service: Option<KeyService>,
     },
-    /// Add a key-encryption key to a key file, for a rotation
+    /// Add a key to a key file, to rotate the key-encryption key or replace the backup key
     #[command(after_help = KEY_NOTES)]
     Add {
-        /// Key file of the gateways
+        /// Key file of the gateways, or backup key file
         file: PathBuf,
     },
     /// List the IDs and fingerprints of the keys in a key file
     Show {
-        /// Key file of the gateways
+        /// Key file of the gateways, or backup key file
         file: PathBuf,
     },
     /// Copy a key file, and encrypt or decrypt it

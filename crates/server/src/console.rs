@@ -3,8 +3,8 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use axum::Router;
-use custos_console::{Console, ConsoleOptions};
+use axum::{Extension, Router};
+use custos_console::{ClientAddress, Console, ConsoleOptions, Throttles};
 use custos_gateway::Gateway;
 use hyper::server::conn::http1;
 use hyper_util::{
@@ -19,6 +19,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 use tokio_rustls::TlsAcceptor;
+use tower_layer::Layer;
 
 use crate::{
     ServerError,
@@ -27,7 +28,8 @@ use crate::{
     tls::{RELOAD_INTERVAL, browser_acceptor},
 };
 
-const CONNECTIONS_MAX: usize = 1024;
+/// A browser opens up to six.
+const CONNECTIONS_MAX: usize = 2048;
 /// No link outlasts a day, except for an external party, whose player connects again.
 const CONNECTION_TIME_MAX: Duration = Duration::from_secs(24 * 3600);
 /// Limits the headers of a request, and the data that waits for a slow client.
@@ -77,10 +79,10 @@ impl ConsoleServer {
     }
 
     /// Never returns.
-    pub(crate) async fn serve(self, gateway: Gateway) {
+    pub(crate) async fn serve(self, gateway: Gateway, throttles: Throttles) {
         let Self { listener, options, tls } = self;
         tracing::info!(url = options.url, "serving the console");
-        let console = Console::new(gateway, options);
+        let console = Console::new(gateway, options, throttles);
         let router = console.clone().router();
         let accept = async {
             let mut connections =
@@ -124,6 +126,8 @@ impl BrowserTls {
 }
 
 async fn serve_connection(stream: TcpStream, acceptor: Option<TlsAcceptor>, router: Router) {
+    let Ok(peer) = stream.peer_addr() else { return };
+    let router = Router::new().fallback_service(Extension(ClientAddress(peer.ip())).layer(router));
     let Some(acceptor) = acceptor else { return respond(stream, router).await };
     if let Ok(Ok(stream)) = timeout(strangers::TIMEOUT, acceptor.accept(stream)).await {
         respond(stream, router).await;

@@ -1,8 +1,10 @@
 //! The gRPC server of a process: its limits and its services.
 
+mod throttled;
+
 use std::time::Duration;
 
-use custos_gateway::{Gateway, services};
+use custos_gateway::{Gateway, services, throttle::Throttle};
 use custos_ledger_node::LedgerHandler;
 use custos_remote::access::Authorized;
 use custos_storage_node::ShardHandler;
@@ -14,10 +16,12 @@ use tonic::transport::Server;
 use tonic_health::{ServingStatus, server::HealthReporter};
 use tower_layer::{Identity, Stack};
 
+use self::throttled::CallThrottle;
 use crate::{ServerError, message_budget::MessageBudget, metrics::CallMetrics};
 
 type Layers = Stack<MessageBudget, Identity>;
-pub(crate) type Router = tonic::transport::server::Router<Stack<CallMetrics, Layers>>;
+pub(crate) type Router =
+    tonic::transport::server::Router<Stack<CallThrottle, Stack<CallMetrics, Layers>>>;
 
 /// Concurrent streams of a connection; more wait at the client.
 const STREAMS_PER_CONNECTION_MAX: u32 = 128;
@@ -36,13 +40,21 @@ pub(crate) struct Services {
 
 impl Services {
     /// Starts with the health service and reflection.
-    pub(crate) fn new(has_gateway: bool, calls: CallMetrics) -> Result<Self, ServerError> {
+    pub(crate) fn new(
+        has_gateway: bool,
+        calls: CallMetrics,
+        certificates: Throttle,
+    ) -> Result<Self, ServerError> {
         let (health, health_service) = tonic_health::server::health_reporter();
         // Many clients still use the older version of the reflection protocol.
         let newer = reflection(has_gateway).build_v1().map_err(ServerError::internal)?;
         let older = reflection(has_gateway).build_v1alpha().map_err(ServerError::internal)?;
-        let router =
-            server().layer(calls).add_service(health_service).add_service(newer).add_service(older);
+        let router = server()
+            .layer(calls)
+            .layer(CallThrottle(certificates.into()))
+            .add_service(health_service)
+            .add_service(newer)
+            .add_service(older);
         Ok(Self { router, health })
     }
 

@@ -14,7 +14,10 @@ use crate::{
     cli::{KeyCommand, KeyKind},
     durable_file,
     entropy::SystemEntropy,
-    keys::{KekId, KeyFile, backup_key},
+    keys::{
+        KekId, KeyFile,
+        backup_key::{self, BackupKeyFile},
+    },
 };
 
 /// Returns the output of the command.
@@ -31,7 +34,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<String, ServerError> {
             Ok(created(&file, keys.id(), "no evidence can be read"))
         }
         KeyCommand::New { file, kind: KeyKind::Backup, service: None } => {
-            let id = KekId(backup_key::resolve(&new_path(&file)?, None, entropy)?.id);
+            let id = backup_key::resolve(&new_path(&file)?, None, entropy)?;
             Ok(created(&file, id, "no backup can be restored"))
         }
         KeyCommand::New { .. } => Err(invalid("--service is only for --kind gateway".to_owned())),
@@ -41,13 +44,19 @@ pub(crate) fn run(command: KeyCommand) -> Result<String, ServerError> {
             let dir = File::open(path.parent().unwrap_or(&path));
             let locked = dir.and_then(|dir| dir.lock().map(|()| dir));
             let _lock = locked.map_err(ServerError::file("lock the directory of", &file))?;
-            let mut keys = load(&file)?;
-            if keys.keks.len() >= KEKS_MAX {
-                return Err(invalid(format!(
-                    "{} has {KEKS_MAX} keys, which is the maximum",
+            if let Some(mut keys) = load_backup_keys(&file)? {
+                check_room(&file, keys.ids().len())?;
+                keys.add(entropy);
+                keys.install(&path)?;
+                return Ok(format!(
+                    "added backup key {} to {}; copy the file to the other site, then to all \
+                     ledger members, and take a backup\n",
+                    keys.newest(),
                     file.display()
-                )));
+                ));
             }
+            let mut keys = load(&file)?;
+            check_room(&file, keys.keks.len())?;
             keys.add(KekId(entropy.array()), entropy);
             keys.write(&path)?;
             let new = keys.public(keys.keks.len() - 1).expect("was just added");
@@ -60,6 +69,13 @@ pub(crate) fn run(command: KeyCommand) -> Result<String, ServerError> {
             ))
         }
         KeyCommand::Show { file } => {
+            if let Some(keys) = load_backup_keys(&file)? {
+                let state = |id| if id == keys.newest() { "current" } else { "replaced" };
+                return Ok(keys
+                    .ids()
+                    .map(|id| format!("{id}  {} backup key\n", state(id)))
+                    .collect());
+            }
             let keys = load(&file)?;
             let all = (0..).map_while(|position| keys.public(position));
             let lines = all.map(|it| format!("{}  {}\n", it.name(), fingerprint(&it)));
@@ -75,6 +91,18 @@ pub(crate) fn run(command: KeyCommand) -> Result<String, ServerError> {
             Ok(format!("created {}, {form}\n", to.display()))
         }
     }
+}
+
+/// Returns `None` if the file has other keys.
+fn load_backup_keys(file: &Path) -> Result<Option<BackupKeyFile>, ServerError> {
+    if BackupKeyFile::is_at(file)? { BackupKeyFile::load(file) } else { Ok(None) }
+}
+
+fn check_room(file: &Path, keys: usize) -> Result<(), ServerError> {
+    if keys < KEKS_MAX {
+        return Ok(());
+    }
+    Err(invalid(format!("{} has {KEKS_MAX} keys, which is the maximum", file.display())))
 }
 
 fn load(file: &Path) -> Result<KeyFile, ServerError> {

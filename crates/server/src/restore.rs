@@ -30,7 +30,11 @@ use crate::{
     data_dir::{DataDir, ForeignFiles, LEDGER_DIR, Manifest},
     durable_file,
     entropy::{SystemEntropy, system_envelope},
-    keys::{KekId, backup_key, recovery_key},
+    keys::{
+        KekId,
+        backup_key::{self, BackupKeyFile},
+        recovery_key,
+    },
     raft_start,
 };
 
@@ -50,7 +54,7 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     let data_dir = data_dir.expect("the command line requires --data or --config");
     let cluster_name = args.cluster.or_else(|| ledger.map(|ledger| ledger.cluster_name.clone()));
     let key_file = args.key.or_else(|| ledger?.backup_key_file.clone());
-    let key = load_key(key_file.as_deref())?;
+    let backup_keys = load_keys(key_file.as_deref())?;
     let recovery = recovery_key::private(&args.recovery_shares)?;
 
     let repository = Repository::open(args.from.parse()?).await?;
@@ -67,19 +71,25 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     check_empty(dir)?;
     let draft = dir.join(DRAFT_DIR);
     durable_file::remove_dir(&draft)?;
-    let restored = restore_to(&draft, &repository, &name, &backup, &key, recovery.as_ref()).await;
-    let restored = restored.and_then(|restored| {
-        backup_key::install(&backup_key::path(dir, ledger), &key)?;
-        Ok(restored)
-    });
-    let (member, token) = restored.inspect_err(|_| {
+    let restored = async {
+        durable_file::create_dir(&draft)?;
+        let signed = signed_files(&draft, &repository, &name, &backup, &backup_keys).await?;
+        if KekId(signed.key.id) != backup_keys.newest() {
+            accept_replaced_key(&name, signed.key, args.backup.as_deref())?;
+        }
+        let restored =
+            restore_to(&draft, &repository, &name, &backup, signed, recovery.as_ref()).await?;
+        backup_keys.install(&backup_key::path(dir, ledger))?;
+        Ok::<_, ServerError>(restored)
+    };
+    let (member, token) = restored.await.inspect_err(|_| {
         // If this fails too, the next restore removes the draft.
         let _ = durable_file::remove_dir(&draft);
     })?;
     // The ledger moves last: without it, `custosd run` does not start.
     raft_start::write_token(&dir.join(raft_start::TOKEN_FILE), &token)?;
     let profile = config.as_ref().and_then(ServerConfig::own_placement_group_profile);
-    let backup_key_id = Some(KekId(key.id));
+    let backup_key_id = Some(backup_keys.newest());
     Manifest { profile, backup_key_id, ..Manifest::of_cluster(origin.clone()) }.save(dir)?;
     durable_file::rename(&draft.join(LEDGER_DIR), &dir.join(LEDGER_DIR))?;
     durable_file::remove_dir(&draft)?;
@@ -100,17 +110,39 @@ pub(crate) async fn restore(args: RestoreArgs) -> Result<String, ServerError> {
     ))
 }
 
+/// The holder of a replaced key can forge a backup with any date, so such a backup is never
+/// restored just because it seems to be the newest.
+fn accept_replaced_key(
+    name: &BackupName,
+    key: &BackupKey,
+    requested: Option<&str>,
+) -> Result<(), ServerError> {
+    let fact = format!("backup {name} is encrypted with key {}, which was replaced", KekId(key.id));
+    if requested.is_none() {
+        let message = format!(
+            "{fact}; if you took this backup before the replacement, select it with --backup {name}"
+        );
+        return Err(ServerError::new(ErrorKind::Invalid, message));
+    }
+    report(&format!("warning: {fact}; anybody who has that key can have written it"));
+    Ok(())
+}
+
+/// The files of the ledger in a backup, and the key that has signed them.
+struct Signed<'a> {
+    files: &'a [ManifestFile],
+    key: &'a BackupKey,
+}
+
 /// Restores and verifies the ledger in `draft`. Returns the new ledger member and its token.
 async fn restore_to(
     draft: &Path,
     repository: &Repository,
     name: &BackupName,
     backup: &BackupManifest,
-    key: &BackupKey,
+    signed: Signed<'_>,
     recovery: Option<&RecoveryKey>,
 ) -> Result<(LedgerMemberId, [u8; 16]), ServerError> {
-    durable_file::create_dir(draft)?;
-    let signed = signed_files(draft, repository, name, backup, key).await?;
     let ledger = draft.join(LEDGER_DIR);
     let restoring = RestoreDraft::begin(&ledger)?;
     let files = restoring.files_dir();
@@ -119,9 +151,9 @@ async fn restore_to(
         backup.files.len(),
         backup.bytes()
     ));
-    for file in signed {
+    for file in signed.files {
         let (encrypted, plain, key) =
-            (draft.join("encrypted"), files.join(&file.name), key.clone());
+            (draft.join("encrypted"), files.join(&file.name), signed.key.clone());
         repository.fetch(name, file, &encrypted).await?;
         let decrypt =
             move || decrypt(&key, &encrypted, &plain).map_err(ServerError::file("decrypt", &plain));
@@ -194,8 +226,8 @@ async fn vouch_for_new_key(
     Ok(())
 }
 
-fn load_key(path: Option<&Path>) -> Result<BackupKey, ServerError> {
-    path.map(backup_key::load).transpose()?.flatten().ok_or_else(|| {
+fn load_keys(path: Option<&Path>) -> Result<BackupKeyFile, ServerError> {
+    path.map(BackupKeyFile::load).transpose()?.flatten().ok_or_else(|| {
         let problem = match path {
             Some(path) => format!("key file {} does not exist", path.display()),
             None => "backups are encrypted".to_owned(),
@@ -205,15 +237,14 @@ fn load_key(path: Option<&Path>) -> Result<BackupKey, ServerError> {
     })
 }
 
-/// Checks that a holder of `key` made the backup, before RocksDB reads any of it. Returns the files
-/// of the ledger.
+/// Checks that a holder of one of `keys` made the backup, before RocksDB reads any of it.
 async fn signed_files<'a>(
     draft: &Path,
     repository: &Repository,
     name: &BackupName,
     backup: &'a BackupManifest,
-    key: &BackupKey,
-) -> Result<&'a [ManifestFile], ServerError> {
+    keys: &'a BackupKeyFile,
+) -> Result<Signed<'a>, ServerError> {
     let forged =
         || damaged(format!("backup {name} was altered or forged: it has no valid signature"));
     let (last, files) = backup.files.split_last().ok_or_else(forged)?;
@@ -223,18 +254,19 @@ async fn signed_files<'a>(
     let path = draft.join(BackupSignature::FILE);
     repository.fetch(name, last, &path).await?;
     let stored = fs::read(&path).map_err(ServerError::file("read", &path))?;
-    let (needed, found) = (KekId(*stored.first_chunk().ok_or_else(forged)?), KekId(key.id));
-    if needed != found {
-        return Err(damaged(format!(
-            "backup {name} is encrypted with key {needed}, but the key file has key {found}"
-        )));
-    }
+    let (needed, found) = (KekId(*stored.first_chunk().ok_or_else(forged)?), keys.newest());
+    let key = keys.find(needed).ok_or_else(|| {
+        damaged(format!(
+            "backup {name} is encrypted with key {needed}, but the key file has key {found}; use \
+             the newest copy of the file"
+        ))
+    })?;
     let mut signature =
         BackupSignature::new(key, backup.taken, backup.taken_by, position(backup), &backup.custody);
     for file in files {
         signature.add(&file.name, file.bytes, &file.blake3.0);
     }
-    signature.matches(&stored).then_some(files).ok_or_else(forged)
+    signature.matches(&stored).then_some(Signed { files, key }).ok_or_else(forged)
 }
 
 /// Replaces the file `encrypted` with the synced file `plain`.

@@ -6,7 +6,7 @@ use tokio::net::{TcpListener, TcpSocket};
 
 use crate::{ServerError, config::ServerConfig};
 
-/// The ports of a process accept 3,328 connections. The rest is for its files and its own calls.
+/// The ports of a process accept 4,352 connections. The rest is for its files and its own calls.
 const OPEN_FILES_MIN: u64 = 8192;
 
 /// Raises the limit of open files to its maximum. With the usual limit of 1,024, connections could

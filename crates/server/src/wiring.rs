@@ -3,8 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use custos_codec::recovery::RecoveryPublicKey;
+use custos_console::Throttles;
 use custos_gateway::{
     CertificateAuthority, Gateway, GatewayDeps, GatewayMetrics, GatewayOptions, LedgerAdmin,
+    throttle::Throttle,
 };
 use custos_ledger_node::{
     Admission, Bootstrap, Checkpoints, IndexedLedger, LedgerHandler, RaftAdmin, RaftHandler,
@@ -24,8 +26,8 @@ use crate::{
     first_placement_group, gateway_key,
     grpc::Services,
     joining,
-    keys::{KekId, LocalKeyRing, backup_key, recovery_key},
-    ledger_start,
+    keys::{LocalKeyRing, backup_key, recovery_key},
+    ledger_repair, ledger_start,
     local_disks::LocalDisks,
     local_raft_admin::LocalRaftAdmin,
     metrics::{MetricsPage, RoleMetrics},
@@ -60,7 +62,10 @@ pub(crate) async fn build(
     mut deps: ServerDeps,
 ) -> Result<Server, ServerError> {
     let tls = Certificates::load(&config, deps.page.certificates.clone())?;
-    let services = Services::new(config.gateway.is_some(), deps.page.calls.clone())?;
+    let limits = config.gateway.as_ref().map(|it| it.rate_limits).unwrap_or_default();
+    let throttle = |name, per_second| Throttle::new(per_second, deps.page.throttled(name));
+    let certificates = throttle("certificate", limits.certificate_per_second);
+    let services = Services::new(config.gateway.is_some(), deps.page.calls.clone(), certificates)?;
     let raft_listener = deps.sockets.raft.take();
     let console = config.console().zip(deps.sockets.console.take());
     let console = console.map(|(it, listener)| ConsoleServer::new(it, &config.tls, listener));
@@ -81,7 +86,9 @@ pub(crate) async fn build(
     match wiring.open(identity, raft_listener, services, &mut roles).await {
         Ok((Services { router, health }, started)) => {
             if let Some((console, gateway)) = console.zip(roles.gateway.clone()) {
-                roles.tasks.spawn(console.serve(gateway));
+                let browsers = throttle("browser", limits.browser_per_second);
+                let addresses = throttle("address", limits.address_per_second);
+                roles.tasks.spawn(console.serve(gateway, Throttles { browsers, addresses }));
             }
             if let Some((listener, gateway)) = log_listener.zip(roles.gateway.clone()) {
                 roles.tasks.spawn(tiles::serve(listener, gateway));
@@ -211,7 +218,7 @@ impl Wiring<'_> {
     ) -> Result<(LedgerAccess, Manifest), ServerError> {
         let (data_dir, entropy) = (self.deps.data_dir.path(), &self.deps.entropy);
         let dir = data_dir.join(LEDGER_DIR);
-        let member = config
+        let mut member = config
             .raft
             .as_ref()
             .map(|raft| raft_start::Member::new(raft, data_dir, self.tls.channels(), entropy))
@@ -222,10 +229,18 @@ impl Wiring<'_> {
         }
         let mut options = Options::new(&dir, self.deps.clock.clone());
         let key_file = backup_key::path(data_dir, Some(config));
-        let (mut manifest, beginning, introduced) = match (manifest, &member) {
-            (Some(manifest), _) => {
-                options.node_id = RaftStore::node_of(&dir)?.unwrap_or(options.node_id);
-                (manifest, Beginning::Founding, Vec::new())
+        let (mut manifest, beginning, introduced) = match (manifest, member.as_mut()) {
+            (Some(manifest), member) => {
+                match ledger_repair::begin(data_dir, &manifest.origin, member, &**entropy).await? {
+                    Some(Joined { id, members, .. }) => {
+                        options.node_id = id;
+                        (manifest, Beginning::Joining, members)
+                    }
+                    None => {
+                        options.node_id = RaftStore::node_of(&dir)?.unwrap_or(options.node_id);
+                        (manifest, Beginning::Founding, Vec::new())
+                    }
+                }
             }
             (None, Some(member)) => match member.join(self.config, &service).await? {
                 Some(Joined { origin, id, members, backup_key }) => {
@@ -242,7 +257,7 @@ impl Wiring<'_> {
             (None, None) => unreachable!("a process without a Raft group has a manifest"),
         };
         let key = backup_key::resolve(&key_file, manifest.backup_key_id, &**entropy)?;
-        manifest.backup_key_id = Some(KekId(key.id));
+        let is_new_key = manifest.backup_key_id.replace(key) != Some(key);
         // The cluster of a joining member is initialized already.
         let cluster_stage =
             if beginning == Beginning::Joining { Stage::Initialized } else { stage };
@@ -257,21 +272,26 @@ impl Wiring<'_> {
         ledger_start::initialize(&ledger, &dir, cluster, config, entropy).await?;
         if let Some(member) = &member {
             member.record(&ledger, own, entropy).await?;
+            ledger_repair::finish(data_dir)?;
+            let members = ledger_repair::remember_members(ledger.clone(), own, data_dir.into());
+            roles.tasks.spawn(members);
         }
-        if stage == Stage::FirstStart {
+        if stage == Stage::FirstStart || is_new_key {
             manifest.save(data_dir)?;
         }
         // A voter without a manifest would have to join again, which can need its own vote.
         if member.is_some() {
             roles.tasks.spawn(raft_start::ask_for_vote(ledger.clone(), own));
         }
+        let group = member.as_ref().map(raft_start::Member::group);
+        let backup_keys = backup_key::follow(key_file, data_dir.into(), key, group);
         service.enter(RaftPhase::Admitting(Admission {
             store: ledger.clone(),
             origin: manifest.origin.clone(),
             entropy: entropy.clone(),
-            backup_key: key.clone(),
+            backup_keys: backup_keys.clone(),
         }));
-        let local = RaftAdmin::new(ledger.clone(), key);
+        let local = RaftAdmin::new(ledger.clone(), backup_keys);
         let admin = Arc::new(LocalRaftAdmin(local.clone()));
         let group = member.as_ref().map(raft_start::Member::group);
         let name = group.as_ref().map_or(SOLE_MEMBER_NAME, |it| &it.name);

@@ -99,12 +99,12 @@ impl Group {
             store: store.clone(),
             origin: origin(),
             entropy: self.entropy.clone(),
-            backup_key: crate::world::backup_key(),
+            backup_keys: crate::world::backup_keys(),
         }));
         let for_members = TestServer::start_at(address, self.authority.server(), |mut server| {
             server.add_service(service.into_server())
         });
-        let admin = RaftAdmin::new(store.clone(), crate::world::backup_key());
+        let admin = RaftAdmin::new(store.clone(), crate::world::backup_keys());
         let service = LedgerHandler::new(Arc::new(store.clone()), admin, origin());
         let for_cluster = TestServer::start(self.authority.server(), |mut server| {
             server.add_service(service.into_server())

@@ -10,7 +10,7 @@ use std::{
 use async_trait::async_trait;
 use custos_core::{Actor, Labels, NodeId, NodeIdentity, NodeRole, RunId, Timestamp};
 use custos_ledger::{Command, Envelope, Outcome, Query, QueryResponse};
-use custos_ledger_node::{BackupKey, LedgerHandler, RaftAdmin};
+use custos_ledger_node::{BackupKey, BackupKeys, LedgerHandler, RaftAdmin};
 use custos_ports::{
     Ledger, LedgerError,
     fakes::{CountingEntropy, FixedClock, MemoryLedger},
@@ -105,7 +105,7 @@ impl World {
         let folder = TempDir::new().expect("a directory is created");
         let clock = Arc::new(FixedClock(now()));
         let store = RaftStore::open(Options::new(folder.path(), clock)).await.expect("it opens");
-        let group = RaftAdmin::new(store.clone(), backup_key());
+        let group = RaftAdmin::new(store.clone(), backup_keys());
         let service = LedgerHandler::new(ledger.clone(), group, ORIGIN.to_owned()).into_server();
         let server =
             TestServer::start(authority.server(), |mut server| server.add_service(service));
@@ -114,7 +114,7 @@ impl World {
 
     /// The Raft group of the served member, which has no others.
     pub(crate) fn group(&self) -> RaftAdmin {
-        RaftAdmin::new(self.store.clone(), backup_key())
+        RaftAdmin::new(self.store.clone(), backup_keys())
     }
 
     pub(crate) fn channels(&self) -> Channels {
@@ -176,6 +176,6 @@ pub(crate) fn command(request: u8, command: Command) -> Envelope {
     }
 }
 
-pub(crate) fn backup_key() -> BackupKey {
-    BackupKey { id: [1; 8], secret: [2; 32].into() }
+pub(crate) fn backup_keys() -> BackupKeys {
+    BackupKeys::new(|| Ok(vec![BackupKey { id: [1; 8], secret: [2; 32].into() }]), None)
 }

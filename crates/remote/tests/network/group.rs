@@ -17,7 +17,8 @@ use custos_remote::{
 };
 use custos_wire::internal_v1::{
     CallRequest, CallResponse, CompareSignedRequest, CompareSignedResponse, ExchangeRequest,
-    ExchangeResponse, JoinRequest, JoinResponse, SignRequest, SignResponse,
+    ExchangeResponse, GetBackupKeyIdRequest, GetBackupKeyIdResponse, JoinRequest, JoinResponse,
+    SignRequest, SignResponse,
     raft_service_server::{RaftService, RaftServiceServer},
 };
 use tokio::sync::mpsc;
@@ -39,6 +40,13 @@ impl RaftService for Member {
     type ExchangeStream = ReceiverStream<Result<ExchangeResponse, Status>>;
 
     async fn call(&self, _request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
+        Err(Status::unimplemented("not tested"))
+    }
+
+    async fn get_backup_key_id(
+        &self,
+        _request: Request<GetBackupKeyIdRequest>,
+    ) -> Result<Response<GetBackupKeyIdResponse>, Status> {
         Err(Status::unimplemented("not tested"))
     }
 

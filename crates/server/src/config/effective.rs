@@ -34,6 +34,7 @@ pub(crate) fn effective(process: &Process) -> String {
         expect_nodes: ledger.as_ref().map(|it| it.expect_nodes),
         chunk_size_mib: gateway.as_ref().map(|it| 1 << (it.chunk_size.log2() - 20)),
         console: gateway.as_ref().and_then(|it| it.console.clone()),
+        rate_limits: gateway.as_ref().map(|it| it.rate_limits),
         log_listen: gateway.as_ref().and_then(|it| it.log_listen),
         recovery_key_file: server.recovery_key_file,
         checkpoints: ledger.as_ref().and_then(|it| it.checkpoints.clone()),

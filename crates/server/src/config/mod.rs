@@ -18,8 +18,8 @@ use toml::de::{DeTable, Deserializer};
 pub(crate) use effective::effective;
 pub(crate) use resolved::{
     BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig,
-    LedgerConfig, LogFormat, LogOptions, Process, RaftConfig, ScrubConfig, ServerConfig,
-    StorageConfig, TelemetryOptions, TlsFiles,
+    LedgerConfig, LogFormat, LogOptions, Process, RaftConfig, RateLimits, ScrubConfig,
+    ServerConfig, StorageConfig, TelemetryOptions, TlsFiles,
 };
 
 use crate::{ServerError, durable_file};

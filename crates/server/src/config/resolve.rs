@@ -83,7 +83,7 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
 /// Rejects keys of roles that the process does not have.
 fn check_roles(file: &ConfigFile) -> Result<(), String> {
     use Role::{Gateway, Ledger, Storage};
-    let keys: [(&str, bool, &[Role]); 18] = [
+    let keys: [(&str, bool, &[Role]); 19] = [
         ("ledger", file.ledger.is_some() && file.roles.contains(&Ledger), &[]),
         ("profile", file.profile.is_some(), &[Ledger, Gateway]),
         ("cluster_name", file.cluster_name.is_some(), &[Ledger]),
@@ -101,6 +101,7 @@ fn check_roles(file: &ConfigFile) -> Result<(), String> {
         ("buckets", file.buckets.is_some(), &[Storage]),
         ("chunk_size_mib", file.chunk_size_mib.is_some(), &[Gateway]),
         ("console", file.console.is_some(), &[Gateway]),
+        ("rate_limits", file.rate_limits.is_some(), &[Gateway]),
         ("key_file", file.key_file.is_some(), &[Gateway]),
     ];
     let unused = keys.into_iter().find(|(_, is_given, roles)| {
@@ -142,13 +143,14 @@ fn ledger(file: &ConfigFile, dir: &Path) -> Result<LedgerConfig, String> {
         expect_nodes,
         backup_key_file: backup_key_file.transpose()?,
         raft: file.raft.as_ref().map(raft).transpose()?,
-        checkpoints: file.checkpoints.as_ref().map(checkpoints).transpose()?,
+        checkpoints: file.checkpoints.as_ref().map(|it| checkpoints(it, dir)).transpose()?,
     })
 }
 
-fn checkpoints(table: &CheckpointsConfig) -> Result<CheckpointsConfig, String> {
+fn checkpoints(table: &CheckpointsConfig, dir: &Path) -> Result<CheckpointsConfig, String> {
     const URL: &str = "an address that starts with http:// or https://";
-    let CheckpointsConfig { interval_seconds, time_stamp_url, witnesses } = table;
+    let CheckpointsConfig { interval_seconds, time_stamp_url, time_stamp_ca_file, witnesses } =
+        table;
     ensure(*interval_seconds > 0, "checkpoints.interval_seconds", interval_seconds, COUNT)?;
     if let Some(url) = time_stamp_url {
         ensure(origin_of(url).is_some(), "checkpoints.time_stamp_url", url, URL)?;
@@ -162,7 +164,14 @@ fn checkpoints(table: &CheckpointsConfig) -> Result<CheckpointsConfig, String> {
         let expected = "the verifier key that the witness prints at its start";
         ensure(is_key, "checkpoints.witnesses.key", &witness.key, expected)?;
     }
-    Ok(table.clone())
+    let key = "checkpoints.time_stamp_ca_file";
+    let time_stamp_ca_file =
+        time_stamp_ca_file.as_ref().map(|it| path(dir, key, it)).transpose()?;
+    if let Some(file) = &time_stamp_ca_file {
+        custos_ledger_node::Endorser::read_authorities(file)
+            .map_err(|it| format!("{key}: {it}"))?;
+    }
+    Ok(CheckpointsConfig { time_stamp_ca_file, ..table.clone() })
 }
 
 fn raft(table: &RaftConfig) -> Result<RaftConfig, String> {
@@ -194,6 +203,7 @@ fn gateway(file: &ConfigFile, dir: &Path) -> Result<GatewayConfig, String> {
         key_file: path(dir, "key_file", key_file)?,
         console: file.console.as_ref().map(|it| console(it, dir)).transpose()?,
         log_listen: file.log_listen,
+        rate_limits: file.rate_limits.unwrap_or_default(),
     })
 }
 

@@ -1,4 +1,4 @@
-use std::{net::SocketAddr, path::PathBuf, time::Duration};
+use std::{net::SocketAddr, num::NonZeroU32, path::PathBuf, time::Duration};
 
 use custos_core::{ChunkSize, ErasureProfile, Labels, NodeRole, records::RecordsPolicy};
 use custos_ledger_node::{Endorser, Witness};
@@ -81,23 +81,34 @@ pub(crate) struct LedgerConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct CheckpointsConfig {
+    /// Time between two requests for cosignatures and a time-stamp.
     pub(crate) interval_seconds: u32,
-    /// An authority of RFC 3161.
+    /// Address of a time-stamp authority (RFC 3161).
     pub(crate) time_stamp_url: Option<String>,
+    /// Root certificates of that authority in PEM. If it is set, the ledger stores only time-stamps
+    /// that `custos verify --tsa-ca` accepts with this file.
+    pub(crate) time_stamp_ca_file: Option<PathBuf>,
+    /// A list of up to 16 witnesses, which cosign checkpoints.
     pub(crate) witnesses: Vec<WitnessConfig>,
 }
 
 impl Default for CheckpointsConfig {
     fn default() -> Self {
-        Self { interval_seconds: 300, time_stamp_url: None, witnesses: Vec::new() }
+        Self {
+            interval_seconds: 300,
+            time_stamp_url: None,
+            time_stamp_ca_file: None,
+            witnesses: Vec::new(),
+        }
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WitnessConfig {
+    /// HTTP or HTTPS address of the witness.
     pub(crate) url: String,
-    /// Its verifier key.
+    /// The verifier key that the witness prints at its start.
     pub(crate) key: String,
 }
 
@@ -111,6 +122,7 @@ impl CheckpointsConfig {
         Endorser {
             witnesses: self.witnesses.iter().map(witness).collect(),
             time_stamp_url: self.time_stamp_url.clone(),
+            time_stamp_ca_file: self.time_stamp_ca_file.clone(),
             interval: Duration::from_secs(self.interval_seconds.into()),
         }
     }
@@ -120,18 +132,20 @@ impl CheckpointsConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RaftConfig {
-    /// Unique in the group.
+    /// Name of this member, which is unique in the group and matches its certificate.
     pub(crate) name: String,
     /// Address that serves the other members only.
     pub(crate) listen: SocketAddr,
-    /// Address at which the other members reach `listen`. Cannot change later.
+    /// Address at which the other members reach `raft.listen`. It cannot change later, and is
+    /// required if that is a wildcard address. Default: from `raft.listen`.
     #[serde(default)]
     pub(crate) endpoint: String,
-    /// Endpoints of the members, sorted. A process without data joins them, and a member compares its
-    /// signatures with them.
+    /// The `raft.endpoint` of each member. A process without data joins them, and a member compares
+    /// its signatures with them.
     #[serde(default)]
     pub(crate) members: Vec<String>,
-    /// Whether this member signs checkpoints only while all others respond (ADR 25).
+    /// Whether this member signs checkpoints only while all others respond. This prevents a split
+    /// of the signed log, but receipts stop while one member is down (ADR 25).
     #[serde(default)]
     pub(crate) compare_with_all: bool,
 }
@@ -173,10 +187,12 @@ pub(crate) struct ColdConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct BucketConfig {
-    /// Address of the service; the endpoint of AWS if `None`.
+    /// HTTP or HTTPS address of the service. Default: that of AWS.
     pub(crate) endpoint: Option<String>,
+    /// Region for which requests are signed.
     #[serde(default = "region_default")]
     pub(crate) region: String,
+    /// Name of the bucket at the service.
     pub(crate) bucket: String,
     /// Prefix of all objects, without a slash at the end.
     #[serde(default)]
@@ -188,11 +204,11 @@ pub(crate) struct BucketConfig {
     /// `AWS_SECRET_ACCESS_KEY`.
     #[serde(default)]
     pub(crate) default_chain: bool,
-    /// Storage class of the shards, such as `STANDARD_IA`; the default of the bucket if `None`.
+    /// Storage class of the shards, such as `STANDARD_IA`. Default: that of the bucket.
     pub(crate) storage_class: Option<String>,
-    /// MiB that one scrub pass may download. By default a twelfth of the bucket, at least 1 GiB.
+    /// MiB that one scrub pass may download. Default: a twelfth of the bucket, at least 1 GiB.
     pub(crate) scrub_budget_mib: Option<u32>,
-    /// Placement weight if the bucket is a disk itself, 1 for each GiB.
+    /// Placement weight if the bucket is a disk itself, 1 for each GiB. Default: `1024`.
     pub(crate) weight: Option<u32>,
 }
 
@@ -227,21 +243,49 @@ pub(crate) struct GatewayConfig {
     pub(crate) console: Option<ConsoleConfig>,
     /// Address that serves the public part of the custody log to anybody.
     pub(crate) log_listen: Option<SocketAddr>,
+    pub(crate) rate_limits: RateLimits,
+}
+
+/// How many requests of one caller a gateway starts in a second. Further requests wait.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct RateLimits {
+    /// gRPC calls of one certificate name.
+    pub(crate) certificate_per_second: NonZeroU32,
+    /// Requests of one session of the console, or of one link without a session.
+    pub(crate) browser_per_second: NonZeroU32,
+    /// Requests to the console from one address that have no valid session or link.
+    pub(crate) address_per_second: NonZeroU32,
+}
+
+impl Default for RateLimits {
+    fn default() -> Self {
+        let rate = |number| NonZeroU32::new(number).expect("not zero");
+        Self {
+            certificate_per_second: rate(2000),
+            browser_per_second: rate(200),
+            address_per_second: rate(500),
+        }
+    }
 }
 
 /// The console and playback over HTTP.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ConsoleConfig {
+    /// Address of the console. It uses TLS, unless it is a loopback address and
+    /// `console.certificate` is not set.
     pub(crate) listen: SocketAddr,
-    /// Where browsers reach it; `http://localhost:PORT` if `None`.
+    /// Address that people open in their browsers. It is required with TLS. Default:
+    /// `http://localhost:PORT`.
     pub(crate) url: Option<String>,
-    /// A certificate that browsers trust; that of the process if `None`.
+    /// PEM file of a certificate that browsers trust. Default: `tls.certificate`.
     pub(crate) certificate: Option<PathBuf>,
+    /// Private key of that certificate; give both or neither. Default: `tls.key`.
     pub(crate) key: Option<PathBuf>,
-    /// Map tiles, with `{z}`, `{x}` and `{y}`.
+    /// Address of map tiles for GPS tracks, with `{z}`, `{x}` and `{y}`.
     pub(crate) tile_url: Option<String>,
-    /// Has the secret of the client at the provider of single sign-on.
+    /// File with the secret of the console at the provider of single sign-on.
     pub(crate) client_secret_file: Option<PathBuf>,
 }
 
@@ -260,6 +304,7 @@ pub(crate) struct TlsFiles {
     pub(crate) ca: PathBuf,
     /// Certificate of this process, followed by its chain.
     pub(crate) certificate: PathBuf,
+    /// Private key of that certificate.
     pub(crate) key: PathBuf,
     /// Revocation lists of the authorities, for the certificates of callers.
     pub(crate) crl: Option<PathBuf>,
@@ -279,6 +324,7 @@ pub(crate) enum LogFormat {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct LogOptions {
+    /// `"text"` for people, or `"json"` for one object per line.
     pub(crate) format: LogFormat,
     /// A `tracing` filter such as `info` or `info,custos_gateway=debug`. `$CUSTOS_LOG` overrides
     /// it.
@@ -294,6 +340,7 @@ impl Default for LogOptions {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct TelemetryOptions {
-    /// OTLP gRPC collector for spans and metrics, such as `http://127.0.0.1:4317`.
+    /// OTLP gRPC collector for spans and metrics, such as `http://127.0.0.1:4317`. Default:
+    /// `$OTEL_EXPORTER_OTLP_ENDPOINT`, if it is set.
     pub(crate) otlp_endpoint: Option<String>,
 }

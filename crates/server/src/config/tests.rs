@@ -90,6 +90,7 @@ chunk_size_mib = 16
 policy.retention_days_av = 1000
 policy.incomplete_descriptor = "reject"
 scrub.period_days = 7
+rate_limits.browser_per_second = 50
 raft = { name = "m1", listen = "10.0.0.1:7402", members = ["https://10.0.0.2:7402"] }
 log.level = "debug"
 telemetry.otlp_endpoint = "http://127.0.0.1:4317"
@@ -135,10 +136,12 @@ fn an_invalid_value_is_reported_with_the_valid_values() {
         ("log.level = \"x=y=z\"", "log.level is \"x=y=z\"; must be a filter"),
         ("telemetry.otlp_endpoint = \"https://x\"", "http:// address"),
         ("scrub.period_days = 0", "scrub.period_days is 0"),
+        ("rate_limits.browser_per_second = 0", "expected a nonzero"),
     ] {
         check(COMPLETE, "[tls]", &format!("{line}\n[tls]"), &[expected]);
     }
     check(STORAGE, "data_dir =", "key_file = \"kek\"\ndata_dir =", &["key_file is not used"]);
+    check(STORAGE, "data_dir =", "rate_limits = {}\ndata_dir =", &["rate_limits is not used"]);
     check(STORAGE, "endpoint = \"https://s1", "zone = \"", &["node.endpoint is missing"]);
     check(STORAGE, "name = \"s1\"", "", &["node.name is missing"]);
     check(STORAGE, "cold = \"archive\"", "cold = \"attic\"", &["\"attic\"", "[buckets.NAME]"]);

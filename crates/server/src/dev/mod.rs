@@ -21,8 +21,8 @@ use crate::{
     ServerError,
     cli::DevArgs,
     config::{
-        ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, ScrubConfig, ServerConfig,
-        StorageConfig, TlsFiles,
+        ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, RateLimits, ScrubConfig,
+        ServerConfig, StorageConfig, TlsFiles,
     },
 };
 
@@ -88,6 +88,7 @@ pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
             key_file: dir.join("keys/kek"),
             console: Some(console),
             log_listen: args.log_listen,
+            rate_limits: RateLimits::default(),
         }),
     }
 }

@@ -15,12 +15,10 @@ use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-use crate::{
-    ServerError,
-    durable_file::{self, Readers},
-};
+use crate::{ServerError, durable_file};
 
 const FORMAT: u32 = 1;
+const KEY_LINES: usize = 4;
 /// In the first line of the file. The file of the backup key differs only in this.
 pub(super) const KIND: &str = "key-encryption key";
 
@@ -56,13 +54,11 @@ pub(crate) struct Kek {
 }
 
 impl Kek {
-    pub(super) fn write(&self, path: &Path, kind: &str) -> Result<(), ServerError> {
-        durable_file::replace(path, self.text(kind).as_bytes(), Readers::OwnerOnly)
-    }
-
-    /// Reads a file with one key. Returns `None` if it does not exist.
-    pub(super) fn read(path: &Path, kind: &str) -> Result<Option<Self>, ServerError> {
-        Self::read_private(path)?.map(|text| Self::parse(path, kind, &text)).transpose()
+    /// Parses the text of one or more keys.
+    pub(super) fn parse_all(path: &Path, kind: &str, text: &str) -> Result<Vec<Self>, ServerError> {
+        let lines: Vec<_> = text.trim_end().split('\n').collect();
+        let parse = |lines: &[&str]| Self::parse(path, kind, &Zeroizing::new(lines.join("\n")));
+        lines.chunks(KEY_LINES).map(parse).collect()
     }
 
     pub(super) fn read_private(path: &Path) -> Result<Option<Zeroizing<String>>, ServerError> {

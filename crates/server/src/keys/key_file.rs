@@ -21,7 +21,6 @@ use crate::{
 };
 
 const ENCRYPTED: &str = "custos encrypted key file, format 1\n";
-const KEY_LINES: usize = 4;
 const KEY_BYTES: usize = 8 + 32;
 
 #[derive(Debug, Clone)]
@@ -116,12 +115,8 @@ impl KeyFile {
     }
 
     fn parse_plain(path: &Path, text: &str) -> Result<Self, ServerError> {
-        let lines: Vec<_> = text.trim_end().split('\n').collect();
-        let kek = |lines: &[&str]| {
-            let Kek { id, key } = Kek::parse(path, KIND, &Zeroizing::new(lines.join("\n")))?;
-            Ok(SecretKek { id: id.0, key })
-        };
-        let keks = lines.chunks(KEY_LINES).map(kek).collect::<Result<_, ServerError>>()?;
+        let keks = Kek::parse_all(path, KIND, text)?.into_iter();
+        let keks = keks.map(|Kek { id, key }| SecretKek { id: id.0, key }).collect();
         Ok(Self { keks, service: None })
     }
 }

@@ -17,7 +17,7 @@ use hyper_util::{rt::TokioIo, service::TowerToHyperService};
 use parking_lot::RwLock;
 use prometheus_client::{
     encoding::text::{encode, encode_registry},
-    metrics::gauge::Gauge,
+    metrics::{counter::Counter, family::Family, gauge::Gauge},
     registry::Registry,
 };
 use tokio::{net::TcpListener, time::timeout};
@@ -46,6 +46,7 @@ pub(crate) struct MetricsPage {
     pub(crate) readiness: Readiness,
     pub(crate) calls: CallMetrics,
     pub(crate) certificates: CertificateMetrics,
+    throttled: Family<[(&'static str, &'static str); 1], Counter>,
     roles: RwLock<Arc<RoleMetrics>>,
 }
 
@@ -91,8 +92,26 @@ impl MetricsPage {
         certificates.register(&mut registry);
         registry.register("custos_ready", "1 if /readyz succeeds", ready.clone());
         let calls = CallMetrics::register(&mut registry);
+        let throttled = Family::<_, Counter>::default();
+        let help = "Requests that have waited, because their caller exceeded a rate limit";
+        registry.register("custos_throttled_requests", help, throttled.clone());
         let (readiness, roles) = (Readiness::starting(), RwLock::default());
-        Self { registry, process, ready, data_dir, readiness, calls, certificates, roles }
+        Self {
+            registry,
+            process,
+            ready,
+            data_dir,
+            readiness,
+            calls,
+            certificates,
+            throttled,
+            roles,
+        }
+    }
+
+    /// Returns the counter of the requests that a rate limit has delayed.
+    pub(crate) fn throttled(&self, limit: &'static str) -> Counter {
+        self.throttled.get_or_create(&[("limit", limit)]).clone()
     }
 
     pub(crate) fn set_roles(&self, roles: RoleMetrics) {
