@@ -121,7 +121,7 @@ def write_data():
     put("b.jpg")
     Path("n0/checkpoint.json").write_text(json.dumps(custos("log checkpoint")[0]))
     stop(server)
-    excluded = (f"--exclude={it}" for it in ("signing-key", "signed-checkpoint", "search", "LOG*", "OPTIONS-*", "disks.json"))
+    excluded = (f"--exclude={it}" for it in ("signing-key", "signed-checkpoint", "signing-state", "search", "LOG*", "OPTIONS-*", "disks.json"))
     run("tar", "--sparse", "--owner=0", "--group=0", *excluded, "-czf", RELEASE / f"data-{version}.tar.gz", "n0")
     run(Path(buf, "buf"), "build", ROOT / "proto", "--exclude-source-info", "-o", RELEASE / "api.binpb")
 

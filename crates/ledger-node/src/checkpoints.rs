@@ -96,16 +96,19 @@ impl Checkpoints {
         self.0.store.with_snapshot(|kv| LogState::read(&kv))
     }
 
-    /// Keeps the key set equal to the voters. Never returns.
+    /// Keeps the key set equal to the voters, and the own key files intact. Never returns.
     pub async fn maintain_keys(self) {
         let mut failures = 0;
         loop {
-            match self.update_keys().await {
+            let shared = self.0.clone();
+            let repair = move || shared.signer.lock().repair_files().map_err(unavailable);
+            let repaired = spawn_blocking(repair).await.map_err(unavailable).flatten();
+            match self.update_keys().await.and(repaired) {
                 Ok(()) => failures = 0,
                 Err(error) => {
                     failures += 1;
                     if failures == FAILURES_BEFORE_WARNING {
-                        warn!(%error, "cannot change the key set of the custody log");
+                        warn!(%error, "cannot maintain the keys of the custody log");
                     }
                 }
             }

@@ -1,32 +1,22 @@
 //! Decides what one member signs (ADR 25). It relies only on its own state and its own files, so a
 //! member that lies cannot make it sign anything false.
 
-use std::{
-    collections::BTreeMap,
-    fs::{File, OpenOptions},
-    io,
-    os::unix::fs::FileExt,
-    path::Path,
-};
+use std::{collections::BTreeMap, io, path::Path};
 
-use custos_fsutil::{Readers, read_small, write_atomically};
 use custos_ledger::{
     KvRead,
     proofs::{LogState, checkpoint_at},
 };
 use custos_verify::{
     key_set::KeySet,
-    merkle::{self, Hash},
     note::{Checkpoint, KeyType, SigningKey, VerifierKey},
 };
-use data_encoding::HEXLOWER;
 use tracing::warn;
-use zeroize::Zeroizing;
+
+use crate::signing_files::{Signed, SigningFiles};
 
 /// The name of a member without a Raft group.
 pub const SOLE_MEMBER_NAME: &str = "ledger";
-const KEY_FILE: &str = "signing-key";
-const SIGNED_FILE: &str = "signed-checkpoint";
 /// Most remembered keys or checkpoints of other members, which have distinct certificates.
 const INTRODUCED_MAX: usize = 64;
 /// Most changes of the key of one member until a restart. Each change makes a key set, and their
@@ -38,9 +28,7 @@ pub struct Signer {
     key: SigningKey,
     name: String,
     recovery: Option<VerifierKey>,
-    /// Size and root of the largest checkpoint that it has signed.
-    signed: (u64, Hash),
-    signed_file: File,
+    files: SigningFiles,
     /// Keys that members have presented themselves, and how often they have changed them, by the
     /// names in their certificates.
     introduced: BTreeMap<String, ([u8; 32], u32)>,
@@ -75,31 +63,29 @@ impl Signer {
         recovery: Option<VerifierKey>,
         seed: [u8; 32],
     ) -> io::Result<Self> {
-        let (key_path, signed_path) = (dir.join(KEY_FILE), dir.join(SIGNED_FILE));
-        if read_small(&key_path)?.is_none() {
-            let nothing = format_signed((0, merkle::empty_root()));
-            write_atomically(&signed_path, nothing.as_bytes(), Readers::Everyone)?;
-            let text = Zeroizing::new(HEXLOWER.encode(&seed));
-            write_atomically(&key_path, text.as_bytes(), Readers::OwnerOnly)?;
-        }
-        let seed = Zeroizing::new(read_small(&key_path)?.unwrap_or_default());
-        let signed = read_small(&signed_path)?.unwrap_or_default();
-        let Some((seed, signed)) = hex(&seed).zip(parse_signed(&signed)) else {
-            let reason = format!(
-                "{KEY_FILE} or {SIGNED_FILE} is damaged; delete both to give this member a new key"
-            );
-            return Err(io::Error::new(io::ErrorKind::InvalidData, reason));
-        };
-        let (key, name) = (SigningKey::new(&seed), name.to_owned());
+        let files = SigningFiles::open(dir, seed)?;
+        let (key, name) = (files.key(), name.to_owned());
         Ok(Self {
             introduced: BTreeMap::from([(name.clone(), (key.public(), 0))]),
             heard: BTreeMap::new(),
-            signed_file: OpenOptions::new().write(true).open(signed_path)?,
             key,
             name,
             recovery,
-            signed,
+            files,
         })
+    }
+
+    /// Looks for damage in the files that [`open`](Self::open) reads. Blocks the thread.
+    ///
+    /// # Errors
+    /// Damage has the kind `InvalidData`, and its message names the file.
+    pub fn check(dir: &Path) -> io::Result<()> {
+        SigningFiles::read(dir).map(drop)
+    }
+
+    /// Writes damaged files again from memory. Blocks the thread.
+    pub(crate) fn repair_files(&self) -> io::Result<()> {
+        self.files.repair()
     }
 
     /// Returns the public key.
@@ -126,7 +112,7 @@ impl Signer {
     /// Returns the largest checkpoint that it has signed, if any. `origin` is that of its log.
     #[must_use]
     pub fn signed(&self, origin: &str) -> Option<Checkpoint> {
-        let (size, root) = self.signed;
+        let (size, root) = self.files.signed();
         (size > 0).then(|| Checkpoint { origin: origin.to_owned(), size, root })
     }
 
@@ -213,16 +199,13 @@ impl Signer {
 
     /// Checks that the log continues everything that was signed, and makes a larger checkpoint
     /// durable before its signature exists. Raft alone does not ensure this if the leader lies.
-    fn record(&mut self, kv: &impl KvRead, checkpoint: (u64, Hash)) -> Result<(), NotSigned> {
-        let (size, root) = self.signed;
+    fn record(&mut self, kv: &impl KvRead, checkpoint: Signed) -> Result<(), NotSigned> {
+        let (size, root) = self.files.signed();
         if checkpoint_at(kv, size).is_none_or(|it| it.root != root) {
             return Err(NotSigned::Contradicts(size));
         }
         if checkpoint.0 > size {
-            // The text has a fixed length within one sector, so it is written atomically.
-            self.signed_file.write_all_at(format_signed(checkpoint).as_bytes(), 0)?;
-            self.signed_file.sync_data()?;
-            self.signed = checkpoint;
+            self.files.record(checkpoint)?;
         }
         Ok(())
     }
@@ -231,17 +214,4 @@ impl Signer {
 /// Returns the size if `text` can be a checkpoint.
 pub(crate) fn size_in(text: &str) -> Option<u64> {
     text.lines().nth(1)?.parse().ok()
-}
-
-fn hex(text: &[u8]) -> Option<[u8; 32]> {
-    HEXLOWER.decode(text.trim_ascii_end()).ok()?.try_into().ok()
-}
-
-fn format_signed((size, root): (u64, Hash)) -> String {
-    format!("{size:020} {}\n", HEXLOWER.encode(&root))
-}
-
-fn parse_signed(text: &[u8]) -> Option<(u64, Hash)> {
-    let (size, root) = std::str::from_utf8(text).ok()?.split_once(' ')?;
-    Some((size.parse().ok()?, hex(root.as_bytes())?))
 }

@@ -15,7 +15,10 @@
 
 use std::{
     collections::BTreeSet,
-    sync::{Arc, Weak},
+    sync::{
+        Arc, Weak,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -43,6 +46,9 @@ pub(crate) const LEADER_LEASE: Duration = Duration::from_millis(800);
 const SILENCE_MAX: Duration = Duration::from_millis(1000);
 /// Time for a candidate to be elected.
 const CANDIDACY: Duration = Duration::from_millis(500);
+/// An election takes four fsyncs in a row, so slow disks need more time. Each term without a leader
+/// adds one [`CANDIDACY`], up to so many.
+const CANDIDACIES_MAX: u32 = 5;
 /// Time for a better candidate to stand. It may be unable to reach the others.
 const BETTER_CANDIDATE_WAIT: Duration = Duration::from_millis(600);
 /// Longest wait for a pre-vote.
@@ -58,6 +64,8 @@ pub(crate) struct Elections {
     group: Group,
     fault: Fault,
     began: Instant,
+    /// The last term in which this member knew a leader, or else the term at its start.
+    followed_term: AtomicU64,
 }
 
 /// Raft state of this member.
@@ -76,7 +84,8 @@ struct View {
 
 impl Elections {
     pub(crate) fn start(raft: Raft, group: Group, fault: Fault) -> Arc<Self> {
-        let elections = Arc::new(Self { raft, group, fault, began: Instant::now() });
+        let (began, followed_term) = (Instant::now(), AtomicU64::new(u64::MAX));
+        let elections = Arc::new(Self { raft, group, fault, began, followed_term });
         tasks::spawn(keep(Arc::downgrade(&elections)));
         elections
     }
@@ -89,13 +98,14 @@ impl Elections {
     /// Checks whether to stand for election. Returns the pause until the next check.
     async fn round(&self) -> Result<Duration, Fatal<u64>> {
         let view = self.view().await?;
+        let patience = self.patience(view.vote);
         if view.leads {
             return Ok(LOOK_PAUSE);
         }
-        let due = view.vote_at.map_or(self.began, |at| at + view.patience());
+        let due = view.vote_at.map_or(self.began, |at| at + patience);
         let now = Instant::now();
         if now < due {
-            return Ok(due - now);
+            return Ok((due - now).min(SILENCE_MAX));
         }
         let mut responses = vec![(view.me, view.pre_vote(now, LedgerMemberId(view.me)))];
         responses.extend(self.pre_votes(&view).await);
@@ -112,9 +122,24 @@ impl Elections {
         {
             return Ok(RETRY_PAUSE);
         }
+        // An election may have begun or ended during the pre-vote.
+        if self.view().await?.vote != view.vote {
+            return Ok(RETRY_PAUSE);
+        }
         tracing::info!(after = ?now.duration_since(due), "no leader, standing for election");
         self.raft.trigger().elect().await?;
         Ok(CANDIDACY)
+    }
+
+    /// How long to wait after a vote or a heartbeat.
+    fn patience(&self, vote: Vote) -> Duration {
+        let term = vote.leader_id.term;
+        if vote.committed {
+            self.followed_term.store(term, Ordering::Relaxed);
+            return SILENCE_MAX;
+        }
+        let terms = term.saturating_sub(self.followed_term.fetch_min(term, Ordering::Relaxed));
+        CANDIDACY * u32::try_from(terms).unwrap_or(u32::MAX).clamp(1, CANDIDACIES_MAX)
     }
 
     async fn pre_votes(&self, view: &View) -> Vec<(u64, PreVote)> {
@@ -174,11 +199,6 @@ async fn keep(elections: Weak<Elections>) {
 impl View {
     fn voters(&self) -> BTreeSet<u64> {
         self.membership.voter_ids().collect()
-    }
-
-    /// How long to wait after a vote or a heartbeat.
-    fn patience(&self) -> Duration {
-        if self.vote.committed { SILENCE_MAX } else { CANDIDACY }
     }
 
     fn pre_vote(&self, now: Instant, sender: LedgerMemberId) -> PreVote {

@@ -2,6 +2,7 @@ use std::{io, path::PathBuf};
 
 use custos_core::ErrorKind;
 use custos_ports::{LedgerError, RaftPeer};
+use custos_rocksdb::InspectError;
 
 use crate::raft_types::StorageIoError;
 
@@ -25,6 +26,8 @@ pub enum OpenError {
     NotARaftStore { dir: PathBuf, found: String },
     #[error("the identity of the raftstore in {path} is damaged: {reason}")]
     DamagedIdentity { path: PathBuf, reason: String },
+    #[error("{file} is damaged: {reason}")]
+    Damaged { file: PathBuf, reason: String },
     /// The member took part in a group and must not vote again without its log.
     #[error("the Raft log in {dir} is lost: replace this node, do not restart it")]
     LogLost { dir: PathBuf },
@@ -47,6 +50,12 @@ pub enum OpenError {
 }
 
 impl OpenError {
+    /// Whether stored data is wrong or missing, so that another attempt cannot succeed.
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
+        self.kind() == ErrorKind::Integrity
+    }
+
     /// Class of the error, which decides about retries and status codes.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
@@ -57,6 +66,7 @@ impl OpenError {
             | Self::NotARaftStore { .. }
             | Self::Moved { .. } => ErrorKind::Invalid,
             Self::DamagedIdentity { .. }
+            | Self::Damaged { .. }
             | Self::LogLost { .. }
             | Self::LogShort { .. }
             | Self::StateShort { .. } => ErrorKind::Integrity,
@@ -70,6 +80,15 @@ impl OpenError {
 impl From<StoreError> for OpenError {
     fn from(error: StoreError) -> Self {
         Self::Storage { reason: error.to_string() }
+    }
+}
+
+impl From<InspectError> for OpenError {
+    fn from(error: InspectError) -> Self {
+        match error {
+            InspectError::Damaged { file, reason } => Self::Damaged { file, reason },
+            InspectError::Failed(reason) => Self::Storage { reason },
+        }
     }
 }
 

@@ -1,20 +1,36 @@
-use std::sync::Arc;
+use std::{path::Path, sync::Arc};
 
 use custos_ports::LedgerError;
 use tokio::sync::watch;
 
-use crate::error::StoreError;
+use crate::{damage::SUSPECT_FILE, durable, error::StoreError};
 
 /// The first fatal error of the store. After a failed write or fsync, the state of the disk is
 /// unknown, so nothing is retried: all later calls fail and the process exits.
 #[derive(Debug, Clone)]
 pub(crate) struct Fault {
     reason: watch::Sender<Option<Arc<str>>>,
+    /// Directory of the store; `None` in simulations.
+    dir: Option<Arc<Path>>,
 }
 
 impl Fault {
     pub(crate) fn new() -> Self {
-        Self { reason: watch::Sender::new(None) }
+        Self { reason: watch::Sender::new(None), dir: None }
+    }
+
+    pub(crate) fn of_store(dir: &Path) -> Self {
+        Self { dir: Some(dir.into()), ..Self::new() }
+    }
+
+    /// Raises the fault, and makes the next start verify all data.
+    pub(crate) fn raise_damage(&self, reason: String) {
+        if let Some(dir) = self.dir.as_ref().filter(|_| self.check().is_ok())
+            && let Err(error) = durable::replace_file(&dir.join(SUSPECT_FILE), reason.as_bytes())
+        {
+            tracing::error!(%error, "cannot record the damage for the next start");
+        }
+        self.raise(reason);
     }
 
     /// Raises the fault, unless one was raised before.
@@ -32,8 +48,12 @@ impl Fault {
 
     /// Raises the fault for `error` and returns the error.
     pub(crate) fn raised_by(&self, error: StoreError) -> StoreError {
-        if !matches!(error, StoreError::Stopped { .. }) {
-            self.raise(error.to_string());
+        match &error {
+            StoreError::Stopped { .. } => {}
+            StoreError::Rocks { source, .. } if custos_rocksdb::is_damage(source) => {
+                self.raise_damage(error.to_string());
+            }
+            _ => self.raise(error.to_string()),
         }
         error
     }

@@ -9,7 +9,7 @@ use parking_lot::RwLock;
 use tokio::{sync::Mutex, time};
 
 use crate::{
-    dir_lock::LockEnd, error::unavailable, export::LedgerExport, fault::Fault,
+    damage::Scrub, dir_lock::LockEnd, error::unavailable, export::LedgerExport, fault::Fault,
     members::MemberReply, network::MemberChange, services::Services, state::StateReader,
     status::RaftStoreStatus,
 };
@@ -34,6 +34,7 @@ struct Shared {
 pub(crate) struct Running {
     pub(crate) services: Services,
     pub(crate) reader: StateReader,
+    pub(crate) _scrub: Scrub,
 }
 
 impl RaftStoreHandle {

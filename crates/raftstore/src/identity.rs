@@ -1,6 +1,7 @@
 use std::{fs, io, path::Path};
 
 use custos_core::LedgerMemberId;
+use custos_rocksdb::Synced;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -52,6 +53,23 @@ impl Identity {
             Some(identity) => Ok(identity),
             None => Self::create(dir, node_id),
         }
+    }
+
+    /// Reads the identity of `dir`. It has no checksum, so it is compared with the sync mark.
+    pub(crate) fn check(dir: &Path, synced: Option<Synced>) -> Result<Option<Self>, OpenError> {
+        let Some(Synced { owner, .. }) = synced else { return Self::read(dir) };
+        let reason = match Self::read(dir) {
+            Ok(None) => "it is missing".to_owned(),
+            Ok(Some(Self { node_id, .. })) if node_id != owner => {
+                format!("it names node {node_id}, but the log is that of node {owner}")
+            }
+            // One flipped bit. A real format with such a number must change the sync mark too.
+            Err(OpenError::NewerFormat { found: found @ (3 | 5 | 9), .. }) => {
+                format!("it names format {found}, but the log has format {FORMAT_VERSION}")
+            }
+            read => return read,
+        };
+        Err(OpenError::DamagedIdentity { path: dir.join(FILE_NAME), reason })
     }
 
     fn read(dir: &Path) -> Result<Option<Self>, OpenError> {

@@ -13,12 +13,14 @@
 //! - A query passes through `router`, `reads` (waits until the state is current) and `state`.
 //! - `network` exchanges messages with other members, `members` changes the group's membership, and
 //!   `elections` decides when to become a candidate.
+//! - `damage` verifies the files, before the store opens and while it runs.
 //! - [`RaftStoreHandle::export`] takes a backup, and [`RestoreDraft`] restores one.
 
 mod cluster_time;
 mod commands;
 #[cfg(test)]
 mod conformance;
+mod damage;
 mod dir_lock;
 mod durable;
 mod elections;
@@ -26,6 +28,7 @@ mod error;
 mod export;
 mod fault;
 mod handle;
+mod heartbeats;
 mod identity;
 mod leadership;
 mod log;

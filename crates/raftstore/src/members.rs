@@ -20,6 +20,7 @@ use crate::{
     commands::CommandQueue,
     elections::LEADER_LEASE,
     error::{unavailable, unknown},
+    heartbeats::Heartbeats,
     leadership::Leader,
     network::{Group, MemberChange, Request, Response},
     raft_types::{GroupNode, Raft},
@@ -51,12 +52,14 @@ pub(crate) struct Members {
     raft: Raft,
     group: Group,
     commands: CommandQueue,
+    heartbeats: Arc<Heartbeats>,
     change_lock: Arc<Mutex<()>>,
 }
 
 impl Members {
     pub(crate) fn new(raft: Raft, group: Group, commands: CommandQueue) -> Self {
-        Self { raft, group, commands, change_lock: Arc::default() }
+        let heartbeats = Heartbeats::start(raft.clone());
+        Self { raft, group, commands, heartbeats, change_lock: Arc::default() }
     }
 
     /// Makes a change if this member leads. Succeeds if the change was already made.
@@ -270,14 +273,14 @@ struct WritePause<'a> {
 impl<'a> WritePause<'a> {
     fn begin(members: &'a Members) -> Self {
         members.commands.pause();
-        members.raft.runtime_config().heartbeat(false);
+        members.heartbeats.pause();
         Self { members }
     }
 }
 
 impl Drop for WritePause<'_> {
     fn drop(&mut self) {
-        self.members.raft.runtime_config().heartbeat(true);
+        self.members.heartbeats.resume();
         self.members.commands.resume();
     }
 }

@@ -22,6 +22,8 @@ pub struct Options {
     pub snapshot_entries: u64,
     /// Raft entries that remain after a snapshot, for followers that lag. 10,000 by default.
     pub snapshot_tail_entries: u64,
+    /// Shortest pause before each verification of all files. 10 s by default.
+    pub scrub_pause_min: Duration,
     /// Limit on waiting commands, and separately on waiting queries.
     /// [`COMMAND_QUEUE_ITEMS_MAX`](custos_core::limits) by default.
     pub queue_items_max: usize,
@@ -94,6 +96,7 @@ impl Options {
             start_timeout: Duration::from_secs(30),
             snapshot_entries: 50_000,
             snapshot_tail_entries: 10_000,
+            scrub_pause_min: Duration::from_secs(10),
             queue_items_max: COMMAND_QUEUE_ITEMS_MAX,
             group: None,
         }

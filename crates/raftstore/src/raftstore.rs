@@ -4,6 +4,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use custos_core::LedgerMemberId;
 use custos_ports::{PeerFault, PeerLane, PeerTransport, RaftPeer};
+use custos_rocksdb::Tail;
 use openraft::{
     ChangeMembers, Config, RaftMetrics, ServerState, SnapshotPolicy,
     error::{Fatal, InitializeError, RaftError},
@@ -11,6 +12,7 @@ use openraft::{
 use tokio::{sync::watch, task};
 
 use crate::{
+    damage::{self, SUSPECT_FILE, Scrub},
     dir_lock::DirLock,
     durable,
     elections::LEADER_LEASE,
@@ -18,7 +20,7 @@ use crate::{
     fault::Fault,
     handle::{RaftStoreHandle, Running},
     identity::{Identity, Phase},
-    log::LogStore,
+    log::{LOG_DIR, LogStore},
     network::{Group, PeerNetwork},
     options::{Beginning, Options, RaftOptions},
     raft_types::{GroupNode, Raft},
@@ -29,7 +31,8 @@ use crate::{
     state_floor::StateFloor,
 };
 
-const HEARTBEAT_MS: u64 = 200;
+/// Longest wait for a follower to make entries durable.
+const APPEND_TIMEOUT_MS: u64 = 1000;
 /// Longest wait for a vote. `elections` replaces openraft's election timer.
 const VOTE_TIMEOUT_MS: u64 = 500;
 /// Entries in one message to a follower. Each entry is a batch of commands.
@@ -55,7 +58,7 @@ impl RaftStore {
             DirLock::acquire(&dir)
         })
         .await?;
-        let fault = Fault::new();
+        let fault = Fault::of_store(&options.dir);
         match start(options, lock, fault.clone()).await {
             Ok(running) => Ok(RaftStoreHandle::new(running, lock_end, fault)),
             Err(error) => {
@@ -64,6 +67,29 @@ impl RaftStore {
                 Err(error)
             }
         }
+    }
+
+    /// Looks for damage in a directory, as [`open`](Self::open) does, but does not open it.
+    ///
+    /// # Errors
+    /// See [`OpenError::is_damage`]. The files are unchanged then.
+    pub async fn check(dir: &Path) -> Result<(), OpenError> {
+        let dir = dir.to_owned();
+        blocking(move || {
+            // The lock file would make an empty directory look used.
+            if !dir.exists() || durable::file_names(&dir)?.is_empty() {
+                return Ok(());
+            }
+            let _lock = DirLock::acquire(&dir)?;
+            damage::check_closed(&dir, &RocksSetup::new()).map(drop)
+        })
+        .await
+    }
+
+    /// Returns whether the member in this directory has stopped because it found damage.
+    #[must_use]
+    pub fn is_suspect(dir: &Path) -> bool {
+        dir.join(SUSPECT_FILE).exists()
     }
 
     /// Returns the member that owns the directory, or `None` if it is not a raftstore.
@@ -83,6 +109,8 @@ async fn start(options: Options, lock: DirLock, fault: Fault) -> Result<Running,
     let (identity, log, machine) = opened.await?;
 
     let reader = machine.reader();
+    let (dir, pause) = (options.dir.clone(), options.scrub_pause_min);
+    let scrub = Scrub::start(dir, log.database(), reader.clone(), pause, fault.clone())?;
     let config = Arc::new(raft_config(&options)?);
     let alone = RaftOptions::new("", "", "", Arc::new(NoPeers), Beginning::Founding);
     let member = options.group.clone().unwrap_or(alone);
@@ -110,6 +138,7 @@ async fn start(options: Options, lock: DirLock, fault: Fault) -> Result<Running,
             fault,
         ),
         reader,
+        _scrub: scrub,
     })
 }
 
@@ -143,10 +172,17 @@ fn open_stores(
     lock: &DirLock,
     fault: &Fault,
 ) -> Result<(Identity, LogStore, StateMachine), OpenError> {
-    let identity = Identity::read_or_create(dir, node_id)?;
     let setup = Arc::new(RocksSetup::new());
+    let tail = damage::check_closed(dir, &setup)?;
+    let identity = Identity::read_or_create(dir, node_id)?;
+    if let Some(Tail { file, offset, bytes, .. }) = tail {
+        tracing::warn!(
+            file = %file.display(), offset, bytes,
+            "dropping the incomplete last record of the Raft log, as a power failure leaves it"
+        );
+    }
     let floor = StateFloor::new();
-    let (log_dir, log_lock) = (dir.join("log"), lock.clone());
+    let (log_dir, log_lock) = (dir.join(LOG_DIR), lock.clone());
     let log = LogStore::open(&log_dir, node_id, &setup, log_lock, floor.clone(), fault.clone())?;
     let machine = StateMachine::open(dir, &setup, lock, floor, fault.clone(), &log.state()?)?;
     Ok((identity, log, machine))
@@ -155,7 +191,7 @@ fn open_stores(
 pub(crate) fn raft_config(options: &Options) -> Result<Config, OpenError> {
     let config = Config {
         cluster_name: "custos".to_owned(),
-        heartbeat_interval: HEARTBEAT_MS,
+        enable_heartbeat: false,
         enable_elect: false,
         election_timeout_min: VOTE_TIMEOUT_MS,
         // openraft also uses this as the leader's lease.
@@ -168,7 +204,9 @@ pub(crate) fn raft_config(options: &Options) -> Result<Config, OpenError> {
         replication_lag_threshold: options.snapshot_entries + options.snapshot_tail_entries,
         ..Config::default()
     };
-    config.validate().map_err(raft_error)
+    // `heartbeats` replaces openraft's timer, so this setting only limits an append. The validation
+    // would compare it with the election timeout.
+    Ok(Config { heartbeat_interval: APPEND_TIMEOUT_MS, ..config.validate().map_err(raft_error)? })
 }
 
 /// Founds or joins a group, or continues in the group that the directory belongs to.

@@ -9,13 +9,11 @@ use crate::{
     error::{OpenError, StoreError},
     export::LogPosition,
     identity::{Identity, Phase},
-    log::write_first_vote,
+    log::{LOG_DIR, write_first_vote},
     raft_types::{LogId, Vote},
     rocks::RocksSetup,
-    state::{self, StateDb},
+    state::{self, STATE_DIR, StateDb},
 };
-
-const STATE_DIR: &str = "state";
 
 /// A new directory that receives the files of a backup. All methods of this type and of
 /// [`RestoredState`] block.
@@ -109,9 +107,9 @@ impl RestoredState {
         drop(state);
         state::activate_first_generation(&state_dir)?;
         let vote = Vote::new(last_applied.leader_id.term, node.0);
-        write_first_vote(&dir.join("log"), &setup, &vote)?;
+        write_first_vote(&dir.join(LOG_DIR), &setup, &vote)?;
         Identity::new(node, Phase::Member).write(&dir)?;
-        for dir in [&dir.join("log"), &state_dir, &dir] {
+        for dir in [&dir.join(LOG_DIR), &state_dir, &dir] {
             durable::sync_dir(dir)?;
         }
         Ok(())

@@ -71,7 +71,7 @@ impl RocksSetup {
             .map_err(StoreError::rocks("open snapshot"))
     }
 
-    fn options(&self) -> RocksOptions {
+    pub(crate) fn options(&self) -> RocksOptions {
         let mut tables = BlockBasedOptions::default();
         tables.set_block_cache(&self.cache);
         tables.set_bloom_filter(10.0, false);
@@ -91,7 +91,8 @@ impl RocksSetup {
         options.set_max_open_files(OPEN_FILES_MAX);
         options.set_max_background_jobs(2);
         options.set_paranoid_checks(true);
-        // A crash can cut off the last record, which was then not synced.
+        // A crash can cut off the last record, which was then not synced. This mode also drops
+        // everything after a damaged record, so `damage` checks the files first.
         options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
         options.set_keep_log_file_num(4);
         options.set_max_log_file_size(1 << 20);

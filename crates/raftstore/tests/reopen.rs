@@ -6,7 +6,7 @@ mod support;
 use std::{fs, path::Path};
 
 use custos_core::{ErrorKind, LedgerMemberId};
-use custos_ports::Ledger;
+use custos_ports::{Ledger, fakes::copy_files};
 use custos_raftstore::{OpenError, Options, RaftStore, RaftStoreHandle};
 use support::{has_upload, log_size, open, open_begun, open_upload, options};
 use tempfile::TempDir;
@@ -41,21 +41,11 @@ async fn filled_and_killed(dir: &Path, uploads: u64) -> TempDir {
 /// Copies the files of a running store: the log, and the part of the state that was flushed.
 fn crash_image(dir: &Path) -> TempDir {
     let image = tempfile::tempdir().expect("temporary directory");
-    copy(dir, image.path());
+    // A purge can still be running, and no crash leaves a mark that is ahead of the log.
+    let mark = fs::read(dir.join("log-synced")).expect("read");
+    copy_files(dir, image.path());
+    fs::write(image.path().join("log-synced"), mark).expect("written");
     image
-}
-
-fn copy(from: &Path, to: &Path) {
-    for entry in fs::read_dir(from).expect("a folder") {
-        let entry = entry.expect("an entry");
-        let target = to.join(entry.file_name());
-        if entry.file_type().expect("a type").is_dir() {
-            fs::create_dir_all(&target).expect("made");
-            copy(&entry.path(), &target);
-        } else {
-            fs::copy(entry.path(), target).expect("copied");
-        }
-    }
 }
 
 #[tokio::test]
@@ -155,9 +145,13 @@ async fn a_node_that_lost_its_log_does_not_start() {
     fill(dir.path(), 5).await;
     fs::remove_dir_all(dir.path().join("log")).expect("remove");
     let error = open_error(options(dir.path())).await;
+    assert!(matches!(error, OpenError::Damaged { .. }), "{error}");
+    // Without the sync mark, the state and the identity reveal an empty log.
+    fs::remove_file(dir.path().join("log-synced")).expect("remove");
+    drop(custos_rocksdb::DB::open_default(dir.path().join("log")).expect("created"));
+    let error = open_error(options(dir.path())).await;
     assert!(matches!(error, OpenError::LogShort { .. }), "{error}");
     fs::remove_dir_all(dir.path().join("state")).expect("remove");
-    fs::remove_dir_all(dir.path().join("log")).expect("remove");
     let error = open_error(options(dir.path())).await;
     assert!(matches!(error, OpenError::LogLost { .. }), "{error}");
     assert_eq!(error.kind(), ErrorKind::Integrity);

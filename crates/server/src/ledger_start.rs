@@ -8,7 +8,7 @@ use custos_core::{
 };
 use custos_ledger::{Command, GetCluster};
 use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
-use custos_raftstore::{Options, RaftStore, RaftStoreHandle};
+use custos_raftstore::{Beginning, Options, RaftStore, RaftStoreHandle};
 
 use crate::{
     ServerError, config::LedgerConfig, data_dir::Stage, entropy::system_envelope,
@@ -18,7 +18,8 @@ use crate::{
 /// Opens the ledger, or creates it at the first start.
 pub(crate) async fn open(options: Options, stage: Stage) -> Result<RaftStoreHandle, ServerError> {
     let has_files = fs::read_dir(&options.dir).is_ok_and(|mut entries| entries.next().is_some());
-    if stage == Stage::Initialized && !has_files {
+    let is_joining = options.group.as_ref().is_some_and(|it| it.beginning == Beginning::Joining);
+    if stage == Stage::Initialized && !has_files && !is_joining {
         return Err(lost(&options.dir));
     }
     Ok(RaftStore::open(options).await?)

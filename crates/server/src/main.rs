@@ -25,6 +25,7 @@ mod gateway_key;
 mod grpc;
 mod joining;
 mod keys;
+mod ledger_repair;
 mod ledger_start;
 mod local_disks;
 mod local_raft_admin;
@@ -167,6 +168,7 @@ fn serve(
     let runtime = runtime(Some(&config))?;
     let telemetry = runtime.block_on(async { Telemetry::start(log, collector.as_deref()) })?;
     sockets::raise_file_limit();
+    let (data_path, mut has_served) = (data_dir.path().to_owned(), false);
     let result = runtime.block_on(async {
         let mut signals = StopSignals::catch()?;
         let page = Arc::new(MetricsPage::new(data_dir.path().into(), SystemClock::default().now()));
@@ -181,6 +183,7 @@ fn serve(
             }
             server = start(config, data_dir, days_ahead, page) => server?,
         };
+        has_served = true;
         let stop = async {
             let signal = signals.next().await;
             tracing::info!(signal, "stopping");
@@ -197,6 +200,9 @@ fn serve(
     });
     telemetry.finish();
     runtime.shutdown_timeout(RUNTIME_STOP_TIMEOUT);
+    if has_served && result.is_err() {
+        ledger_repair::restart_if_damaged(&data_path);
+    }
     result
 }
 

@@ -1,6 +1,7 @@
 //! Makes the ledger of this process a member of its Raft group, and serves the other members.
 
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -45,7 +46,7 @@ impl Member {
         channels: Channels,
         entropy: &Arc<dyn Entropy>,
     ) -> Result<Self, ServerError> {
-        let token = load_token(&data_dir.join(TOKEN_FILE), entropy)?;
+        let token = load_token(&data_dir.join(TOKEN_FILE), &**entropy)?;
         Ok(Self { config: config.clone(), token, transport: RaftTransport::new(channels) })
     }
 
@@ -71,6 +72,34 @@ impl Member {
             None => tracing::info!("all members are empty: founding a new cluster"),
         }
         Ok(joined)
+    }
+
+    pub(crate) fn configured_members(&self) -> impl Iterator<Item = &String> {
+        self.config.other_members()
+    }
+
+    /// Waits until one of `others` has replaced this member of cluster `origin` with a new one,
+    /// which has this `token`. Never founds a cluster.
+    pub(crate) async fn join_again(
+        &mut self,
+        token: [u8; 16],
+        origin: &str,
+        others: &BTreeSet<String>,
+    ) -> Result<Joined, ServerError> {
+        self.token = token;
+        let RaftConfig { name, endpoint, .. } = &self.config;
+        let attempt = || async {
+            let mut obstacles = Vec::new();
+            for member in others {
+                obstacles.push(match self.transport.join(member, token, name, endpoint).await {
+                    Ok(JoinReply::Joined(joined)) if joined.origin == origin => return Ok(joined),
+                    Ok(_) => format!("{member} does not have the ledger of {origin}"),
+                    Err(error) => error.to_string(),
+                });
+            }
+            Err(ServerError::new(ErrorKind::Unavailable, obstacles.join("; ")))
+        };
+        wait_for("a majority of intact ledger members", attempt, |_| true).await
     }
 
     /// Asks each of the other members once.
@@ -200,7 +229,11 @@ pub(crate) async fn serve(tls: Arc<Certificates>, listener: TcpListener, service
     }
 }
 
-fn load_token(path: &Path, entropy: &Arc<dyn Entropy>) -> Result<[u8; 16], ServerError> {
+/// Reads a token, or creates it.
+pub(crate) fn load_token(
+    path: &Path,
+    entropy: &(dyn Entropy + 'static),
+) -> Result<[u8; 16], ServerError> {
     let Some(text) = durable_file::read_text(path)? else {
         let token = entropy.array();
         write_token(path, &token)?;

@@ -26,9 +26,9 @@ use crate::{
 
 /// Environment variable with a `tracing` filter that overrides the configured level.
 const FILTER_VARIABLE: &str = "CUSTOS_LOG";
-/// openraft logs each step at level `info`.
+/// openraft logs errors for each message that fails. The raftstore reports them once a minute.
 const QUIET_LIBRARIES: &str =
-    "openraft=warn,tantivy=warn,mpeg2ts_reader=off,h264_reader=off,mp4_atom=off";
+    "openraft=off,tantivy=warn,mpeg2ts_reader=off,h264_reader=off,mp4_atom=off";
 /// Longest wait for the export of the last spans.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -1,11 +1,17 @@
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::PathBuf;
 
 use custos_rocksdb::{
-    BlockBasedOptions, Cache, DB, DBCompressionType, Direction, ErrorKind, IteratorMode, LogLevel,
-    ReadOptions, WriteBatch,
+    BlockBasedOptions, Cache, DB, DBCompressionType, Direction, ErrorKind, InspectError,
+    Inspection, IteratorMode, LogLevel, ReadOptions, SyncMark, Synced, WriteBatch,
 };
 
 use crate::index_store::{IndexBatch, IndexError, IndexMedium, IndexPair, IndexStore};
+use crate::open_extents::is_no_space;
+
+/// Says how far the index was flushed. An index that ends before that is damaged: it can name
+/// extents that no longer exist.
+const SYNC_MARK_FILE: &str = "SYNCED";
 
 /// A RocksDB index in a directory.
 #[derive(Debug)]
@@ -14,12 +20,37 @@ pub(crate) struct RocksIndexDirectory {
     pub(crate) cache_bytes: usize,
 }
 
+impl RocksIndexDirectory {
+    fn open_db(&self) -> Result<Box<dyn IndexStore>, IndexError> {
+        let db = DB::open(&options(self.cache_bytes), &self.dir)?;
+        let synced = Synced { owner: 0, sequence: db.latest_sequence_number() };
+        let mark = SyncMark::create(self.dir.join(SYNC_MARK_FILE), synced).map_err(mark_error)?;
+        Ok(Box::new(RocksIndex { db, mark }))
+    }
+}
+
+fn mark_error(error: io::Error) -> IndexError {
+    let reason = format!("cannot write {SYNC_MARK_FILE}: {error}");
+    if is_no_space(&error) { IndexError::NoSpace(reason) } else { IndexError::Failed(reason) }
+}
+
 impl IndexMedium for RocksIndexDirectory {
     fn open(&self) -> Result<Option<Box<dyn IndexStore>>, IndexError> {
         if !self.dir.exists() {
             return Ok(None);
         }
-        Ok(Some(Box::new(RocksIndex { db: open_db(&self.dir, self.cache_bytes)? })))
+        let synced = Synced::read(&self.dir.join(SYNC_MARK_FILE)).map_or(0, |it| it.sequence);
+        match Inspection::check_log(&self.dir, options(self.cache_bytes), synced) {
+            Ok(None) => {}
+            Ok(Some(tail)) => tracing::warn!(
+                file = %tail.file.display(), offset = tail.offset, bytes = tail.bytes,
+                "the log of the index {}; reading the rest from the extents",
+                if tail.later_records == 0 { "has an incomplete last record" } else { "is damaged" }
+            ),
+            Err(InspectError::Failed(reason)) => return Err(IndexError::Failed(reason)),
+            Err(damage) => return Err(IndexError::Damaged(damage.to_string())),
+        }
+        self.open_db().map(Some)
     }
 
     fn make(&self) -> Result<Box<dyn IndexStore>, IndexError> {
@@ -28,13 +59,14 @@ impl IndexMedium for RocksIndexDirectory {
         {
             return Err(IndexError::Failed(format!("cannot remove the old index: {error}")));
         }
-        Ok(Box::new(RocksIndex { db: open_db(&self.dir, self.cache_bytes)? }))
+        self.open_db()
     }
 }
 
 /// Its write-ahead log is not synced, so a crash can lose the latest batches.
 struct RocksIndex {
     db: DB,
+    mark: SyncMark,
 }
 
 impl From<custos_rocksdb::Error> for IndexError {
@@ -77,12 +109,14 @@ impl IndexStore for RocksIndex {
     }
 
     fn flush(&self) -> Result<(), IndexError> {
-        Ok(self.db.flush()?)
+        let sequence = self.db.latest_sequence_number();
+        self.db.flush()?;
+        self.mark.advance(sequence).map_err(mark_error)
     }
 }
 
 /// Uses small buffers, because a node has one index per disk.
-fn open_db(dir: &Path, cache_bytes: usize) -> Result<DB, custos_rocksdb::Error> {
+fn options(cache_bytes: usize) -> custos_rocksdb::Options {
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(&Cache::new_lru_cache(cache_bytes));
     table.set_bloom_filter(10.0, false);
@@ -97,5 +131,5 @@ fn open_db(dir: &Path, cache_bytes: usize) -> Result<DB, custos_rocksdb::Error> 
     options.set_keep_log_file_num(2);
     options.set_max_log_file_size(1 << 20);
     options.set_log_level(LogLevel::Warn);
-    DB::open(&options, dir)
+    options
 }

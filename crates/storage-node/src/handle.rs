@@ -1,17 +1,23 @@
 use std::sync::Arc;
+use std::time::Duration;
 
 use custos_core::{DiskId, NodeId, RunId};
 use custos_remote::access::Authorized;
 use custos_wire::internal_v1::shard_service_server::ShardServiceServer;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::{MissedTickBehavior, timeout};
+use tokio::time::{MissedTickBehavior, sleep, timeout};
 
 use crate::limits::DISK_STOP_TIMEOUT;
 use crate::node::{self, LocalStores, Node};
 use crate::{
     LocalNode, NodeFailure, ScrubProgress, ShardHandler, StartError, StorageDeps, StorageOptions,
 };
+
+/// Interval at which the node compares and remembers the checkpoint of the ledger.
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(2);
+/// A node that stops waits this long for a last one.
+const LAST_CHECKPOINT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The storage role.
 pub struct StorageNode;
@@ -35,6 +41,7 @@ impl StorageNode {
         // A hanging disk in `reopen` must not delay the supervision.
         let tasks = [
             tokio::spawn(supervise(node.clone(), stopped.clone())),
+            tokio::spawn(follow_ledger(node.clone(), stopped.clone())),
             tokio::spawn(reopen(node.clone(), stopped)),
         ];
         Ok(StorageNodeHandle { node, supervision: Some(Supervision { stop, tasks }) })
@@ -52,6 +59,22 @@ async fn supervise(node: Arc<Node>, mut stopped: watch::Receiver<()>) {
     }
 }
 
+async fn follow_ledger(node: Arc<Node>, mut stopped: watch::Receiver<()>) {
+    let follow = async || {
+        if let Err(error) = node.ledger_watch.follow().await {
+            tracing::debug!(%error, "the checkpoint of the ledger is not recorded");
+        }
+    };
+    loop {
+        tokio::select! {
+            () = async { sleep(CHECKPOINT_INTERVAL).await; follow().await } => {}
+            _ = stopped.changed() => break,
+        }
+    }
+    // The ledger may have stopped first.
+    let _ = timeout(LAST_CHECKPOINT_TIMEOUT, follow()).await;
+}
+
 async fn reopen(node: Arc<Node>, mut stopped: watch::Receiver<()>) {
     let mut looks = tokio::time::interval(node.options.reopen_period);
     looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -66,7 +89,7 @@ async fn reopen(node: Arc<Node>, mut stopped: watch::Receiver<()>) {
 /// The background tasks of a node. They end when `stop` is dropped.
 struct Supervision {
     stop: watch::Sender<()>,
-    tasks: [JoinHandle<()>; 2],
+    tasks: [JoinHandle<()>; 3],
 }
 
 /// A running storage node.

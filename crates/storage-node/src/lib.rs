@@ -15,6 +15,7 @@ mod disk;
 mod duplicate_node;
 mod error;
 mod handle;
+mod ledger_watch;
 pub mod limits;
 mod node;
 mod node_folder;

@@ -31,7 +31,7 @@ impl DevOptions {
         }
     }
 
-    fn daemon(&self) -> DaemonOptions {
+    pub fn daemon(&self) -> DaemonOptions {
         let Self { data_dir, listen, profile, days_ahead, log } = self;
         let (listen_text, days_ahead) = (listen.to_string(), days_ahead.to_string());
         let mut args = vec!["dev".into(), "--data".into(), data_dir.into()];

@@ -12,6 +12,11 @@ use crate::{
     continuity::Length, records::ClockState, text,
 };
 
+/// A storage node that has seen more of the custody log than the ledger has reports all its disks
+/// as [suspect](DiskReport::suspect), with a reason that begins with these words. Clients of all
+/// releases show that as an error.
+pub const LEDGER_BEHIND: &str = "the ledger is behind";
+
 /// Whether an administrator must act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -145,7 +150,11 @@ fn of_node(node: &NodeStatus) -> impl Iterator<Item = HealthIssue> {
             format!("disk {}/{} is out of service: {}", node.name, disk.name, disk.reason);
         HealthIssue::new(Error, "disk-offline", message)
     });
-    unreachable.into_iter().chain(unregistered)
+    let mut suspicions = node.disks.iter().filter_map(|it| it.report.as_ref()?.suspect.as_ref());
+    let behind = suspicions.find(|why| why.starts_with(LEDGER_BEHIND)).map(|why| {
+        HealthIssue::new(Error, "ledger-behind", format!("node {} reports that {why}", node.name))
+    });
+    unreachable.into_iter().chain(behind).chain(unregistered)
 }
 
 /// Returns severity, kind and predicate of each issue of a disk.
@@ -175,7 +184,7 @@ fn of_disk(node: &NodeStatus, disk: &DiskStatus) -> Vec<(Severity, &'static str,
         return vec![(Error, "disk-offline", format!("is out of service: {why}"))];
     }
     let mut issues = Vec::new();
-    if let Some(why) = &report.suspect {
+    if let Some(why) = report.suspect.as_ref().filter(|why| !why.starts_with(LEDGER_BEHIND)) {
         let predicate = format!("is suspect and gets no new shards: {why}");
         issues.push((Error, "disk-suspect", predicate));
     } else if report.io_errors > 0 {

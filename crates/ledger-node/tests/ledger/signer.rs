@@ -75,8 +75,10 @@ fn is_split(seed: u64, fault: Fault, leader_splits: bool, is_connected: bool) ->
     let mut random = fastrand::Rng::with_seed(seed);
     let (mut states, mut held, mut committed) = (vec![start], [0; 3], 0);
     let mut accepted: Vec<(usize, Checkpoint)> = Vec::new();
-    let record_of_c = dirs[2].path().join("signed-checkpoint");
-    let first_record = fs::read(&record_of_c).expect("exists");
+    let first_files_of_c = ["signed-checkpoint", "signing-state"].map(|name| {
+        let path = dirs[2].path().join(name);
+        (fs::read(&path).expect("exists"), path)
+    });
     for newest in 1..40 {
         let is_fork = newest > 1 && random.u8(..3) == 0;
         let mut state = states[if is_fork { random.usize(..newest) } else { committed }].clone();
@@ -91,7 +93,9 @@ fn is_split(seed: u64, fault: Fault, leader_splits: bool, is_connected: bool) ->
             }
             if random.u8(..4) == 0 {
                 if (member, fault) == (2, Fault::Forgets) {
-                    fs::write(&record_of_c, &first_record).expect("written");
+                    for (bytes, path) in &first_files_of_c {
+                        fs::write(path, bytes).expect("written");
+                    }
                 }
                 signers[member] = open(dirs[member].path(), member);
             }

@@ -4,12 +4,14 @@
 
 mod cluster;
 pub mod conformance;
+mod file_damage;
 mod ledger;
 mod machine;
 mod random;
 mod shard_store;
 
 pub use cluster::MemoryCluster;
+pub use file_damage::{FileDamage, copy_files, files_below};
 pub use ledger::MemoryLedger;
 pub use machine::{CountingEntropy, FixedClock, SetClock};
 pub use random::Random;

@@ -6,7 +6,7 @@ use std::{
 };
 
 use custos_core::LedgerMemberId;
-use custos_rocksdb::{Direction, IteratorMode, ReadOptions, WriteBatch};
+use custos_rocksdb::{Direction, IteratorMode, ReadOptions, SyncMark, Synced, WriteBatch};
 use openraft::{
     LogState, OptionalSend, RaftLogReader,
     storage::{LogFlushed, RaftLogStorage},
@@ -14,7 +14,7 @@ use openraft::{
 use tokio::task;
 
 use super::{
-    keys,
+    keys, sync_mark_path,
     tail::Found,
     worker::{LogDb, LogWriter},
 };
@@ -51,9 +51,17 @@ impl LogStore {
         floor: StateFloor,
         fault: Fault,
     ) -> Result<Self, StoreError> {
-        let log = Arc::new(LogDb::new(setup.open_log(dir)?, lock));
+        let (db, path) = (setup.open_log(dir)?, sync_mark_path(dir));
+        // RocksDB has synced all that it has recovered.
+        let synced = Synced { owner: node.0, sequence: db.latest_sequence_number() };
+        let mark = SyncMark::create(path.clone(), synced).map_err(StoreError::io("write", path))?;
+        let log = Arc::new(LogDb::new(db, mark, lock));
         let writer = LogWriter::start(Arc::clone(&log), fault.clone())?;
         Ok(Self { node: node.0, log, floor, writer, fault })
+    }
+
+    pub(crate) fn database(&self) -> Arc<LogDb> {
+        Arc::clone(&self.log)
     }
 
     /// Returns the last entry and the last purged entry.

@@ -1,6 +1,6 @@
 use std::{io, sync::Arc, thread};
 
-use custos_rocksdb::{DB, WriteBatch};
+use custos_rocksdb::{DB, SyncMark, WriteBatch};
 use openraft::storage::LogFlushed;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
@@ -16,12 +16,11 @@ use crate::{
 
 /// Queued writes. Raft has only a few in flight.
 const QUEUE_ITEMS_MAX: usize = 64;
-/// Writes share one fsync up to about this size.
-const GROUP_BYTES_MAX: usize = 8 << 20;
 
 /// The log's database. The lock on the directory is released after the database is closed.
-pub(super) struct LogDb {
-    pub(super) db: DB,
+pub(crate) struct LogDb {
+    pub(crate) db: DB,
+    pub(crate) mark: SyncMark,
     pub(super) tail: Mutex<Tail>,
     /// Commit mark that is not written yet.
     unwritten_mark: Mutex<Option<Option<LogId>>>,
@@ -29,14 +28,13 @@ pub(super) struct LogDb {
 }
 
 impl LogDb {
-    pub(super) fn new(db: DB, lock: DirLock) -> Self {
-        Self { db, tail: Mutex::default(), unwritten_mark: Mutex::default(), _lock: lock }
+    pub(super) fn new(db: DB, mark: SyncMark, lock: DirLock) -> Self {
+        Self { db, mark, tail: Mutex::default(), unwritten_mark: Mutex::default(), _lock: lock }
     }
 
     /// Reads a mark that holds a log ID.
     pub(super) fn log_id(&self, key: &[u8]) -> Result<Option<LogId>, StoreError> {
-        let bytes = self.db.get(key).map_err(StoreError::rocks("read the raft log"))?;
-        bytes.map(|bytes| records::decode("log ID", &bytes)).transpose()
+        read_log_id(&self.db, key)
     }
 
     /// Writes the mark together with the next write. Losing it in a crash is harmless: Raft finds
@@ -59,6 +57,16 @@ impl LogDb {
         }
         batch
     }
+}
+
+fn read_log_id(db: &DB, key: &[u8]) -> Result<Option<LogId>, StoreError> {
+    let bytes = db.get(key).map_err(StoreError::rocks("read the raft log"))?;
+    bytes.map(|bytes| records::decode("log ID", &bytes)).transpose()
+}
+
+/// Reads the last purged entry of a log.
+pub(crate) fn read_purged(db: &DB) -> Result<Option<LogId>, StoreError> {
+    read_log_id(db, keys::PURGED)
 }
 
 struct Write {
@@ -146,59 +154,47 @@ struct Worker {
 }
 
 impl Worker {
+    /// Raft waits for each write before the next one, and an entry is a batch of commands already.
     fn run(mut self) {
-        while let Some(first) = self.writes.blocking_recv() {
-            let mut written = self.fault.check_store();
-            let (mut done, mut bytes) = (Vec::new(), 0);
-            let mut next = Some(first);
-            while let Some(write) = next {
-                bytes += write.batch.size_in_bytes();
-                done.push(write.done);
-                written = written.and_then(|()| self.write(write.batch));
-                next = if bytes < GROUP_BYTES_MAX { self.writes.try_recv().ok() } else { None };
+        while let Some(Write { batch, done }) = self.writes.blocking_recv() {
+            let result = self.commit(batch).map_err(|error| self.fault.raised_by(error));
+            self.notify(done, result.err().map(|error| error.to_string()));
+        }
+        let mark = &self.log.mark;
+        let sync_mark = |()| mark.sync().map_err(StoreError::io("sync", mark.path()));
+        if let Err(error) = self.commit(WriteBatch::default()).and_then(sync_mark) {
+            tracing::warn!(%error, "cannot write the last marks; Raft will find them again");
+        }
+    }
+
+    /// Each sync covers exactly one record of the write-ahead log. So a power failure can tear only
+    /// the last record, and an invalid one before it is damage.
+    fn commit(&self, mut batch: WriteBatch) -> Result<(), StoreError> {
+        self.fault.check_store()?;
+        let LogDb { db, mark, unwritten_mark, .. } = &*self.log;
+        match unwritten_mark.lock().take() {
+            Some(Some(id)) => batch.put(keys::COMMITTED, records::encode(&id)),
+            Some(None) => batch.delete(keys::COMMITTED),
+            None if batch.is_empty() => return Ok(()),
+            None => {}
+        }
+        db.write(batch).map_err(StoreError::rocks("write the raft log"))?;
+        db.flush_wal(true).map_err(StoreError::rocks("sync the raft log"))?;
+        mark.advance(db.latest_sequence_number()).map_err(StoreError::io("write", mark.path()))
+    }
+
+    fn notify(&self, done: Done, failure: Option<String>) {
+        match done {
+            Done::Entries(end, flushed) => {
+                if failure.is_none() {
+                    self.log.tail.lock().written(end);
+                }
+                flushed.log_io_completed(failure.map_or(Ok(()), |it| Err(io::Error::other(it))));
             }
-            let synced = written.and_then(|()| self.write_mark()).and_then(|()| self.sync());
-            let result = synced.map_err(|error| self.fault.raised_by(error));
-            self.notify(done, result.as_ref().err());
-        }
-        if let Err(error) = self.fault.check_store().and_then(|()| self.write_mark()) {
-            tracing::warn!(%error, "cannot write the last commit mark; Raft will find it again");
-        }
-    }
-
-    fn write_mark(&self) -> Result<(), StoreError> {
-        let Some(mark) = self.log.unwritten_mark.lock().take() else { return Ok(()) };
-        let mut batch = WriteBatch::default();
-        match mark {
-            Some(id) => batch.put(keys::COMMITTED, records::encode(&id)),
-            None => batch.delete(keys::COMMITTED),
-        }
-        self.write(batch)
-    }
-
-    fn write(&self, batch: WriteBatch) -> Result<(), StoreError> {
-        self.log.db.write(batch).map_err(StoreError::rocks("write the raft log"))
-    }
-
-    fn sync(&self) -> Result<(), StoreError> {
-        self.log.db.flush_wal(true).map_err(StoreError::rocks("sync the raft log"))
-    }
-
-    fn notify(&self, done: Vec<Done>, error: Option<&StoreError>) {
-        for done in done {
-            let reason = error.map(ToString::to_string);
-            match done {
-                Done::Entries(end, flushed) => {
-                    if reason.is_none() {
-                        self.log.tail.lock().written(end);
-                    }
-                    flushed.log_io_completed(reason.map_or(Ok(()), |it| Err(io::Error::other(it))));
-                }
-                // Raft does not wait if it is shutting down.
-                Done::Other(done) => {
-                    let result = reason.map(|reason| StoreError::Stopped { reason });
-                    let _ = done.send(result.map_or(Ok(()), Err));
-                }
+            // Raft does not wait if it is shutting down.
+            Done::Other(done) => {
+                let result = failure.map(|reason| StoreError::Stopped { reason });
+                let _ = done.send(result.map_or(Ok(()), Err));
             }
         }
     }

@@ -1,4 +1,4 @@
-use std::{future::Future, iter, time::Duration};
+use std::{future::Future, iter, sync::Arc, time::Duration};
 
 use custos_ports::{PeerFault, PeerLane, RaftPeer};
 use openraft::{
@@ -12,28 +12,38 @@ use openraft::{
     },
 };
 
-use super::{Group, Request, Response, continuity::is_continuous, snapshot_sender::SnapshotSender};
+use super::{
+    Group, Request, Response,
+    continuity::is_continuous,
+    peer_log::{PeerLog, Trouble},
+    snapshot_sender::SnapshotSender,
+};
 use crate::raft_types::{GroupNode, Snapshot, TypeConfig, Vote};
 
 /// Pause before an unreachable member is tried again. Short, so that it soon catches up.
 const BACKOFF: Duration = Duration::from_millis(100);
 
+/// A call ends this long before openraft would cancel it, so that the failure can be logged.
+const DEADLINE_MARGIN: Duration = Duration::from_millis(10);
+
 /// Creates a client for each of the other members.
 #[derive(Clone)]
 pub(crate) struct PeerNetwork {
     group: Group,
+    log: Arc<PeerLog>,
     snapshot_bytes_per_second: u64,
 }
 
 impl PeerNetwork {
     pub(crate) fn new(group: Group, snapshot_bytes_per_second: u64) -> Self {
-        Self { group, snapshot_bytes_per_second }
+        Self { group, log: Arc::default(), snapshot_bytes_per_second }
     }
 }
 
 /// Sends openraft's messages to one other member.
 pub(crate) struct PeerClient {
     group: Group,
+    log: Arc<PeerLog>,
     peer: RaftPeer,
     /// Index of the last entry that the member has acknowledged to this leader.
     acknowledged: Option<u64>,
@@ -48,6 +58,7 @@ impl RaftNetworkFactory<TypeConfig> for PeerNetwork {
     async fn new_client(&mut self, target: u64, node: &GroupNode) -> PeerClient {
         PeerClient {
             group: self.group.clone(),
+            log: Arc::clone(&self.log),
             peer: node.peer(target),
             acknowledged: None,
             snapshot_bytes_per_second: self.snapshot_bytes_per_second,
@@ -62,13 +73,24 @@ impl PeerClient {
         request: &Request,
         option: &RPCOption,
     ) -> Result<Response, RpcError> {
-        let response = self.group.call(&self.peer, lane, request, option.hard_ttl()).await;
-        match response.map_err(|fault| unreachable(&fault))? {
-            Response::Failure(error) => {
-                Err(unreachable(&PeerFault::Rejected { reason: error.to_string() }))
+        let deadline = option.hard_ttl().saturating_sub(DEADLINE_MARGIN);
+        match self.group.call(&self.peer, lane, request, deadline).await {
+            Ok(Response::Failure(error)) => {
+                let reason = error.to_string();
+                Err(self.failed(Trouble::Rejection, &PeerFault::Rejected { reason }))
             }
-            response => Ok(response),
+            Ok(response) => {
+                self.log.responded(&self.peer);
+                Ok(response)
+            }
+            Err(fault @ PeerFault::Rejected { .. }) => Err(self.failed(Trouble::Rejection, &fault)),
+            Err(fault) => Err(self.failed(Trouble::NoResponse, &fault)),
         }
+    }
+
+    fn failed(&self, trouble: Trouble, fault: &PeerFault) -> RpcError {
+        self.log.failed(&self.peer, trouble, fault);
+        RPCError::Unreachable(Unreachable::new(fault))
     }
 }
 
@@ -99,10 +121,10 @@ impl RaftNetwork<TypeConfig> for PeerClient {
                      directory",
                     self.peer.name
                 );
-                Err(unreachable(&PeerFault::Rejected { reason }))
+                Err(self.failed(Trouble::LostEntries, &PeerFault::Rejected { reason }))
             }
             Response::Append(response) => Ok(response),
-            _ => Err(unreachable(&unexpected_response())),
+            _ => Err(self.failed(Trouble::Rejection, &unexpected_response())),
         }
     }
 
@@ -113,7 +135,7 @@ impl RaftNetwork<TypeConfig> for PeerClient {
     ) -> Result<VoteResponse<u64>, RpcError> {
         match self.call(PeerLane::Control, &Request::Vote(request), &option).await? {
             Response::Vote(response) => Ok(response),
-            _ => Err(unreachable(&unexpected_response())),
+            _ => Err(self.failed(Trouble::Rejection, &unexpected_response())),
         }
     }
 
@@ -135,7 +157,7 @@ impl RaftNetwork<TypeConfig> for PeerClient {
             sent = sender.send(vote, &snapshot) => match sent {
                 Ok(vote) => Ok(SnapshotResponse { vote }),
                 Err(fault) => {
-                    tracing::warn!(peer = ?self.peer, %fault, "cannot send snapshot, will retry");
+                    self.log.failed(&self.peer, Trouble::Snapshot, &fault);
                     Err(Unreachable::new(&fault).into())
                 }
             },
@@ -145,10 +167,6 @@ impl RaftNetwork<TypeConfig> for PeerClient {
     fn backoff(&self) -> Backoff {
         Backoff::new(iter::repeat(BACKOFF))
     }
-}
-
-fn unreachable(fault: &PeerFault) -> RpcError {
-    RPCError::Unreachable(Unreachable::new(fault))
 }
 
 pub(super) fn unexpected_response() -> PeerFault {

@@ -12,6 +12,7 @@ mod follower;
 mod group;
 mod inbox;
 mod message;
+mod peer_log;
 mod senders;
 mod snapshot_receiver;
 mod snapshot_sender;

@@ -20,8 +20,8 @@ use crate::{
 
 /// How far a state has been applied.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Mark {
-    pub(super) last_applied: Option<LogId>,
+pub(crate) struct Mark {
+    pub(crate) last_applied: Option<LogId>,
     pub(super) membership: StoredMembership,
 }
 
@@ -181,7 +181,7 @@ impl StateDb {
 }
 
 /// Reads the mark of a state database or a snapshot.
-pub(super) fn read_mark(db: &DB) -> Result<Mark, StoreError> {
+pub(crate) fn read_mark(db: &DB) -> Result<Mark, StoreError> {
     // A RocksDB snapshot, so that position and membership are consistent.
     let snapshot = db.snapshot();
     let get = |key: &[u8]| snapshot.get(key).map_err(StoreError::rocks("read the state"));

@@ -4,6 +4,7 @@ use std::{
     sync::Arc,
 };
 
+use custos_rocksdb::InspectError;
 use parking_lot::RwLock;
 
 use super::{database::StateDb, manifest::Manifest};
@@ -121,6 +122,17 @@ fn name(number: u64) -> String {
 fn parse_name(text: &str) -> Option<u64> {
     let number = text.strip_prefix(PREFIX)?.parse().ok()?;
     (name(number) == text).then_some(number)
+}
+
+/// Path of the active generation in `dir`, which must have one.
+pub(crate) fn active(dir: &Path) -> Result<PathBuf, InspectError> {
+    let file = dir.join(ACTIVE_FILE);
+    let text = fs::read(&file).map_err(|error| InspectError::of_file(&file, &error))?;
+    let text = String::from_utf8_lossy(&text);
+    let path = parse_name(text.trim_end()).map(|number| dir.join(name(number)));
+    path.filter(|it| it.is_dir()).ok_or_else(|| {
+        InspectError::damaged(file, format!("the state that it names, {text:?}, is missing"))
+    })
 }
 
 /// Path of the first generation in `dir`.

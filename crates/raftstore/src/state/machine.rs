@@ -8,6 +8,7 @@ use parking_lot::RwLock;
 use tokio::task;
 
 use super::{
+    SNAPSHOTS_DIR, STATE_DIR,
     database::StateDb,
     generations::Generations,
     manifest::Manifest,
@@ -72,8 +73,8 @@ impl StateMachine {
         fault: Fault,
         log_state: &LogState<TypeConfig>,
     ) -> Result<Self, OpenError> {
-        let generations = Generations::open(dir.join("state"), Arc::clone(setup), lock.clone())?;
-        let snapshots = Snapshots::open(dir.join("snapshots"), Arc::clone(setup), lock.clone())?;
+        let generations = Generations::open(dir.join(STATE_DIR), Arc::clone(setup), lock.clone())?;
+        let snapshots = Snapshots::open(dir.join(SNAPSHOTS_DIR), Arc::clone(setup), lock.clone())?;
         let state = generations.current();
         let marks = Marks {
             log_end: log_state.last_log_id,
@@ -220,6 +221,14 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
 }
 
 impl StateReader {
+    pub(crate) fn current(&self) -> Arc<StateDb> {
+        self.stores.generations.current()
+    }
+
+    pub(crate) fn current_snapshot(&self) -> Option<SnapshotDir> {
+        self.stores.snapshots.current().map(|it| *it.snapshot)
+    }
+
     pub(crate) fn revocations(&self) -> Arc<ClusterMap> {
         self.stores.revocations.read().clone()
     }

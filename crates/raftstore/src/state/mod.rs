@@ -11,11 +11,15 @@ mod read_cache;
 mod snapshots;
 mod view;
 
-pub(crate) use database::StateDb;
+pub(crate) use database::{StateDb, read_mark};
 pub(crate) use export::describe;
 pub(crate) use generations::{
-    activate_first as activate_first_generation, first as first_generation,
+    activate_first as activate_first_generation, active as active_generation,
+    first as first_generation,
 };
 pub(crate) use machine::{StateMachine, StateReader};
 pub(crate) use manifest::Manifest;
-pub(crate) use snapshots::SnapshotDir;
+pub(crate) use snapshots::{SnapshotDir, finished as finished_snapshots};
+
+pub(crate) const STATE_DIR: &str = "state";
+pub(crate) const SNAPSHOTS_DIR: &str = "snapshots";

@@ -212,6 +212,12 @@ impl Snapshots {
     }
 }
 
+/// Returns the directories of the snapshots in `dir`, without the drafts.
+pub(crate) fn finished(dir: &Path) -> Result<Vec<PathBuf>, StoreError> {
+    let names = if dir.exists() { durable::file_names(dir)? } else { Vec::new() };
+    Ok(names.iter().filter(|name| name.starts_with(PREFIX)).map(|name| dir.join(name)).collect())
+}
+
 pub(super) fn name(last_applied: Option<LogId>) -> String {
     match last_applied {
         Some(id) => {

@@ -7,6 +7,7 @@ mod directory_removed;
 mod full;
 mod golden;
 mod identity;
+mod index_damage;
 mod kill;
 mod reopen;
 mod support;

@@ -6,7 +6,8 @@ use std::sync::{Arc, Weak};
 
 use custos_codec::{EvidenceManifest, verify_shard};
 use custos_core::{
-    ChunkIndex, DiskId, LogIndex, ManifestRoot, ShardEntry, ShardSlot, ShardWrite, Timestamp,
+    Checkpoint, ChunkIndex, DiskId, LogIndex, ManifestRoot, ShardEntry, ShardSlot, ShardWrite,
+    Timestamp,
 };
 use custos_ledger::{GetCheckpoint, GetShardPolicy, ShardPolicy};
 use custos_ports::{
@@ -16,6 +17,7 @@ use custos_ports::{
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
+use crate::ledger_watch::{LedgerWatch, NotCurrent};
 use crate::limits::WRITE_POLICY_TIMEOUT;
 
 #[derive(Clone)]
@@ -24,6 +26,8 @@ pub(crate) struct Authorizer {
     /// Weak, because the cluster has the stores of this node.
     cluster: Weak<dyn Cluster>,
     clock: Arc<dyn Clock>,
+    /// `None` only in tests of a single disk.
+    watch: Option<Arc<LedgerWatch>>,
     /// A repair or cleanup needs the same manifest for many requests.
     last_manifest: Arc<Mutex<Option<Arc<EvidenceManifest>>>>,
 }
@@ -65,16 +69,29 @@ impl Authorizer {
         cluster: Weak<dyn Cluster>,
         clock: Arc<dyn Clock>,
     ) -> Self {
-        Self { ledger, cluster, clock, last_manifest: Arc::default() }
+        Self { ledger, cluster, clock, watch: None, last_manifest: Arc::default() }
     }
 
-    /// Returns the index of the newest custody log entry.
+    /// Rejects all deletions while `watch` finds the ledger behind.
+    pub(crate) fn watched_by(self, watch: Arc<LedgerWatch>) -> Self {
+        Self { watch: Some(watch), ..self }
+    }
+
+    /// Returns the checkpoint of a ledger that is not behind. Every deletion needs one.
+    async fn checkpoint(&self) -> Result<Checkpoint, Failure> {
+        let Some(watch) = &self.watch else { return Ok(self.ledger.read(GetCheckpoint).await?) };
+        watch.check().await.or_else(|error| match error {
+            NotCurrent::Behind(reason) => reject(reason),
+            NotCurrent::Ledger(error) => Err(error.into()),
+        })
+    }
+
+    /// Returns the index of the newest custody log entry, for the deletion of a moved shard.
     pub(crate) async fn newest_entry(
         &self,
         store: &dyn ShardStore,
     ) -> Result<LogIndex, ShardError> {
-        let checkpoint = self.ledger.read(GetCheckpoint).await;
-        let checkpoint = checkpoint.map_err(|error| Failure::from(error).of_store(store))?;
+        let checkpoint = self.checkpoint().await.map_err(|failure| failure.of_store(store))?;
         Ok(LogIndex(checkpoint.size.saturating_sub(1)))
     }
 
@@ -163,6 +180,7 @@ impl Authorizer {
                 "the ledger was restored from a backup, and two persons must confirm it",
             );
         }
+        self.checkpoint().await?;
         match policy.deletion {
             Some(deletion) => Ok((policy, deletion)),
             None => reject(format!("{} is an open upload or unknown", key.evidence_id)),

@@ -18,6 +18,7 @@ pub(crate) use serving_disk::ServingDisk;
 pub(crate) use start::start;
 
 use crate::disk::{Authorizer, ByteBudget, Opener, Signer};
+use crate::ledger_watch::LedgerWatch;
 use crate::limits::DISK_STOP_TIMEOUT;
 use crate::node_folder::{Locations, NodeFolder};
 use crate::registrar::Registrar;
@@ -40,6 +41,7 @@ pub(crate) struct Node {
     signer: Arc<Signer>,
     opener: Opener,
     authorizer: Authorizer,
+    pub(crate) ledger_watch: Arc<LedgerWatch>,
     reporter: DamageReporter,
     budget: ByteBudget,
     /// Limits concurrent reads, because the size of a read is unknown at first.
@@ -233,7 +235,11 @@ impl Node {
         let slots = self.slots.read().clone();
         let reports = slots.into_iter().map(|slot| async {
             match slot {
-                Slot::Serving(disk) => disk.report().await,
+                Slot::Serving(disk) => {
+                    let mut disk = disk.report().await;
+                    disk.report.suspect = self.ledger_watch.alarm().or(disk.report.suspect);
+                    disk
+                }
                 Slot::Out(out) => ConfiguredDisk {
                     id: out.disk_id,
                     name: out.name,

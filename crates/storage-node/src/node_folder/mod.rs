@@ -1,8 +1,9 @@
-//! The directory of the node: `node.json` (identity), `disks.json` (locations of disks) and
-//! `scrub/<disk>.json` (scrub progress). The formats are documented in
-//! `docs/formats/storage-node.md`.
+//! The directory of the node: `node.json` (identity), `disks.json` (locations of disks),
+//! `seen-checkpoint` (custody log) and `scrub/<disk>.json` (scrub progress). The formats are
+//! documented in `docs/formats/storage-node.md`.
 
 mod locations;
+mod seen_checkpoint;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,6 +14,7 @@ use custos_ports::Entropy;
 use serde_json::{Value, json};
 
 pub(crate) use locations::{Location, Locations, Origin};
+pub(crate) use seen_checkpoint::SeenCheckpoint;
 
 use crate::StartError;
 
@@ -65,6 +67,11 @@ impl NodeFolder {
     /// The file with the scrub progress of a disk.
     pub(crate) fn scrub_file(&self, disk: DiskId) -> PathBuf {
         self.dir.join("scrub").join(format!("{disk}.json"))
+    }
+
+    /// The file with the newest checkpoint that the node has seen.
+    pub(crate) fn checkpoint_file(&self) -> PathBuf {
+        self.dir.join("seen-checkpoint")
     }
 
     /// Loads the locations of the disks. Blocks the thread.

@@ -395,3 +395,24 @@ async fn i8_an_authorization_of_a_forged_ledger_is_rejected() {
     assert_rejected(&*store, key, authorization, "authorizes only superseded-attempt").await;
     node.shutdown().await;
 }
+
+#[tokio::test]
+async fn i3_nothing_is_deleted_on_the_word_of_a_ledger_that_has_lost_entries() {
+    let rig = Rig::new();
+    let (node, _) = start(&rig).await;
+    seal(&rig.ledger.records, id(1)).await;
+    node.shutdown().await;
+    // This ledger lacks the seal, and takes the evidence for an abandoned upload.
+    let rig = Rig { ledger: Rig::new().ledger, ..rig };
+    let (node, store) = start(&rig).await;
+    let write = shard_of(id(1), 0, 100);
+    store.write(write.clone()).await.expect("written");
+    let aborted = abort(&rig.ledger.records, id(1)).await;
+    let aborted = authorization(RemovalReason::AbortedUpload, aborted);
+    // Its log is shorter at first, and then longer.
+    for number in 2..12 {
+        assert_rejected(&*store, write.key, aborted, "the ledger is behind").await;
+        open_upload(&rig.ledger.records, id(number)).await;
+    }
+    node.shutdown().await;
+}
