@@ -251,18 +251,21 @@ impl Bucket {
         token: Option<String>,
         limit: usize,
     ) -> Result<(NamePage, Option<String>), Failure> {
-        let limit = i32::try_from(limit.clamp(1, 1000)).expect("at most 1000");
+        let limit = limit.clamp(1, 1000);
+        // With versioning, SeaweedFS begins a page with the name that it should follow.
+        let asked = i32::try_from(limit + usize::from(after.is_some())).expect("small").min(1000);
         let request = self.client.list_objects_v2().bucket(&self.location.bucket).prefix(prefix);
         let start_after = after.filter(|_| token.is_none()).map(ToOwned::to_owned);
         let request = request.set_start_after(start_after).set_continuation_token(token);
-        let response = request.max_keys(limit).send().await;
+        let response = request.max_keys(asked).send().await;
         let response = response.map_err(|error| match Failure::of(&error, &self.location) {
             Failure::Missing => Failure::Setup(format!("{} does not exist", self.location)),
             failure => failure,
         })?;
-        let objects: Vec<(String, u64)> = response
+        let mut objects: Vec<(String, u64)> = response
             .contents()
             .iter()
+            .skip_while(|object| after.is_some() && object.key() == after)
             .map(|object| {
                 let size = object.size().and_then(|size| u64::try_from(size).ok());
                 (object.key().unwrap_or_default().to_owned(), size.unwrap_or(0))
@@ -279,7 +282,8 @@ impl Bucket {
             before = name;
         }
         let next = response.next_continuation_token().map(ToOwned::to_owned);
-        let has_more = response.is_truncated().unwrap_or(next.is_some());
+        let has_more = response.is_truncated().unwrap_or(next.is_some()) || objects.len() > limit;
+        objects.truncate(limit);
         let archived = response.contents().iter().find(|object| {
             object.storage_class().is_some_and(|class| ARCHIVE_CLASSES.contains(&class.as_str()))
         });

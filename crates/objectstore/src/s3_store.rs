@@ -14,6 +14,7 @@ use custos_ports::{
 use tokio::sync::Mutex;
 use tokio::task::AbortHandle;
 
+use crate::bucket::Precondition;
 use crate::bucket_disk::BucketDisk;
 use crate::error::OpenError;
 use crate::limits::{SCRUB_BYTES_MIN, SCRUB_PASSES_DEFAULT};
@@ -165,14 +166,22 @@ impl S3Store {
     ) -> Result<(), OpenError> {
         let (bucket, names) = (&self.disk.bucket, &self.disk.names);
         let mut rejected = None;
-        for _ in 0..IDENTITY_ATTEMPTS {
+        let mut seen = Vec::new();
+        for attempt in 0..=IDENTITY_ATTEMPTS {
             let found = match opening::load(bucket, names).await? {
                 // The first attempt succeeded but its response was lost, so the retry was rejected.
                 Some(found) if rejected.is_some() && found.identity == *new => return Ok(()),
                 Some(found) if fits(&found.identity) => found,
                 found => return Err(self.taken(found.map(|found| found.identity))),
             };
-            match opening::store(bucket, names, new, found.precondition()).await {
+            seen.push(found.identity);
+            // With versioning, Ceph rejects every `If-Match`, although nobody has written.
+            let is_unchanged = seen.iter().all(|it| *it == found.identity);
+            let precondition = match attempt == IDENTITY_ATTEMPTS && is_unchanged {
+                true => Precondition::None,
+                false => found.precondition(),
+            };
+            match opening::store(bucket, names, new, precondition).await {
                 // Another process, or a duplicate of this request, was faster.
                 Err(error) if error.kind() == ErrorKind::Integrity => rejected = Some(error),
                 outcome => return outcome,

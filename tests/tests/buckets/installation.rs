@@ -27,12 +27,13 @@ pub(crate) enum Make {
 }
 
 impl Make {
-    /// The servers of this run. `CUSTOS_TEST_S3_MAKE` selects one.
+    /// The servers of this run. In the long run, `CUSTOS_TEST_S3_MAKE` can select one.
     pub(crate) fn of_this_run() -> Vec<Self> {
         let all = [Self::Minio, Self::SeaweedFs, Self::Garage, Self::Ceph];
-        let Ok(name) = env::var("CUSTOS_TEST_S3_MAKE") else {
-            return short_or_long(&all[..1], &all[..]).to_vec();
-        };
+        if short_or_long(true, false) {
+            return vec![Self::Minio];
+        }
+        let Ok(name) = env::var("CUSTOS_TEST_S3_MAKE") else { return all.to_vec() };
         let found = all.into_iter().find(|it| format!("{it:?}").eq_ignore_ascii_case(&name));
         vec![found.unwrap_or_else(|| panic!("{name} is none of {all:?}"))]
     }

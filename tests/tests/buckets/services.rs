@@ -33,7 +33,7 @@ fn each_server_conforms() {
 /// Files of one and of several parts exist only when they are finished.
 async fn check_files(server: &Server) {
     let folder = BucketFolder::connect(&options(server.address, "files")).await.expect("valid");
-    for len in [0, 8 << 20, (8 << 20) + 1] {
+    for len in [0, short_or_long(1, 8 << 20), (8 << 20) + 1] {
         let bytes = conformance::bytes(1, len);
         let mut writer = folder.create("file", len as u64);
         for piece in bytes.chunks(3_000_000) {
@@ -54,7 +54,9 @@ fn i2_real_footage_comes_back_verified_from_each_server() {
         let mut sealed = Vec::new();
         for entry in fs::read_dir(footage).expect("the directory of clips").flatten() {
             let clip = server.scratch.path().join(entry.file_name());
-            if clip.extension().is_some_and(|it| it == "mp4" || it == "avi") {
+            let is_wanted =
+                entry.metadata().expect("a file").len() < short_or_long(2 << 20, u64::MAX);
+            if is_wanted && clip.extension().is_some_and(|it| it == "mp4" || it == "avi") {
                 fs::copy(entry.path(), &clip).expect("copied");
                 sealed.push((cluster.cli.run(put_args(&clip, &[])).receipt().evidence_id, clip));
             }
