@@ -155,8 +155,8 @@ NEXT_PROTOCOL = [
     ("proto/custos/v1/cluster_service.proto", "  bool is_ledger_member = 6;", "  bool is_ledger_member = 6;\n  string build = 99;"),
     ("crates/core/src/keys.rs", "    pub is_ledger_member: bool,", "    pub is_ledger_member: bool,\n    pub build: String,"),
     ("crates/wire/src/convert/status.rs", "is_ledger_member,", "is_ledger_member, build,"),
-    ("crates/server/src/tls.rs", "is_ledger_member:", "build: String::new(), is_ledger_member:"),
-    ("crates/server/src/reports.rs", "let report = ProcessReport { kek, key_file_problem, ..report };", """
+    ("crates/server/src/connections/tls.rs", "is_ledger_member:", "build: String::new(), is_ledger_member:"),
+    ("crates/server/src/running/reports.rs", "let report = ProcessReport { kek, key_file_problem, ..report };", """
         let is_known = self.ledger.read(custos_ledger::GetCluster).await?.is_some_and(|it| it.protocol >= 2);
         let build = if is_known { "the-next-build".into() } else { String::new() };
         let report = ProcessReport { kek, key_file_problem, build, ..report };"""),

@@ -33,7 +33,7 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
     let plan = Plan::parse(arguments)?;
     plan.run(workspace, &["--package", "custos-shardstore", "--lib", "crash_tests"])?;
     plan.run(workspace, &["--package", "custos-raftstore", "--lib", "seed_tests"])?;
-    plan.run(workspace, &["--package", "custos-gateway", "--test", "repairs", "every_step"])?;
+    plan.run(workspace, &["--package", "custos-gateway", "--test", "suite", "every_step"])?;
     plan.run(workspace, &["--package", "custos-ledger", "--test", "model"])
 }
 

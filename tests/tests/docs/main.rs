@@ -1,12 +1,16 @@
-//! Checks the links of the documentation, and generates the pages in `docs/reference/`.
+//! Runs the commands that the documentation prints, checks its links, and generates the pages in
+//! `docs/reference/`.
 //!
 //! `CUSTOS_BLESS=1 cargo xtask test reference_page` writes these pages.
 
+mod api_guide;
 mod commands;
 mod configuration;
 mod generated;
 mod links;
 mod markdown;
+mod rule_map;
+mod walkthrough;
 
 use std::path::Path;
 

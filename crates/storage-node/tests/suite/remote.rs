@@ -29,7 +29,7 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    /// Starts node `a` with three disks. `tests/tests/attacks.rs` tests the checks of writes.
+    /// Starts node `a` with three disks. `tests/tests/security/attacks.rs` tests the checks of writes.
     pub(crate) async fn start(rig: &Rig, ledger: Arc<dyn Ledger>) -> Self {
         let options = rig.options("a", 3);
         let deps = StorageDeps {

@@ -1,0 +1,10 @@
+//! Clusters with one process for each node: their founding, their faults and their repair.
+
+mod buckets;
+mod chaos;
+mod copies;
+mod disks;
+mod founding;
+mod nodes_lost;
+mod repair;
+mod services;

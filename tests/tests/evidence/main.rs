@@ -1,0 +1,16 @@
+//! What people do with evidence on the command line and in the console, also while the server
+//! crashes and its disks fail.
+
+mod bad_input;
+mod console;
+mod custody_log;
+mod disks_removed;
+mod dispositions_killed;
+mod footage;
+mod kill_during_put;
+mod memory;
+mod put_get_round_trip;
+mod records_cli;
+mod restart;
+mod search;
+mod statistics;

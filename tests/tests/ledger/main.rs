@@ -1,0 +1,8 @@
+//! The ledger in real processes: elections, partitions, damage, backups and restores.
+
+mod backup;
+mod damage;
+mod group;
+mod network;
+mod restore_confirmed;
+mod strangers;

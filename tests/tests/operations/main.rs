@@ -1,0 +1,7 @@
+//! What an operator does: start, deploy, monitor, upgrade and measure.
+
+mod alerts;
+mod bad_start;
+mod deployment;
+mod load_tester;
+mod upgrade;

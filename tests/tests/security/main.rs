@@ -1,0 +1,8 @@
+//! Certificates, approvals and proofs, and the attacks that they must withstand.
+
+mod approvals;
+mod attacks;
+mod certificate_renewal;
+mod floods;
+mod proofs;
+mod tls;
