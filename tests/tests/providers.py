@@ -1,14 +1,33 @@
 """Tests the calls to other services: proxies, time-stamps, and the examples of docs/sign-on.md. `production.py` has the arguments."""
 
+import atexit
+import hashlib
 import http.client
+import json
+import os
 import re
 import shutil
 import socket
+import subprocess
+import sys
+import time
+import uuid
 from collections.abc import Callable
+from pathlib import Path
 from urllib.parse import parse_qs, urlencode, urlsplit
 
-from production import *
-from providers_servers import CLIENT_SECRET, REMOTE, Authority, Provider, Proxy, Refuser, base64url
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec, utils
+from production import ROOT, console_port, custos, custos_program, custosd, expect, issue, port, run, serve, spare_ports, until
+from providers_servers import (
+    CLIENT_SECRET,
+    REMOTE,
+    Authority,
+    Provider,
+    Proxy,
+    Refuser,
+    base64url,
+)
 from time_stamp_authority import Signer, issuer, response, with_wrong_signature
 
 AWS, WITNESS, TILES, CLOSED = (f"http://{REMOTE}:{it}" for it in spare_ports)

@@ -13,12 +13,27 @@ from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from time_stamp_authority import (FOR_TIME_STAMPS, IS_ISSUER, PKCS, TIME_STAMPING, TRUE, Signer, der, extension, integer, issuer, oid,
-                                  openssl, response, sequence, with_wrong_signature)
+from time_stamp_authority import (
+    FOR_TIME_STAMPS,
+    IS_ISSUER,
+    PKCS,
+    TIME_STAMPING,
+    TRUE,
+    Signer,
+    der,
+    extension,
+    integer,
+    issuer,
+    oid,
+    openssl,
+    response,
+    sequence,
+    with_wrong_signature,
+)
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "docs/verifiers"))
-import verify
+import verify  # noqa: E402 (it needs the path above)
 
 CUSTOS, DRIVERS = sys.argv[1:]
 GOLDEN = ROOT / "crates/verify/tests/golden"
@@ -69,7 +84,7 @@ def algorithms() -> Iterator[Row]:
         yield row(f"{way}, signature of something else", INVALID, signer, "no valid signature")
     for name, signature in ("zeros", sequence(integer(0), integer(0))), ("nothing", b""):
         signer = Signer(root, *brainpool)
-        signer.sign = lambda _: signature
+        signer.sign = lambda _, signature=signature: signature
         yield row(f"{name} as signature", INVALID, signer, "no valid signature")
     signer = Signer(root, *pss)
     yield row("other salt than declared", INVALID, signer, "no valid signature", algorithm=replace(signer, salt=32).algorithm)
@@ -204,7 +219,7 @@ packages = [package_with(it.token, f"package-{number}") for number, it in enumer
 shown = [it for number, it in enumerate(packages) if number not in skipped]
 output = subprocess.check_output(["node", ROOT / "tests/console/verdicts.mjs", DRIVERS, GOLDEN / "keys", *shown])
 pages = dict(zip(shown, json.loads(output), strict=True))
-found = [line for it, package in zip(table, packages) for line in disagreements(it, package, pages.get(package))]
+found = [line for it, package in zip(table, packages, strict=True) for line in disagreements(it, package, pages.get(package))]
 assert not found, "\n" + "\n".join(found)
 
 # A time-stamp that cannot be checked hides no other fault.
