@@ -9,6 +9,7 @@ use toml::{Table, Value};
 
 /// Packages of each layer, lowest first, as in `ARCHITECTURE.md`.
 const LAYERS: &[&[&str]] = &[
+    &["custos-testkit"],
     &["custos-core", "custos-fsutil", "custos-rocksdb", "custos-verify"],
     &["custos-codec", "custos-media", "custos-wire"],
     &["custos-ledger"],
@@ -106,8 +107,9 @@ fn collect_imports(table: &Table, imports: &mut BTreeSet<String>) {
     }
 }
 
-fn layer_of(package: &str) -> Option<usize> {
-    LAYERS.iter().position(|layer| layer.contains(&package))
+/// The helpers of tests are below layer 0.
+fn layer_of(package: &str) -> Option<i32> {
+    (-1..).zip(LAYERS).find(|(_, layer)| layer.contains(&package)).map(|(number, _)| number)
 }
 
 fn wrong_imports(manifest: &Manifest) -> Vec<String> {
