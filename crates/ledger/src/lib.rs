@@ -1,31 +1,31 @@
 //! The ledger's state machine: evidence records, the custody log, the cluster map and the records
 //! rules.
 //!
-//! Owns [`apply`], [`query()`], the custody log with its [`proofs`], and all stored
+//! Owns [`apply()`], [`query()`], the custody log with its [`proofs`], and all stored
 //! bytes (`docs/formats/ledger.md`). Must not use I/O, clocks, randomness or async code: the state
-//! is an ordered [`Kv`], and commands carry their time and their salts. Start at [`apply`].
+//! is an ordered [`Kv`], and commands carry their time and their salts. Start at [`apply()`].
+//! Each topic has a folder with its handlers and queries.
 
-pub mod catalogue;
+mod access;
+mod apply;
+mod cases;
+mod cluster;
 mod command;
 mod convert;
 mod custody;
 mod decode_error;
 mod envelope;
-pub mod feed;
-mod handlers;
-pub mod holdings;
+mod evidence;
 mod kv;
-pub mod maintenance;
-pub mod proofs;
 mod proto;
-mod queries;
 mod query;
-mod records_query;
-pub mod repair;
-pub mod sign_on;
+mod retention;
 mod stored;
-pub mod tokens;
+mod supervision;
 
+pub use access::{sign_on, tokens};
+pub use apply::apply;
+pub use cluster::{ledger_members::check_retire_ledger_member, maintenance, repair};
 pub use command::{
     ABORT_REASON_BYTES_MAX, ACTOR_NAME_BYTES_MAX, CLOCK_JUMP_MS_MAX, CLOCK_UNCONFIRMED_MS_MAX,
     Command, DAMAGE_ITEMS_MAX, DAMAGE_TEXT_BYTES_MAX, DISKS_MAX, DISKS_PER_COMMAND_MAX,
@@ -35,18 +35,18 @@ pub use command::{
     RETENTION_DAYS_MIN, REVOKED_NODES_MAX, RecoverEvidence, UPLOAD_DAYS_MAX, UnexpectedOutcome,
     ViewRequest, WRAPPED_KEY_BYTES_MAX,
 };
-pub use custody::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject};
+pub use custody::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject, proofs};
 pub use custos_verify::merkle;
 pub use decode_error::DecodeError;
 pub use envelope::CommandBatch;
-pub use handlers::{apply, check_retire_ledger_member};
+pub use evidence::holdings;
 pub use kv::{Kv, KvRead, MemoryKv};
-pub use queries::{
+pub use query::types::{
     ClusterInfo, ConsistencyProof, DamagePage, DamageRecord, EntryPage, EvidencePage,
     GetCheckpoint, GetCluster, GetClusterMap, GetDestructionRecord, GetEvidence,
     GetEvidenceSummary, GetRepairCounts, GetRetentionStatus, GetShardPolicy, GetUpload, GroupItem,
     GroupPage, LedgerQuery, ListChanges, ListDamage, ListEntries, ListEvidence, ListGroupItems,
     ListLedgerMembers, ProveConsistency, ProveInclusion, Query, QueryResponse, ReadAs, ShardPolicy,
 };
-pub use query::query;
+pub use query::{catalogue, feed, query};
 pub use stored::successor::{NotASuccessor, check_successor};

@@ -1,9 +1,16 @@
-//! The custody log: the content of an entry, its commitments, and how entries are appended and
-//! read.
+//! The custody log: the content of an entry and its commitments, the history of evidence, proofs,
+//! and the publication of signed checkpoints.
+//!
+//! Start at `entry.rs`, then read `log.rs`, which appends and reads entries.
 
 mod entry;
+pub(crate) mod history;
 mod leaf;
 mod log;
+pub mod proofs;
+pub(crate) mod proving;
+pub(crate) mod publish;
+pub(crate) mod queries;
 
 pub(crate) use entry::{NewEntry, actor_name};
 pub use leaf::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject};

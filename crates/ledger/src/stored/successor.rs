@@ -15,7 +15,7 @@ use super::{
     evidence::{self, EvidenceLifecycle},
     load_number, prefix, record_index, revisions,
 };
-use crate::{CustodyLeaf, KvRead, handlers::context::metadata_of, proto};
+use crate::{CustodyLeaf, KvRead, apply::context::metadata_of, proto};
 
 /// Pairs of each state that are in memory at a time.
 const PAGE_ITEMS: usize = 256;

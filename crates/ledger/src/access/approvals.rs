@@ -1,0 +1,164 @@
+//! Verifies that the actor has signed a command, so that no gateway can invent it (invariant I8,
+//! ADR 28).
+
+use custos_core::{
+    Rejection, RejectionCode, Role, Rule,
+    records::{ClockState, ClusterMode, GrantScope, RecordsCommand, SigningContext, SigningQuery},
+};
+use custos_verify::approval::Approval;
+use custos_wire::statement::{self, Statement};
+
+use super::keys::{self, Credential};
+use crate::{
+    Command, Envelope, Kv, KvRead,
+    apply::{
+        checks::reject,
+        context::{find_grant, sealed},
+    },
+    stored::{clock::Clock, cluster, signatures, uploads},
+    tokens::{CreateLink, TokenCommand},
+};
+
+impl Command {
+    /// Returns what the actor must sign, if anything.
+    #[must_use]
+    pub fn statement(&self) -> Option<Statement> {
+        match self {
+            Self::Records { command, expected_revision } => {
+                statement::of_records(command, *expected_revision)
+            }
+            Self::RecordView(it) => {
+                let (grant, purpose) = (it.grant.as_deref(), it.purpose.as_deref());
+                Some(statement::view(it.evidence_id, it.scope, grant, purpose))
+            }
+            Self::Token(TokenCommand::CreateLink(it)) => {
+                let grant = it.target.grant.as_deref();
+                Some(statement::create_link(
+                    it.target.evidence_id,
+                    grant,
+                    &it.target.purpose,
+                    it.valid_seconds,
+                ))
+            }
+            Self::Token(TokenCommand::CreateSignInLink(_)) => Some(statement::sign_in()),
+            Self::AbortUpload { evidence_id, .. } => Some(statement::abort_upload(*evidence_id)),
+            _ => None,
+        }
+    }
+
+    fn records(&self) -> Option<&RecordsCommand> {
+        match self {
+            Self::Records { command, .. } => Some(command),
+            _ => None,
+        }
+    }
+
+    /// A gateway serves the page that signs, so its signature must not suffice to destroy evidence
+    /// or to change the directory. The release of a hold is only requested by it.
+    fn accepts_browser(&self) -> bool {
+        matches!(self, Self::RecordView(_) | Self::Token(TokenCommand::CreateLink(_)))
+            || matches!(
+                self.records(),
+                Some(
+                    RecordsCommand::AssignEvidence(_)
+                        | RecordsCommand::ApproveGrant(_)
+                        | RecordsCommand::ReleaseHold(_)
+                )
+            )
+    }
+}
+
+/// Checks the actor's key and signature. A valid signature is used up, also if the command is then
+/// rejected.
+pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Result<(), Rejection> {
+    let Envelope { actor, signature, command, .. } = envelope;
+    let credential = match (command, command.records()) {
+        // The recovery key or the provider vouches for the actor's key.
+        (_, Some(RecordsCommand::RecoverKey(_))) => Credential::Certificate,
+        (Command::Token(TokenCommand::SignOn(_)), _) => Credential::Session,
+        _ => keys::check(kv, actor)?,
+    };
+    let required = |reason| reject(RejectionCode::SignatureRequired, Rule::I8, "signature", reason);
+    let invalid = |reason: String| {
+        Rejection::new(RejectionCode::SignatureInvalid, Rule::I8, "signature", reason)
+    };
+    let Some(statement) = command.statement() else {
+        let unexpected = signature.as_ref().map(|_| invalid("is not expected".to_owned()));
+        return unexpected.map_or(Ok(()), Err);
+    };
+    let is_development = cluster::mode(kv) == ClusterMode::Development;
+    let Some(signature) = signature else {
+        // Their handlers check that the grace period has ended, or that the upload has expired.
+        let is_due = actor.role == Role::System
+            && (matches!(command.records(), Some(RecordsCommand::ExecuteDisposition(_)))
+                || matches!(command, Command::AbortUpload { .. }));
+        let reason = "is required in the metadata `custos-signature`";
+        return if is_development || is_due { Ok(()) } else { required(reason) };
+    };
+    let approval = Approval::verify(signature).map_err(|it| invalid(it.0))?;
+    // Anybody can claim the role `system` with a key of their own.
+    if approval.key != actor.fingerprint || actor.role == Role::System {
+        return Err(invalid("is not by the key of the actor".to_owned()));
+    }
+    match credential {
+        Credential::Certificate => {}
+        Credential::Session if command.accepts_browser() => {}
+        _ => return required("must be by the key of a certificate; use the command line"),
+    }
+    if approval.request != statement
+        && Some(&approval.request) != variant(kv, command, &approval.request).as_ref()
+    {
+        let mut expected = statement.to_string();
+        expected.truncate(expected.floor_char_boundary(1024));
+        return Err(invalid(format!("is for another request than {expected}")));
+    }
+    let origin = signatures::origin(kv).0;
+    if approval.audience != origin {
+        return Err(invalid(format!("must have the `aud` {origin}")));
+    }
+    // The clock of a development cluster is moved by days.
+    if !is_development && approval.expires < clock.time.as_millis() / 1000 {
+        return Err(invalid(format!("has expired; cluster time is {}", clock.time)));
+    }
+    // An abort is not remembered by its request ID, and has no second effect.
+    if !matches!(command, Command::AbortUpload { .. }) && !cluster::use_signature(kv, &approval.id)
+    {
+        return Err(invalid("was used before".to_owned()));
+    }
+    Ok(())
+}
+
+/// Returns the other statement that the state of the ledger makes equal to that of the command.
+fn variant(kv: &impl KvRead, command: &Command, signed: &Statement) -> Option<Statement> {
+    match command {
+        Command::RecordView(view) => {
+            let (id, hash) = (view.evidence_id, sealed(kv, view.evidence_id).ok()?.parts.blake3);
+            let plain = statement::view(id, GrantScope::View, None, Some(statement::READ_BACK));
+            (command.statement() == Some(plain)).then(|| statement::read_back(id, hash))
+        }
+        Command::AbortUpload { evidence_id, .. } => {
+            let key = signed["upload_key"].as_str()?.parse().ok()?;
+            let is_its_key = uploads::evidence_of(kv, key) == Some(*evidence_id);
+            is_its_key.then(|| statement::abort_own_upload(*evidence_id, key))
+        }
+        // A link without a purpose gets that of its grant.
+        Command::Token(TokenCommand::CreateLink(CreateLink { target, valid_seconds, .. })) => {
+            let grant =
+                find_grant(kv, target.grant.as_ref()?).filter(|it| it.purpose == target.purpose)?;
+            Some(statement::create_link(target.evidence_id, Some(&grant.id), "", *valid_seconds))
+        }
+        _ => None,
+    }
+}
+
+/// Answers a [`SigningQuery`].
+pub(crate) fn context(
+    kv: &impl KvRead,
+    clock: Clock,
+    query: &SigningQuery,
+) -> Result<SigningContext, Rejection> {
+    query.caller.iter().try_for_each(|caller| keys::check(kv, caller).map(drop))?;
+    // After a pause, the next command moves cluster time to the clock of the leader.
+    let time = ClockState::from(clock).time.max(query.now);
+    Ok(SigningContext { audience: signatures::origin(kv).0, time, mode: cluster::mode(kv) })
+}

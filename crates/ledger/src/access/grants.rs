@@ -1,0 +1,238 @@
+//! Grants: permissions to view, copy or take out evidence (rules R18, R27). `evidence/views.rs` has their
+//! use.
+
+use custos_core::{
+    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    limits::CLIP_RANGES_MAX,
+    records::{ApproveGrant, ByteRange, CreateGrant, Grant, GrantState, Record, RecordKind},
+};
+
+use super::{permissions::Permission, principal::Principal};
+use crate::{
+    Kv, KvRead, Outcome,
+    apply::{
+        checks::{
+            ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX, check_count, check_optional,
+            check_reason, check_text, reject, within,
+        },
+        context::{
+            CommandContext, effective_classification, find_case, find_grant, known, known_case,
+            metadata_of, sealed,
+        },
+    },
+    stored::revisions,
+};
+
+/// Most evidence items of a grant.
+const ITEMS_MAX: usize = 64;
+/// Most uses of a grant.
+const USES_MAX: u32 = 1000;
+
+pub(crate) fn create(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    request: &CreateGrant,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Apply, context.principal.org_unit.as_deref())?;
+    check_text(Rule::R18, "purpose", &request.purpose, REASON_BYTES_MAX)?;
+    if let Some(party) = &request.external_party {
+        check_text(Rule::R26, "name", &party.name, TITLE_BYTES_MAX)
+            .and_then(|()| check_text(Rule::R26, "relationship", &party.relationship, ID_BYTES_MAX))
+            .and_then(|()| check_optional("contact", party.contact.as_deref(), TITLE_BYTES_MAX))
+            .map_err(within("external_party"))?;
+    }
+    let org_unit = check_subject(kv, context, request)?;
+    if let Some(until) = request.requested_until.filter(|it| *it <= context.now) {
+        let reason = format!("is {until}; must be in the future");
+        return reject(RejectionCode::OutOfRange, Rule::R18, "requested_until", reason);
+    }
+    let grant = Grant {
+        id: revisions::next_id(kv, RecordKind::Grant),
+        holder: context.principal.name().to_owned(),
+        external_party: request.external_party.clone(),
+        scope: request.scope,
+        evidence: request.evidence.clone(),
+        case: request.case.clone(),
+        range: request.range,
+        clip: request.clip.clone(),
+        requested_until: request.requested_until,
+        purpose: request.purpose.clone(),
+        org_unit,
+        applied: context.attribution(&request.purpose),
+        response_due: context.now.plus_days(context.policy.response_days),
+        state: GrantState::Pending,
+        decided: None,
+        revoked: None,
+        valid_until: None,
+        max_uses: 0,
+        uses: 0,
+    };
+    let count = Some(request.evidence.len()).filter(|_| request.case.is_none());
+    let parameters = Parameters::default()
+        .with(ParameterKey::Scope, request.scope)
+        .with_all(ParameterKey::Case, request.case.as_ref())
+        .with_all(ParameterKey::Count, count)
+        .with(ParameterKey::Purpose, &request.purpose);
+    context.save(kv, CustodyAction::GrantRequested, parameters, Record::Grant(grant))
+}
+
+/// Checks the requested evidence or case, and returns its unit. All evidence must belong to one
+/// unit of the applicant's agency, so that one unit head decides.
+fn check_subject(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    request: &CreateGrant,
+) -> Result<Option<String>, Rejection> {
+    let count = request.evidence.len();
+    if request.evidence.is_empty() == request.case.is_none() {
+        let reason = "or a case is required, but not both";
+        return reject(RejectionCode::InvalidValue, Rule::R18, "evidence", reason);
+    }
+    if count > ITEMS_MAX {
+        let reason = format!("has {count} items; must have at most {ITEMS_MAX}");
+        return reject(RejectionCode::TooManyItems, Rule::R18, "evidence", reason);
+    }
+    if let Some(range) = request.range {
+        check_ranges(kv, request, "range", &[range])?;
+    }
+    if let Some(clip) = &request.clip {
+        if request.range.is_some() || clip.ranges.is_empty() || clip.start_ms >= clip.end_ms {
+            let reason = "must end after its start, have byte ranges, and excludes `range`";
+            return reject(RejectionCode::InvalidValue, Rule::R18, "clip", reason);
+        }
+        check_count("clip", clip.ranges.len(), CLIP_RANGES_MAX)?;
+        check_ranges(kv, request, "clip", &clip.ranges)?;
+    }
+    if let Some(case) = &request.case {
+        let case = known_case(kv, case)?;
+        context.principal.check_agency(kv, "case", Some(&case.org_unit))?;
+        return Ok(Some(case.org_unit));
+    }
+    let mut units: Vec<Option<String>> = Vec::new();
+    for id in &request.evidence {
+        let org_unit = metadata_of(kv, &sealed(kv, *id)?).org_unit;
+        context.principal.check_agency(kv, "evidence", org_unit.as_deref())?;
+        units.push(org_unit);
+    }
+    units.dedup();
+    match units.pop() {
+        Some(org_unit) if units.is_empty() => Ok(org_unit),
+        _ => {
+            let reason = "belongs to several units; request a grant for each unit";
+            reject(RejectionCode::InvalidReference, Rule::R23, "evidence", reason)
+        }
+    }
+}
+
+fn check_ranges(
+    kv: &impl KvRead,
+    request: &CreateGrant,
+    field: &str,
+    ranges: &[ByteRange],
+) -> Result<(), Rejection> {
+    let [id] = request.evidence[..] else {
+        let reason = "requires a single evidence item";
+        return reject(RejectionCode::InvalidValue, Rule::R18, field, reason);
+    };
+    let size = sealed(kv, id)?.parts.size;
+    match ranges.iter().find(|range| range.start >= range.end || range.end > size) {
+        None => Ok(()),
+        Some(range) => {
+            let reason = format!("{}..{} is not within {size} bytes", range.start, range.end);
+            reject(RejectionCode::OutOfRange, Rule::R18, field, reason)
+        }
+    }
+}
+
+/// Returns a pending grant with the actor's decision.
+fn decide(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    id: &str,
+    reason: &str,
+) -> Result<Grant, Rejection> {
+    let mut grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
+    context.principal.check(kv, Permission::Decide, grant.org_unit.as_deref())?;
+    check_reason(reason)?;
+    check_state(&grant, &[GrantState::Pending])?;
+    if grant.applied.actor == context.principal.name() {
+        let reason = "another person must decide about the application";
+        return reject(RejectionCode::SelfApproval, Rule::I8, "actor", reason);
+    }
+    grant.decided = Some(context.attribution(reason));
+    Ok(grant)
+}
+
+fn check_state(grant: &Grant, allowed: &[GrantState]) -> Result<(), Rejection> {
+    if allowed.contains(&grant.state) {
+        return Ok(());
+    }
+    let reason = format!("{} is already {}", grant.id, grant.state);
+    reject(RejectionCode::InvalidState, Rule::R18, "grant", reason)
+}
+
+pub(crate) fn deny(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    id: &str,
+    reason: &str,
+) -> Result<Outcome, Rejection> {
+    let grant = Grant { state: GrantState::Denied, ..decide(kv, context, id, reason)? };
+    let parameters = Parameters::default().with(ParameterKey::Reason, reason);
+    context.save(kv, CustodyAction::GrantDenied, parameters, Record::Grant(grant))
+}
+
+pub(crate) fn approve(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    request: &ApproveGrant,
+) -> Result<Outcome, Rejection> {
+    let mut grant = decide(kv, context, &request.grant, &request.reason)?;
+    let case = grant.case.as_deref().and_then(|case| find_case(kv, case));
+    let mut classification = case.map(|case| case.classification);
+    for id in &grant.evidence {
+        let metadata = metadata_of(kv, &sealed(kv, *id)?);
+        classification = classification.max(Some(effective_classification(kv, &metadata)));
+    }
+    classification.map_or(Ok(()), |highest| context.principal.check_cleared(highest))?;
+    let latest = context.now.plus_days(context.policy.max_grant_days);
+    let until = request.valid_until.or(grant.requested_until.map(|it| it.min(latest)));
+    let until = until.unwrap_or(latest);
+    if until <= context.now || until > latest {
+        let reason = format!("is {until}; must be between now and {latest}");
+        return reject(RejectionCode::OutOfRange, Rule::R18, "valid_until", reason);
+    }
+    if request.max_uses > USES_MAX {
+        let reason = format!("is {}; must be at most {USES_MAX}", request.max_uses);
+        return reject(RejectionCode::OutOfRange, Rule::I10, "max_uses", reason);
+    }
+    grant.max_uses = if request.max_uses == 0 { USES_MAX } else { request.max_uses };
+    grant.valid_until = Some(until);
+    grant.state = GrantState::Approved;
+    let parameters = Parameters::default()
+        .with(ParameterKey::Until, until)
+        .with(ParameterKey::Reason, &request.reason);
+    context.save(kv, CustodyAction::GrantApproved, parameters, Record::Grant(grant))
+}
+
+pub(crate) fn revoke(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    id: &str,
+    reason: &str,
+) -> Result<Outcome, Rejection> {
+    let mut grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
+    if !is_holder(&context.principal, &grant) {
+        context.principal.check(kv, Permission::Revoke, grant.org_unit.as_deref())?;
+    }
+    check_reason(reason)?;
+    check_state(&grant, &[GrantState::Pending, GrantState::Approved])?;
+    grant.state = GrantState::Revoked;
+    grant.revoked = Some(context.attribution(reason));
+    let parameters = Parameters::default().with(ParameterKey::Reason, reason);
+    context.save(kv, CustodyAction::GrantRevoked, parameters, Record::Grant(grant))
+}
+
+pub(crate) fn is_holder(principal: &Principal<'_>, grant: &Grant) -> bool {
+    grant.holder == principal.name() && grant.applied.role == principal.role()
+}

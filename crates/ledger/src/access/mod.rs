@@ -1,0 +1,19 @@
+//! Who an actor is, and what the actor may do and see: the directory, permissions, grants, keys,
+//! signatures, changes with two administrators, sessions and single sign-on.
+//!
+//! Start at the table in `permissions.rs`. `principal.rs` applies it to commands and `reading.rs` to
+//! queries. Every command passes `approvals.rs` first, which checks key and signature.
+
+pub(crate) mod approvals;
+pub(crate) mod changes;
+pub(crate) mod grants;
+pub(crate) mod keys;
+pub(crate) mod permissions;
+pub(crate) mod principal;
+pub(crate) mod reading;
+pub(crate) mod registers;
+pub mod sign_on;
+pub(crate) mod sign_on_handlers;
+pub(crate) mod token_handlers;
+pub mod tokens;
+pub(crate) mod withholding;

@@ -1,0 +1,175 @@
+//! Units, persons, recorders and stations.
+
+use custos_core::{
+    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
+    records::{ClusterMode, OrgUnit, Person, Record, Recorder, Station},
+};
+
+use super::{keys, permissions::Permission};
+use crate::{
+    Kv, KvRead, Outcome,
+    apply::{
+        checks::{ID_BYTES_MAX, TITLE_BYTES_MAX, check_id, check_optional, check_text, reject},
+        context::{
+            CommandContext, UNIT_LEVELS_MAX, ancestors_of, check_active_unit, find_person,
+            find_recorder, find_unit,
+        },
+    },
+    stored::{
+        cluster,
+        record_index::{self, SecondaryIndex},
+    },
+};
+
+pub(crate) fn update_org_unit(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    org_unit: &OrgUnit,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Register, None)?;
+    check_id("id", &org_unit.id, ID_BYTES_MAX)?;
+    check_text(Rule::R26, "title", &org_unit.title, TITLE_BYTES_MAX)?;
+    match (find_unit(kv, &org_unit.id), &org_unit.parent) {
+        (Some(before), parent) if before.parent != *parent => {
+            let reason = "cannot be changed";
+            return reject(RejectionCode::ImmutableField, Rule::R26, "parent", reason);
+        }
+        (None, Some(parent)) => {
+            check_active_unit(kv, "parent", parent)?;
+            if ancestors_of(kv, parent).len() >= UNIT_LEVELS_MAX {
+                let reason = format!("is at level {UNIT_LEVELS_MAX}, which is the lowest");
+                return reject(RejectionCode::LimitExceeded, Rule::I10, "parent", reason);
+            }
+        }
+        _ => {}
+    }
+    let parameters = Parameters::default()
+        .with(ParameterKey::Title, &org_unit.title)
+        .with(ParameterKey::Active, org_unit.active);
+    let record = Record::OrgUnit(org_unit.clone());
+    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
+}
+
+pub(crate) fn update_person(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    person: &Person,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Register, None)?;
+    check_id("id", &person.id, ID_BYTES_MAX)?;
+    check_optional("title", person.title.as_deref(), TITLE_BYTES_MAX)?;
+    if !person.role.is_person() {
+        let reason = format!("{} is not a role of a person", person.role);
+        return reject(RejectionCode::InvalidValue, Rule::R26, "role", reason);
+    }
+    if !context.is_approved
+        && context.principal.person.as_ref().is_some_and(|own| own.id == person.id)
+    {
+        let reason = "another person must change this record";
+        return reject(RejectionCode::SelfApproval, Rule::I8, "person", reason);
+    }
+    check_active_unit(kv, "org_unit", &person.org_unit)?;
+    check_certificate(kv, person)?;
+    // The ID is a parameter, because the public part of the entry does not name persons.
+    let parameters = Parameters::default()
+        .with(ParameterKey::Person, &person.id)
+        .with(ParameterKey::Role, person.role)
+        .with(ParameterKey::OrgUnit, &person.org_unit)
+        .with(ParameterKey::Clearance, person.clearance)
+        .with(ParameterKey::Active, person.active);
+    let record = Record::Person(person.clone());
+    let outcome = context.save(kv, CustodyAction::DirectoryChanged, parameters, record)?;
+    let is_lost = |role: Role| role.is_person() && !(person.active && role == person.role);
+    keys::revoke_all(kv, context, &person.id, is_lost);
+    Ok(outcome)
+}
+
+fn check_certificate(kv: &impl KvRead, person: &Person) -> Result<(), Rejection> {
+    const FIELD: &str = "certificate_no";
+    let Some(number) = &person.certificate_no else {
+        if person.role != Role::Officer {
+            return Ok(());
+        }
+        let reason = "is required for an officer";
+        return reject(RejectionCode::CertificationRequired, Rule::R7, FIELD, reason);
+    };
+    if person.role == Role::Auxiliary {
+        let reason = "must be absent for an auxiliary";
+        return reject(RejectionCode::InvalidValue, Rule::R7, FIELD, reason);
+    }
+    check_id(FIELD, number, ID_BYTES_MAX)?;
+    let holders = record_index::all(kv, &SecondaryIndex::Certificate(number));
+    match holders.iter().find(|holder| **holder != person.id) {
+        None => Ok(()),
+        Some(holder) => {
+            let reason = format!("{number} belongs to {holder}");
+            reject(RejectionCode::AlreadyExists, Rule::R26, FIELD, reason)
+        }
+    }
+}
+
+/// Returns the person with this certificate number.
+pub(crate) fn holder_of(kv: &impl KvRead, certificate_no: &str) -> Option<Person> {
+    let holders = record_index::all(kv, &SecondaryIndex::Certificate(certificate_no));
+    holders.first().and_then(|id| find_person(kv, id))
+}
+
+pub(crate) fn update_recorder(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    recorder: &Recorder,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Issue, Some(&recorder.org_unit))?;
+    if let Some(before) = find_recorder(kv, &recorder.id) {
+        context.principal.check(kv, Permission::Issue, Some(&before.org_unit))?;
+        // A client that changes another field signs the key that a gateway has shown to it.
+        if cluster::mode(kv) != ClusterMode::Development
+            && before.signing_key != recorder.signing_key
+            && *recorder != (Recorder { signing_key: recorder.signing_key.clone(), ..before })
+        {
+            let reason = "must not be changed together with other fields";
+            return reject(RejectionCode::InvalidValue, Rule::I8, "signing_key", reason);
+        }
+    }
+    check_id("id", &recorder.id, ID_BYTES_MAX)?;
+    check_optional("model", recorder.model.as_deref(), TITLE_BYTES_MAX)?;
+    check_active_unit(kv, "org_unit", &recorder.org_unit)?;
+    if let Some(key) = &recorder.signing_key
+        && !(key.len() == 64 && key.bytes().all(|c| c.is_ascii_hexdigit()))
+    {
+        let reason = "is not an Ed25519 key of 64 hexadecimal digits";
+        return reject(RejectionCode::InvalidValue, Rule::R6, "signing_key", reason);
+    }
+    if let Some(holder) = &recorder.issued_to
+        && !find_person(kv, holder).is_some_and(|person| person.active)
+    {
+        let reason = format!("{holder:?} is not an active person");
+        return reject(RejectionCode::InvalidReference, Rule::R26, "issued_to", reason);
+    }
+    let parameters = Parameters::default()
+        .with(ParameterKey::OrgUnit, &recorder.org_unit)
+        .with_all(ParameterKey::Holder, recorder.issued_to.as_ref())
+        .with_all(ParameterKey::RecorderKey, recorder.signing_key.as_ref())
+        .with(ParameterKey::Active, recorder.active);
+    let record = Record::Recorder(recorder.clone());
+    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
+}
+
+pub(crate) fn update_station(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    station: &Station,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Register, None)?;
+    check_id("id", &station.id, ID_BYTES_MAX)?;
+    check_active_unit(kv, "org_unit", &station.org_unit)?;
+    let parameters = Parameters::default()
+        .with(ParameterKey::OrgUnit, &station.org_unit)
+        .with(ParameterKey::Active, station.active);
+    let record = Record::Station(station.clone());
+    let outcome = context.save(kv, CustodyAction::DirectoryChanged, parameters, record)?;
+    if !station.active {
+        keys::revoke_all(kv, context, &station.id, |role| role == Role::Station);
+    }
+    Ok(outcome)
+}

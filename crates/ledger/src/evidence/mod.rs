@@ -1,0 +1,16 @@
+//! Evidence, from its upload to its views: uploads and their quotas, the seal, what storage nodes
+//! sign for it, metadata and classification, and access to the content.
+//!
+//! Start at `uploads.rs`, then read `seal.rs` and `views.rs`. `retention/` destroys evidence.
+
+pub(crate) mod classify;
+pub mod holdings;
+pub(crate) mod metadata;
+pub(crate) mod node_signatures;
+pub(crate) mod queries;
+pub(crate) mod quotas;
+pub(crate) mod read_back;
+pub(crate) mod recover;
+pub(crate) mod seal;
+pub(crate) mod uploads;
+pub(crate) mod views;

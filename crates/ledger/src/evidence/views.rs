@@ -1,0 +1,405 @@
+//! Access to the content of evidence, with or without a grant (rules R18, R19, R20, R23).
+
+use custos_core::{
+    CustodyAction, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
+    Role, Rule, Timestamp, ViewSession,
+    feed::Feed,
+    limits::VIEW_PURPOSE_BYTES_MAX,
+    records::{
+        ByteRange, ClusterMode, EvidenceMetadata, Grant, GrantScope, GrantState, Record,
+        RecordKind, RecordName, Revision,
+    },
+};
+
+use super::metadata::check_not_being_destroyed;
+use crate::{
+    Kv, KvRead, Outcome, Subject, ViewRequest,
+    access::{
+        grants::is_holder,
+        keys,
+        permissions::Permission,
+        principal::Principal,
+        reading::{has_recorded, is_own},
+    },
+    apply::{
+        check_opener,
+        checks::{check_line, reject},
+        context::{CommandContext, effective_classification, find_grant, find_person, metadata_of},
+        no_such_evidence,
+    },
+    custody::{self, NewEntry, history},
+    stored::{
+        cluster, custody_log, data_key,
+        evidence::{self, EvidenceLifecycle},
+        record_index::{self, SecondaryIndex},
+        revisions,
+    },
+    tokens::LinkTarget,
+};
+
+/// The smallest part of evidence that has a hash.
+const PIECE_BYTES: u64 = 1024;
+
+/// The evidence that the actor may access now.
+pub(crate) struct Access {
+    record: EvidenceRecord,
+    metadata: EvidenceMetadata,
+    ranges: Vec<ByteRange>,
+    /// The grant is for a part of the evidence.
+    is_limited: bool,
+}
+
+impl Access {
+    /// Releases the data key. The custody log must have the view.
+    pub(crate) fn session(self, kv: &impl KvRead, log_index: LogIndex) -> ViewSession {
+        let wrapped_key = data_key::load(kv, self.record.evidence_id);
+        ViewSession { log_index, record: self.record, wrapped_key, is_limited: self.is_limited }
+    }
+
+    /// Enters the view of a link in the custody log.
+    pub(crate) fn enter_link(
+        &self,
+        kv: &mut impl Kv,
+        context: &CommandContext<'_>,
+        target: &LinkTarget,
+        parameters: Parameters,
+    ) -> Result<LogIndex, Rejection> {
+        self.enter(kv, context, &view_of(target), parameters)
+    }
+
+    /// Enters the access in the custody log, and counts the use of the grant.
+    fn enter(
+        &self,
+        kv: &mut impl Kv,
+        context: &CommandContext<'_>,
+        request: &ViewRequest,
+        parameters: Parameters,
+    ) -> Result<LogIndex, Rejection> {
+        if let Some(id) = &request.grant {
+            count_use(kv, id)?;
+        }
+        // As in HTTP, the second number is the last byte. An empty range has no such form.
+        let ranges = self.ranges.iter().filter(|it| it.start < it.end);
+        // The proof of a range needs the rest of its first and last KiB.
+        let delivered = ranges.clone().filter(|_| self.is_limited).map(|it| {
+            let end = it
+                .end
+                .div_ceil(PIECE_BYTES)
+                .saturating_mul(PIECE_BYTES)
+                .min(self.record.parts.size.max(1));
+            format!("{}-{}", it.start / PIECE_BYTES * PIECE_BYTES, end - 1)
+        });
+        let parameters = parameters
+            .with_all(ParameterKey::Range, ranges.map(|it| format!("{}-{}", it.start, it.end - 1)))
+            .with_all(ParameterKey::Delivered, delivered)
+            .with(ParameterKey::Bytes, self.record.parts.size)
+            .with_all(ParameterKey::Purpose, request.purpose.as_deref());
+        let action = match request.scope {
+            GrantScope::View => CustodyAction::Viewed,
+            GrantScope::Copy => CustodyAction::Copied,
+            GrantScope::Original => CustodyAction::TakenOut,
+        };
+        let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
+        let entry = NewEntry::new(context.envelope, context.now, action, parameters);
+        let entry = NewEntry { evidence_id: Some(request.evidence_id), record: grant, ..entry };
+        let end = LogIndex(custody_log::size(kv));
+        let history =
+            (request.scope != GrantScope::View).then(|| history::of(kv, &self.record, end));
+        let subject = history.flatten().map(|it| Subject::History(history::commit_to(&it)));
+        Ok(custody::append(kv, &entry, |_| subject.unwrap_or(Subject::None)))
+    }
+}
+
+/// Enters a view, a copy, or the handover of the original in the custody log.
+pub(crate) fn record(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    request: &ViewRequest,
+) -> Result<Outcome, Rejection> {
+    check_line("purpose", request.purpose.as_deref().unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
+    let mut access = check(kv, &context.principal, context.now, request)?;
+    if request.purpose.as_deref() == Some(custos_wire::statement::READ_BACK) {
+        check_opener(&access.record.actor, &context.envelope.actor)?;
+    }
+    let mut parameters = Parameters::default();
+    // The copy of a clip is one entry for all of its ranges.
+    let grant = request.grant.as_deref().filter(|_| request.scope != GrantScope::View);
+    if let Some(clip) = grant.and_then(|id| find_grant(kv, id)?.clip) {
+        parameters = parameters.with_all(ParameterKey::ClipLayout, clip.layout_sha256);
+        access.ranges = clip.ranges;
+    }
+    let log_index = access.enter(kv, context, request, parameters)?;
+    Ok(Outcome::ViewRecorded(Box::new(access.session(kv, log_index))))
+}
+
+/// Enters a stream of changes in the custody log.
+pub(crate) fn record_watch(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    feed: Feed,
+    from: Option<LogIndex>,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Watch, None)?;
+    let parameters =
+        Parameters::default().with(ParameterKey::Kind, feed).with_all(ParameterKey::LogIndex, from);
+    let log_index = context.enter(kv, CustodyAction::WatchOpened, None, None, parameters, 0);
+    Ok(Outcome::RecordsChanged { log_index, record: None })
+}
+
+/// Continues a view that entry `log_index` records, such as after a restart of the gateway. It is
+/// the same use of the grant, but the actor must still have access.
+pub(crate) fn resume(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    request: &ViewRequest,
+    log_index: LogIndex,
+) -> Result<Outcome, Rejection> {
+    let access = check(kv, &context.principal, context.now, request)?;
+    Ok(Outcome::ViewRecorded(Box::new(access.session(kv, log_index))))
+}
+
+/// Checks that the owner of a link may view its target.
+pub(crate) fn check_link(
+    kv: &impl KvRead,
+    principal: &Principal<'_>,
+    now: Timestamp,
+    target: &LinkTarget,
+) -> Result<Access, Rejection> {
+    let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
+    let granted = grant.map(|it| granted_ranges(&it)).filter(|_| target.range.is_none());
+    let Some(ranges @ [first, ..]) = granted.as_deref() else {
+        return check(kv, principal, now, &view_of(target));
+    };
+    let request = ViewRequest { start: first.start, end: Some(first.end), ..view_of(target) };
+    Ok(Access { ranges: ranges.to_vec(), ..check(kv, principal, now, &request)? })
+}
+
+fn view_of(target: &LinkTarget) -> ViewRequest {
+    ViewRequest {
+        evidence_id: target.evidence_id,
+        start: target.range.map_or(0, |it| it.start),
+        end: target.range.map(|it| it.end),
+        purpose: Some(target.purpose.clone()),
+        scope: GrantScope::View,
+        grant: target.grant.clone(),
+    }
+}
+
+/// Returns no ranges if a grant is for whole evidence.
+fn granted_ranges(grant: &Grant) -> Vec<ByteRange> {
+    grant.range.iter().chain(grant.clip.iter().flat_map(|it| &it.ranges)).copied().collect()
+}
+
+fn check(
+    kv: &impl KvRead,
+    principal: &Principal<'_>,
+    now: Timestamp,
+    request: &ViewRequest,
+) -> Result<Access, Rejection> {
+    let evidence_id = request.evidence_id;
+    let record = match evidence::load(kv, evidence_id) {
+        Some(EvidenceLifecycle::Sealed(record)) => *record,
+        Some(EvidenceLifecycle::Destroyed(destroyed)) => {
+            let reason = format!("was destroyed by disposition {}", destroyed.disposition);
+            return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
+        }
+        _ => return Err(no_such_evidence(evidence_id)),
+    };
+    let size = record.parts.size;
+    let range = request.start..request.end.unwrap_or(size);
+    if range.start > range.end || range.end > size {
+        let reason = format!("{}..{} is not within {size} bytes", range.start, range.end);
+        return reject(RejectionCode::OutOfRange, Rule::R6, "range", reason);
+    }
+    let metadata = metadata_of(kv, &record);
+    check_not_being_destroyed(&metadata)
+        .map_err(|rejection| Rejection { field: "evidence".into(), ..rejection })?;
+    principal.check_cleared(effective_classification(kv, &metadata))?;
+    let grant = request.grant.as_deref().and_then(|id| find_grant(kv, id));
+    let is_limited = grant.is_some_and(|it| !granted_ranges(&it).is_empty());
+    let access = Access { record, metadata, ranges: vec![range.into()], is_limited };
+    match &request.grant {
+        Some(id) => check_grant(kv, principal, now, &access, request.scope, id)?,
+        None if request.scope != GrantScope::View && principal.role() != Role::Developer => {
+            let reason = "is required; apply for one";
+            return reject(RejectionCode::GrantRequired, Rule::R18, "grant", reason);
+        }
+        None => check_viewer(kv, principal, &access.record, &access.metadata)?,
+    }
+    Ok(access)
+}
+
+/// Checks that an actor may view evidence without a grant.
+pub(crate) fn check_viewer(
+    kv: &impl KvRead,
+    principal: &Principal<'_>,
+    record: &EvidenceRecord,
+    metadata: &EvidenceMetadata,
+) -> Result<(), Rejection> {
+    if has_recorded(principal, record) {
+        return Ok(());
+    }
+    if is_own(kv, principal, record, metadata) {
+        if cluster::mode(kv) == ClusterMode::Development || is_agreed(kv, principal, metadata) {
+            return Ok(());
+        }
+        let reason = format!(
+            "is required, because {} has joined the case or assigned the evidence alone",
+            principal.name()
+        );
+        return reject(RejectionCode::GrantRequired, Rule::I8, "grant", reason);
+    }
+    if matches!(principal.role(), Role::Officer | Role::Auxiliary) {
+        let reason = format!("{} may only view own evidence without a grant", principal.name());
+        return reject(RejectionCode::OutsideScope, Rule::R23, "org_unit", reason);
+    }
+    principal.check(kv, Permission::View, metadata.org_unit.as_deref())
+}
+
+/// Returns whether another person has brought together an officer of a case and its evidence: by
+/// adding the officer, or by adding evidence to a case that the officer did not join alone.
+fn is_agreed(kv: &impl KvRead, principal: &Principal<'_>, metadata: &EvidenceMetadata) -> bool {
+    let number = principal.person.as_ref().and_then(|it| it.certificate_no.as_ref());
+    let (Some(case), Some(number)) = (&metadata.case, number) else { return false };
+    let has_officer = |it: &Record| matches!(it, Record::Case(it) if it.officers.contains(number));
+    let joined = since(kv, RecordKind::Case, case, has_officer);
+    let assigned = assignment(kv, metadata);
+    let (Some(joined), Some(assigned)) = (joined, assigned) else { return false };
+    let is_by_other = |it: &Revision| it.changed_by != custody::actor_name(principal.actor);
+    match joined.log_index > assigned.log_index {
+        true => is_by_other(&joined),
+        false => is_by_other(&assigned) && (is_by_other(&joined) || joined.version == 1),
+    }
+}
+
+/// Returns the revision since which a condition has held.
+fn since(
+    kv: &impl KvRead,
+    kind: RecordKind,
+    id: &str,
+    holds: impl Fn(&Record) -> bool,
+) -> Option<Revision> {
+    let history = revisions::history(kv, kind, id, 0, usize::MAX);
+    history.into_iter().rev().take_while(|it| holds(&it.record)).last()
+}
+
+/// Returns the revision that has brought evidence into its current case.
+fn assignment(kv: &impl KvRead, metadata: &EvidenceMetadata) -> Option<Revision> {
+    let has_case = |it: &Record| matches!(it, Record::Evidence(it) if it.case == metadata.case);
+    since(kv, RecordKind::Evidence, &metadata.id, has_case)
+}
+
+/// Returns whether the holder of a grant has moved evidence into its case since the application.
+fn is_added_by_holder(
+    kv: &impl KvRead,
+    grant: &Grant,
+    record: &EvidenceRecord,
+    metadata: &EvidenceMetadata,
+) -> bool {
+    let applied = revisions::version(kv, RecordKind::Grant, &grant.id, 1).map(|it| it.log_index);
+    let holder = format!("{} ({})", grant.holder, grant.applied.role);
+    assignment(kv, metadata).is_some_and(|it| {
+        it.changed_by == holder && Some(it.log_index) > applied && it.log_index != record.seal_index
+    })
+}
+
+/// Checks that a grant permits the access.
+fn check_grant(
+    kv: &impl KvRead,
+    principal: &Principal<'_>,
+    now: Timestamp,
+    Access { record, metadata, ranges, .. }: &Access,
+    scope: GrantScope,
+    id: &str,
+) -> Result<(), Rejection> {
+    let rejected = |code, reason| reject(code, Rule::R18, "grant", reason);
+    let Some(grant) = find_grant(kv, id) else {
+        return rejected(RejectionCode::NotFound, format!("there is no grant {id:?}"));
+    };
+    if !is_holder(principal, &grant) && principal.role() != Role::Playback {
+        return rejected(RejectionCode::NotOwner, format!("{id} belongs to another person"));
+    }
+    check_holder(kv, &grant, metadata)?;
+    if grant.state != GrantState::Approved {
+        return rejected(RejectionCode::GrantInactive, format!("{id} is {}", grant.state));
+    }
+    if let Some(by) = grant.decided.as_ref().filter(|it| keys::is_withdrawn(kv, it)) {
+        let reason =
+            format!("{} has approved {id}, and has had a key revoked since; apply again", by.actor);
+        return rejected(RejectionCode::GrantInactive, reason);
+    }
+    if grant.valid_until.is_none_or(|until| now >= until) {
+        return rejected(RejectionCode::GrantExpired, format!("{id} has expired"));
+    }
+    let covers = match &grant.case {
+        Some(case) => metadata.case.as_ref() == Some(case),
+        None => grant.evidence.contains(&record.evidence_id),
+    };
+    if !covers {
+        return rejected(RejectionCode::GrantScopeExceeded, format!("{id} is for other evidence"));
+    }
+    if grant.case.is_some()
+        && cluster::mode(kv) != ClusterMode::Development
+        && is_added_by_holder(kv, &grant, record, metadata)
+    {
+        let reason = format!("{id} was requested before its holder assigned this evidence");
+        return rejected(RejectionCode::GrantScopeExceeded, reason);
+    }
+    if scope > grant.scope {
+        let reason = format!("{id} permits {}, not {scope}", grant.scope);
+        return rejected(RejectionCode::GrantScopeExceeded, reason);
+    }
+    let granted = granted_ranges(&grant);
+    if !granted.is_empty()
+        && !ranges.iter().all(|range| granted.iter().any(|it| it.contains(*range)))
+    {
+        let granted: Vec<_> =
+            granted.iter().map(|it| format!("{}..{}", it.start, it.end)).collect();
+        let reason = format!("exceeds the bytes {} of grant {id}", granted.join(", "));
+        return reject(RejectionCode::GrantScopeExceeded, Rule::R18, "range", reason);
+    }
+    if scope == GrantScope::Original
+        && record_index::all(kv, &SecondaryIndex::CopiesOf(record.evidence_id)).is_empty()
+    {
+        let reason = "the original can only be taken out after a copy was registered";
+        return reject(RejectionCode::CopyRequired, Rule::R20, "grant", reason);
+    }
+    Ok(())
+}
+
+fn count_use(kv: &mut impl Kv, id: &str) -> Result<(), Rejection> {
+    let mut found = revisions::load(kv, RecordKind::Grant, id);
+    let Some(Revision { record: Record::Grant(grant), .. }) = &mut found else {
+        unreachable!("the grant permits the access");
+    };
+    if grant.uses >= grant.max_uses {
+        let reason = format!("{id} was used {} times, which is its maximum", grant.uses);
+        return reject(RejectionCode::GrantExhausted, Rule::R18, "grant", reason);
+    }
+    grant.uses += 1;
+    revisions::save_in_place(kv, &found.expect("it is a grant"));
+    Ok(())
+}
+
+/// Checks the holder of a grant, also if a playback service streams for the holder: the holder must
+/// be active and cleared for the evidence.
+fn check_holder(
+    kv: &impl KvRead,
+    grant: &Grant,
+    metadata: &EvidenceMetadata,
+) -> Result<(), Rejection> {
+    let role = grant.applied.role;
+    if !role.is_person() {
+        return Ok(());
+    }
+    let holder = find_person(kv, &grant.holder).filter(|it| it.active && it.role == role);
+    let Some(holder) = holder else {
+        let reason = format!("the holder {} ({role}) is not active", grant.holder);
+        return reject(RejectionCode::GrantInactive, Rule::R18, "grant", reason);
+    };
+    if effective_classification(kv, metadata) <= holder.clearance {
+        return Ok(());
+    }
+    let reason = format!("the classification exceeds the clearance of {}", grant.holder);
+    reject(RejectionCode::ClearanceTooLow, Rule::R19, "clearance", reason)
+}

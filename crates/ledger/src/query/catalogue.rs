@@ -1,0 +1,248 @@
+//! Reads of the state for projections on the same member, such as the search index.
+
+use custos_core::{
+    Descriptor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection, RejectionCode,
+    Role, Rule, Timestamp,
+    continuity::{Limits, SEGMENTS_MAX},
+    records::{
+        Case, EvidenceMetadata, Hold, MissingItem, Record, RecordKind, RecordsPolicy, Revision,
+    },
+};
+
+use super::records::metadata_revision;
+use crate::{
+    KvRead,
+    access::registers,
+    apply::{
+        checks::reject,
+        context::{find_case, metadata_history_of},
+    },
+    cases::case_report,
+    custody,
+    evidence::queries::{sealed, summary_of},
+    retention::policy,
+    stored::{
+        clock,
+        listing::{self, Listing},
+        record_index::{self, SecondaryIndex},
+        revisions,
+    },
+    supervision::reviews,
+};
+
+pub use crate::{
+    access::reading::{ReadScope, Reader},
+    apply::context::{agency_of, ancestors_of},
+    evidence::queries::approximate_bytes,
+    query::{PAGE_BYTES_MAX, encoded_bytes, page_items},
+};
+
+/// Sealed evidence with its metadata.
+#[derive(Debug, Clone)]
+pub struct Item {
+    /// The sealed record.
+    pub record: EvidenceRecord,
+    /// The current metadata.
+    pub metadata: EvidenceMetadata,
+    /// Earlier metadata, which legal holds match too.
+    pub earlier: Vec<EvidenceMetadata>,
+}
+
+impl Item {
+    /// Returns `None` if the evidence is not sealed, or was destroyed.
+    pub fn load(kv: &impl KvRead, id: EvidenceId) -> Option<Self> {
+        let record = *sealed(kv, id)?;
+        let current = metadata_revision(kv, &record);
+        let mut earlier = match current.record {
+            // Most evidence never changes, and a scan costs more than a lookup.
+            Record::Evidence(it) if current.log_index == record.seal_index => vec![it],
+            _ => metadata_history_of(kv, &record),
+        };
+        Some(Self { record, metadata: earlier.pop()?, earlier })
+    }
+
+    /// Returns the descriptor with all corrections.
+    #[must_use]
+    pub fn descriptor(&self) -> &Descriptor {
+        self.metadata.descriptor.as_ref().unwrap_or(&self.record.descriptor)
+    }
+
+    /// Returns the assigned case, else the one that the descriptor names.
+    #[must_use]
+    pub fn listed_case(&self) -> Option<&str> {
+        self.metadata.case.as_deref().or(self.record.descriptor.case.as_deref())
+    }
+
+    /// Returns the time of the entry that sealed it. Unlike `sealed_at`, it is never an unconfirmed one.
+    pub fn entered_at(&self, kv: &impl KvRead) -> Timestamp {
+        custody::leaf_at(kv, self.record.seal_index).time
+    }
+
+    /// Returns whether it has passed all its reviews; `None` if it has none.
+    pub fn has_passed(&self, kv: &impl KvRead) -> Option<bool> {
+        reviews::has_passed(kv, self.record.evidence_id)
+    }
+
+    /// Returns the texts of all notes, oldest first.
+    pub fn notes(&self, kv: &impl KvRead) -> impl Iterator<Item = String> {
+        (1..).map_while(|number| {
+            let id = format!("{}/{number:04}", self.metadata.id);
+            match revisions::load(kv, RecordKind::Note, &id)?.record {
+                Record::Note(note) => Some(note.text),
+                _ => None,
+            }
+        })
+    }
+}
+
+/// Returns a case.
+pub fn case(kv: &impl KvRead, id: &str) -> Option<Case> {
+    find_case(kv, id)
+}
+
+/// Returns the certificate numbers of the officers who answer for evidence: those of the sealed and the
+/// corrected descriptor, and if the sealed one has none, the holder of the recorder at the capture. An
+/// officer who uploads evidence without being named in it answers alone.
+pub fn officers_of(
+    kv: &impl KvRead,
+    record: &EvidenceRecord,
+    metadata: &EvidenceMetadata,
+) -> Vec<String> {
+    let sealed = &record.descriptor;
+    let holder = || {
+        let time = sealed.captured_at.unwrap_or(record.sealed_at);
+        let history = history(kv, RecordKind::Recorder, sealed.recorder.as_ref()?);
+        let known = history.into_iter().take_while(|it| it.log_index < record.seal_index);
+        match known.take_while(|it| it.changed_at <= time).last()?.record {
+            Record::Recorder(it) => certificate_at(kv, &it.issued_to?, record.seal_index),
+            _ => None,
+        }
+    };
+    let holder = sealed.officers.is_empty().then(holder).flatten();
+    let is_officer = record.actor.role == Role::Officer;
+    let uploader =
+        is_officer.then(|| certificate_at(kv, &record.actor.name, record.seal_index)).flatten();
+    if let Some(uploader) = uploader.filter(|it| !sealed.officers.contains(it)) {
+        return vec![uploader];
+    }
+    let corrected = metadata.descriptor.iter().flat_map(|it| &it.officers);
+    let mut officers = Vec::new();
+    for officer in sealed.officers.iter().chain(&holder).chain(corrected) {
+        if !officers.contains(officer) {
+            officers.push(officer.clone());
+        }
+    }
+    officers
+}
+
+/// Returns the certificate number that a person had at an entry of the custody log.
+pub fn certificate_at(kv: &impl KvRead, person: &str, index: LogIndex) -> Option<String> {
+    match revisions::at(kv, RecordKind::Person, person, index.0 + 1)?.record {
+        Record::Person(it) => it.certificate_no,
+        _ => None,
+    }
+}
+
+/// Returns the ID of the person who has a certificate number.
+pub fn holder_of(kv: &impl KvRead, certificate_no: &str) -> Option<String> {
+    registers::holder_of(kv, certificate_no).map(|it| it.id)
+}
+
+/// Returns the current revision of a record.
+pub fn current(kv: &impl KvRead, kind: RecordKind, id: &str) -> Option<Revision> {
+    revisions::load(kv, kind, id)
+}
+
+fn history(kv: &impl KvRead, kind: RecordKind, id: &str) -> Vec<Revision> {
+    revisions::history(kv, kind, id, 0, usize::MAX)
+}
+
+/// Returns a record as it was just before a time, given its current revision.
+pub fn before(kv: &impl KvRead, current: Revision, time: Timestamp) -> Option<Revision> {
+    if current.changed_at < time {
+        return Some(current);
+    }
+    let history = history(kv, current.record.kind(), current.record.id());
+    history.into_iter().take_while(|it| it.changed_at < time).last()
+}
+
+/// Returns all recorders.
+pub fn recorders(kv: &impl KvRead) -> Vec<Revision> {
+    revisions::page(kv, RecordKind::Recorder, "", None, usize::MAX)
+}
+
+/// Returns the findings of reviewers, newest first.
+pub fn findings(kv: &impl KvRead) -> impl Iterator<Item = Revision> {
+    let ids = revisions::ids_before(kv, RecordKind::Finding, u64::MAX);
+    ids.filter_map(|(_, id)| current(kv, RecordKind::Finding, &id))
+}
+
+/// Returns what a case lacks in the stages that it has left.
+pub fn overdue_in(kv: &impl KvRead, case: &Case) -> Vec<MissingItem> {
+    case_report::overdue(kv, &policy::current(kv), case)
+}
+
+/// Returns cluster time.
+///
+/// # Panics
+/// If the cluster is not initialized.
+pub fn now(kv: &impl KvRead) -> Timestamp {
+    clock::load(kv).expect("the clock is stored with the cluster").time
+}
+
+/// Returns the first [`SEGMENTS_MAX`] segments of a recording.
+pub fn segments(kv: &impl KvRead, recording: &str) -> impl Iterator<Item = Item> {
+    let ids = listing::page(kv, Listing::Recording(recording), None, SEGMENTS_MAX);
+    ids.into_iter().filter_map(|id| Item::load(kv, id))
+}
+
+/// Returns the limits of the policy that was in force at an entry of the custody log.
+pub fn limits_at(kv: &impl KvRead, index: LogIndex) -> Limits {
+    match revisions::at(kv, RecordKind::Policy, RecordsPolicy::ID, index.0 + 1).map(|it| it.record)
+    {
+        Some(Record::Policy(policy)) => Limits::from(&policy),
+        _ => unreachable!("the first entry sets a policy"),
+    }
+}
+
+impl Reader<'_> {
+    /// Returns sealed evidence if the reader may read it.
+    pub fn evidence(&self, kv: &impl KvRead, id: EvidenceId) -> Option<EvidenceSummary> {
+        let record = sealed(kv, id).filter(|it| self.check_evidence(kv, it).is_ok())?;
+        Some(summary_of(kv, *record, Some(self)))
+    }
+
+    /// Returns whether the reader may read a record.
+    pub fn may_read(&self, kv: &impl KvRead, record: &Record) -> bool {
+        self.check_record(kv, record).is_ok()
+    }
+
+    /// Returns the reviews of evidence that the reader may read.
+    pub fn reviews(&self, kv: &impl KvRead, id: EvidenceId) -> Vec<Revision> {
+        reviews::of_evidence(kv, id).filter(|it| self.may_read(kv, &it.record)).collect()
+    }
+
+    /// Returns a legal hold.
+    ///
+    /// # Errors
+    /// It does not exist, or the reader may not read it.
+    pub fn hold(&self, kv: &impl KvRead, id: &str) -> Result<Hold, Rejection> {
+        let found = revisions::load(kv, RecordKind::Hold, id).map(|it| it.record);
+        found.iter().try_for_each(|it| self.check_record(kv, it))?;
+        match found {
+            Some(Record::Hold(hold)) => Ok(hold),
+            _ => reject(
+                RejectionCode::NotFound,
+                Rule::R11,
+                "filter.hold",
+                format!("{id} does not exist"),
+            ),
+        }
+    }
+
+    /// Returns the active legal holds that the reader may read.
+    pub fn active_holds(&self, kv: &impl KvRead) -> impl Iterator<Item = Hold> {
+        let ids = record_index::all(kv, &SecondaryIndex::HoldReview);
+        ids.into_iter().filter_map(|id| self.hold(kv, &id).ok())
+    }
+}

@@ -1,0 +1,162 @@
+//! Reads of the state: the types of all queries, lists of records, the change feed, and the
+//! catalogue from which the search index is built.
+//!
+//! Start at [`query()`], which passes each query to the folder of its topic.
+
+pub mod catalogue;
+pub mod feed;
+pub(crate) mod records;
+pub(crate) mod types;
+
+use custos_core::{
+    Rejection, RejectionCode, Rule,
+    limits::{PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
+    records::Revision,
+    repair::RepairCounts,
+};
+use custos_wire::{ProtoField, v1};
+use prost::Message;
+
+use crate::{
+    ClusterInfo, KvRead, Query, QueryResponse,
+    access::{reading::Reader, sign_on_handlers, token_handlers},
+    apply::checks::reject,
+    cluster::{
+        maintenance_handlers,
+        queries::{list_damage, list_group, repair_counts},
+    },
+    custody::{
+        self, proving,
+        queries::{check_entries, list_entries},
+    },
+    evidence::queries::{list_evidence, sealed, shard_policy, summary_of},
+    stored::{
+        clock, cluster, cluster_map,
+        evidence::{self, EvidenceLifecycle},
+        group_items, ledger_member,
+    },
+};
+
+/// Bytes after which a page ends early, so that it fits into one gRPC message: 1 MiB.
+pub const PAGE_BYTES_MAX: usize = 1 << 20;
+
+/// Answers a query from the state. Items and bytes of every response are limited, and at most
+/// 10,000 records are read for a page.
+///
+/// # Errors
+/// A rejection if the reader may not read the requested data (rules R19, R23, R26).
+///
+/// # Panics
+/// If a stored value does not decode.
+pub fn query<K: KvRead>(kv: &K, query: &Query) -> Result<QueryResponse, Rejection> {
+    match query {
+        Query::By { reader, query } => respond(kv, query, Some(&Reader::new(kv, reader)?)),
+        _ => respond(kv, query, None),
+    }
+}
+
+/// Answers a query of `reader`, or of the store itself, which may read everything.
+fn respond(
+    kv: &impl KvRead,
+    query: &Query,
+    reader: Option<&Reader<'_>>,
+) -> Result<QueryResponse, Rejection> {
+    let required_reader = || match reader {
+        Some(reader) => Ok(reader),
+        None => reject(RejectionCode::FieldRequired, Rule::R26, "reader", "is required"),
+    };
+    Ok(match query {
+        Query::Cluster => QueryResponse::Cluster(cluster::origin(kv).map(|origin| {
+            let clock = clock::load(kv).expect("the clock is stored with the cluster");
+            ClusterInfo { origin, clock: clock.into(), protocol: cluster::protocol(kv) }
+        })),
+        Query::Evidence(id) if reader.is_none() => QueryResponse::Evidence(sealed(kv, *id)),
+        Query::EvidenceSummary(id) => {
+            let found = sealed(kv, *id);
+            if let (Some(record), Some(reader)) = (&found, reader) {
+                reader.check_evidence(kv, record)?;
+            }
+            let summary = found.map(|record| Box::new(summary_of(kv, *record, reader)));
+            QueryResponse::EvidenceSummary(summary)
+        }
+        Query::Upload(id) if reader.is_none() => {
+            QueryResponse::Upload(match evidence::load(kv, *id) {
+                Some(EvidenceLifecycle::Open(session)) => Some(session),
+                _ => None,
+            })
+        }
+        Query::ShardPolicy(id) if reader.is_none() => {
+            QueryResponse::ShardPolicy(shard_policy(kv, *id))
+        }
+        Query::GroupItems(page) if reader.is_none() => {
+            QueryResponse::GroupItems(list_group(kv, page)?)
+        }
+        Query::RepairCounts { with_usage } => {
+            let usage = if *with_usage { group_items::usage(kv) } else { Vec::new() };
+            QueryResponse::RepairCounts(RepairCounts { usage, ..repair_counts(kv) })
+        }
+        Query::Token(query) if reader.is_none() => {
+            QueryResponse::Token(Box::new(token_handlers::access(kv, query)?))
+        }
+        Query::GroupItems(_)
+        | Query::Token(_)
+        | Query::Evidence(_)
+        | Query::Upload(_)
+        | Query::ShardPolicy(_)
+        | Query::By { .. } => {
+            let reason = "is only available to the store itself";
+            return reject(RejectionCode::PermissionDenied, Rule::R23, "query", reason);
+        }
+        Query::ListEvidence(page) => {
+            if let (Some(reader), Some(case)) = (reader, &page.case) {
+                reader.check_case(kv, case)?;
+            }
+            QueryResponse::List(list_evidence(kv, page, reader))
+        }
+        Query::Changes(page) => QueryResponse::Changes(feed::batch(kv, required_reader()?, page)?),
+        Query::Maintenance => QueryResponse::Maintenance(maintenance_handlers::status(kv)),
+        Query::SignOn => QueryResponse::SignOn(Box::new(sign_on_handlers::state(kv))),
+        Query::Links => {
+            QueryResponse::Links(token_handlers::links_of(kv, required_reader()?.actor()))
+        }
+        Query::Permissions(query) => {
+            QueryResponse::Permissions(required_reader()?.permissions(kv, query)?)
+        }
+        Query::Search(_) | Query::Statistics(_) | Query::Counted(_) => {
+            return reject(RejectionCode::InvalidState, Rule::R15, "query", "needs a search index");
+        }
+        Query::Checkpoint => QueryResponse::Checkpoint(custody::checkpoint(kv)),
+        Query::Entries(page) => {
+            check_entries(kv, page, reader)?;
+            QueryResponse::Entries(list_entries(kv, page, reader))
+        }
+        Query::Proof(query) => QueryResponse::Proof(proving::respond(kv, query, reader)?),
+        Query::ProveInclusion(it) => {
+            QueryResponse::Inclusion(custody::inclusion(kv, it.index, it.size).map(Box::new))
+        }
+        Query::ProveConsistency(it) => {
+            QueryResponse::Consistency(custody::consistency(kv, it.old, it.size))
+        }
+        Query::ClusterMap { newer_than } => {
+            let is_newer = cluster_map::epoch(kv) > *newer_than;
+            QueryResponse::ClusterMap(is_newer.then(|| Box::new(cluster_map::load(kv))))
+        }
+        Query::ListDamage(page) => QueryResponse::Damage(list_damage(kv, page)),
+        Query::LedgerMembers => QueryResponse::LedgerMembers(ledger_member::all(kv)),
+        Query::Records(query) => {
+            QueryResponse::Records(Box::new(records::respond(kv, query, reader)?))
+        }
+    })
+}
+
+/// Returns the number of items of a page; 0 requests the default.
+#[must_use]
+pub fn page_items(limit: usize) -> usize {
+    if limit == 0 { PAGE_ITEMS_DEFAULT } else { limit.min(PAGE_ITEMS_MAX) }
+}
+
+/// Returns the size of a record in a response.
+#[must_use]
+pub fn encoded_bytes(revision: &Revision) -> usize {
+    ProtoField::<v1::Revision>::to_proto(revision).encoded_len()
+}

@@ -1,0 +1,261 @@
+//! The records policy. It is always replaced as a whole, and all revisions remain.
+
+use std::{cell::RefCell, sync::Arc};
+
+use custos_core::{
+    CalendarUnit, CustodyAction, EvidenceKind, LogIndex, ParameterKey, Parameters, Rejection,
+    RejectionCode, Rule, Stage,
+    records::{
+        CaseType, CaseTypePolicy, Record, RecordKind, RecordsPolicy, Revision, SupervisionPolicy,
+    },
+};
+
+use crate::{
+    Kv, KvRead, Outcome,
+    access::{permissions::Permission, sign_on_handlers},
+    apply::{
+        checks::{
+            ID_BYTES_MAX, TITLE_BYTES_MAX, check_count, check_id, check_text, reject, within,
+        },
+        context::CommandContext,
+    },
+    evidence::quotas,
+    stored::revisions,
+    supervision::findings::CORRECTION_DAYS_MAX,
+};
+
+/// Longest period of a policy: 36,600 days, about a hundred years.
+pub(crate) const DAYS_MAX: u32 = 36_600;
+const DOCUMENTS_MAX: usize = 256;
+const SAMPLE_WEIGHTS_MAX: usize = 64;
+/// An item has this many random numbers at most.
+const SAMPLE_WEIGHT_MAX: u32 = 10;
+const HOURS_PER_DAY: u32 = 24;
+const SECONDS_PER_DAY: u32 = 86_400;
+
+/// A decoded policy and its stored bytes.
+struct Decoded {
+    stored: Vec<u8>,
+    policy: Arc<RecordsPolicy>,
+}
+
+thread_local! {
+    /// The policy that was decoded last. Every upload needs the policy, which rarely changes.
+    static LAST: RefCell<Option<Decoded>> = const { RefCell::new(None) };
+}
+
+/// Returns the current policy.
+pub(crate) fn current(kv: &impl KvRead) -> Arc<RecordsPolicy> {
+    let stored = revisions::encoded(kv, RecordKind::Policy, RecordsPolicy::ID);
+    let stored = stored.expect("the policy is stored when the cluster is initialized");
+    LAST.with_borrow_mut(|last| match last {
+        Some(last) if last.stored == stored => last.policy.clone(),
+        _ => {
+            let policy = Arc::new(policy_in(Some(revisions::decode(&stored))));
+            *last = Some(Decoded { stored, policy: policy.clone() });
+            policy
+        }
+    })
+}
+
+/// Returns the policy with which the cluster was initialized.
+pub(crate) fn first(kv: &impl KvRead) -> RecordsPolicy {
+    policy_in(revisions::version(kv, RecordKind::Policy, RecordsPolicy::ID, 1))
+}
+
+fn policy_in(found: Option<Revision>) -> RecordsPolicy {
+    match found.map(|it| it.record) {
+        Some(Record::Policy(policy)) => policy,
+        _ => panic!("the policy is stored when the cluster is initialized"),
+    }
+}
+
+/// Returns the policies that were in force at the entry `since` of the custody log or later, the
+/// oldest first. It compares entries, because several commands can have the same time.
+pub(crate) fn since(kv: &impl KvRead, since: LogIndex) -> Vec<RecordsPolicy> {
+    let revisions = revisions::history(kv, RecordKind::Policy, RecordsPolicy::ID, 0, usize::MAX);
+    let first = revisions.iter().rposition(|it| it.log_index < since).unwrap_or(0);
+    revisions.into_iter().skip(first).map(|revision| policy_in(Some(revision))).collect()
+}
+
+/// Returns how long backups from before an entry can be kept.
+pub(crate) fn backup_days_since(kv: &impl KvRead, entry: LogIndex) -> u32 {
+    since(kv, entry).iter().map(|it| it.backup_days).max().unwrap_or_default()
+}
+
+pub(crate) fn update(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    policy: &RecordsPolicy,
+) -> Result<Outcome, Rejection> {
+    context.principal.check(kv, Permission::Register, None)?;
+    if context.expected_revision.is_none() {
+        let reason = "is required, because the policy is replaced as a whole";
+        return reject(RejectionCode::FieldRequired, Rule::I6, "etag", reason);
+    }
+    check(policy, context.policy.min_retention_days)?;
+    let current = revisions::load(kv, RecordKind::Policy, RecordsPolicy::ID);
+    let revision = current.map_or(0, |it| it.version) + 1;
+    let parameters = Parameters::default().with(ParameterKey::Revision, revision);
+    context.save(kv, CustodyAction::PolicySet, parameters, Record::Policy(policy.clone()))
+}
+
+/// Rejects an invalid policy, and one whose `min_retention_days` is less than `least`.
+pub(crate) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection> {
+    let min = policy.min_retention_days;
+    if min < least {
+        let reason = format!("is {min}; must be at least {least}");
+        return not_allowed(Rule::R10, "min_retention_days", reason);
+    }
+    for kind in EvidenceKind::ALL {
+        let count = policy.kinds.iter().filter(|entry| entry.kind == *kind).count();
+        if count != 1 {
+            let reason = format!("has {count} entries for {kind}; must have one");
+            return not_allowed(Rule::R10, "kinds", reason);
+        }
+    }
+    let kinds = policy.kinds.iter().map(|it| ("kinds", it.retention_days));
+    let classifications =
+        policy.classifications.iter().map(|it| ("classifications", it.retention_days));
+    let case_types = policy.case_types.iter().map(|it| ("case_types", it.retention_days));
+    // 0 means that the case type has no separate retention.
+    let case_types = case_types.filter(|(_, days)| *days > 0);
+    for (field, days) in kinds.chain(classifications).chain(case_types) {
+        if days < min {
+            let reason = format!("has a retention of {days} days; must be at least {min}");
+            return not_allowed(Rule::R10, field, reason);
+        }
+        check_days_max(field, days)?;
+    }
+    check_days_max("min_retention_days", min)?;
+    for (index, entry) in policy.classifications.iter().enumerate() {
+        let classification = entry.classification;
+        if policy.classifications[..index].iter().any(|it| it.classification == classification) {
+            let reason = format!("has two entries for {classification}");
+            return not_allowed(Rule::R10, "classifications", reason);
+        }
+    }
+    let limits = [
+        (Rule::R13, "archive_days", policy.archive_days, 30),
+        (Rule::R27, "response_days", policy.response_days, 60),
+        (Rule::R18, "max_grant_days", policy.max_grant_days, 366),
+        (Rule::I8, "grace_days", policy.grace_days, 366),
+        (Rule::R10, "backup_days", policy.backup_days, 3660),
+        (Rule::R11, "hold_review_days", policy.hold_review_days, 3660),
+        (Rule::R10, "recorder_silent_days", policy.recorder_silent_days, u32::MAX),
+        (Rule::R3, "late_after_hours", policy.late_after_hours, u32::MAX),
+        (Rule::R3, "clock_tolerance_seconds", policy.clock_tolerance_seconds, u32::MAX),
+        (Rule::R16, "supervision.sample_percent", policy.supervision.sample_percent, 100),
+        (
+            Rule::R16,
+            "supervision.correction_days",
+            policy.supervision.correction_days,
+            CORRECTION_DAYS_MAX,
+        ),
+    ];
+    for (rule, field, value, max) in limits {
+        if value == 0 || value > max {
+            let reason = match max {
+                u32::MAX => "is 0; must be at least 1".to_owned(),
+                _ => format!("is {value}; must be 1 to {max}"),
+            };
+            return not_allowed(rule, field, reason);
+        }
+    }
+    check_days_max("recorder_silent_days", policy.recorder_silent_days)?;
+    check_days_max("late_after_hours", policy.late_after_hours.div_ceil(HOURS_PER_DAY))?;
+    let tolerance_days = policy.clock_tolerance_seconds.div_ceil(SECONDS_PER_DAY);
+    check_days_max("clock_tolerance_seconds", tolerance_days)?;
+    check_case_types(&policy.case_types)?;
+    check_case_files(policy)?;
+    quotas::check_policy(policy)?;
+    policy.sign_on.iter().try_for_each(sign_on_handlers::check_policy)?;
+    check_supervision(&policy.supervision)
+}
+
+fn check_case_files(policy: &RecordsPolicy) -> Result<(), Rejection> {
+    const FIELD: &str = "case_files.documents";
+    let files = &policy.case_files;
+    let without = |stage, types: &[_]| {
+        types.iter().copied().find(|it| !policy.stages_of(*it).contains(&stage))
+    };
+    check_count(FIELD, files.documents.len(), DOCUMENTS_MAX)?;
+    for (index, document) in files.documents.iter().enumerate() {
+        let (name, stage, types) = (&document.name, document.stage, &document.case_types);
+        check_id("name", name, ID_BYTES_MAX).map_err(within(FIELD))?;
+        check_count(FIELD, types.len(), CaseType::ALL.len())?;
+        if files.documents[..index].iter().any(|it| (&it.name, it.stage) == (name, stage)) {
+            return not_allowed(Rule::R29, FIELD, format!("has two entries for {name} at {stage}"));
+        }
+    }
+    check_count("case_files.major_case_types", files.major_case_types.len(), CaseType::ALL.len())?;
+    if let Some(case_type) = without(Stage::Review, &files.major_case_types) {
+        let reason = format!("{case_type} has no stage review");
+        return not_allowed(Rule::R28, "case_files.major_case_types", reason);
+    }
+    if files.volume_period == CalendarUnit::Day {
+        let reason = "is day; must be month, quarter or year".to_owned();
+        return not_allowed(Rule::R30, "case_files.volume_period", reason);
+    }
+    Ok(())
+}
+
+fn check_supervision(policy: &SupervisionPolicy) -> Result<(), Rejection> {
+    const SAMPLE: &str = "supervision.sample_weights";
+    if !(-720..=840).contains(&policy.utc_offset_minutes) {
+        let reason = format!("is {}; must be -720 to 840", policy.utc_offset_minutes);
+        return not_allowed(Rule::R15, "supervision.utc_offset_minutes", reason);
+    }
+    check_count(SAMPLE, policy.sample_weights.len(), SAMPLE_WEIGHTS_MAX)?;
+    for entry in &policy.sample_weights {
+        check_text(Rule::R16, "reason", &entry.reason, TITLE_BYTES_MAX).map_err(within(SAMPLE))?;
+        if !(1..=SAMPLE_WEIGHT_MAX).contains(&entry.weight) {
+            let reason =
+                format!("has a weight of {}; must be 1 to {SAMPLE_WEIGHT_MAX}", entry.weight);
+            return not_allowed(Rule::R16, SAMPLE, reason);
+        }
+    }
+    for (index, entry) in policy.assessment_weights.iter().enumerate() {
+        let figure = entry.figure;
+        let reason = if figure.sources().is_none() {
+            format!("{figure} is not a rate")
+        } else if policy.assessment_weights[..index].iter().any(|it| it.figure == figure) {
+            format!("has two entries for {figure}")
+        } else if !(1..=100).contains(&entry.weight) {
+            format!("has a weight of {} for {figure}; must be 1 to 100", entry.weight)
+        } else {
+            continue;
+        };
+        return not_allowed(Rule::R17, "supervision.assessment_weights", reason);
+    }
+    Ok(())
+}
+
+fn not_allowed(rule: Rule, field: &str, reason: String) -> Result<(), Rejection> {
+    reject(RejectionCode::PolicyNotAllowed, rule, field, reason)
+}
+
+fn check_days_max(field: &str, days: u32) -> Result<(), Rejection> {
+    if days <= DAYS_MAX {
+        return Ok(());
+    }
+    not_allowed(Rule::I10, field, format!("is {days} days; must be at most {DAYS_MAX}"))
+}
+
+fn check_case_types(case_types: &[CaseTypePolicy]) -> Result<(), Rejection> {
+    for (index, entry) in case_types.iter().enumerate() {
+        let name = entry.case_type;
+        let (rule, reason) = if case_types[..index].iter().any(|it| it.case_type == name) {
+            (Rule::R1, format!("has two entries for {name}"))
+        } else if entry.stages.is_empty() || !entry.stages.is_sorted_by(|one, next| one < next) {
+            (Rule::R1, format!("{name} must have one or more stages, each once and in order"))
+        } else if let Some(stage) = entry.audio_visual.iter().find(|it| !entry.stages.contains(it))
+        {
+            (Rule::R9, format!("{name} has no stage {stage}"))
+        } else {
+            continue;
+        };
+        return not_allowed(rule, "case_types", reason);
+    }
+    Ok(())
+}
