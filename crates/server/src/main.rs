@@ -5,52 +5,26 @@
 //! metrics, and how a process starts and stops. Must not know what a request means, or how evidence
 //! is encrypted, placed or verified.
 //!
-//! Start reading at [`start`], then [`wiring`]. `docs/formats/server.md` describes the files.
+//! Start reading at [`start`], then [`startup`], [`running`] and [`connections`].
+//! `docs/formats/server.md` describes the files.
 // The future of a start contains the futures of all roles.
 #![recursion_limit = "256"]
 
+mod adapters;
 mod allocator;
 mod cli;
-mod clock;
 mod config;
 mod connections;
-mod console;
 mod data_dir;
 mod dev;
 mod durable_file;
-mod entropy;
 mod error;
-mod first_placement_group;
-mod gateway_key;
-mod grpc;
-mod joining;
 mod keys;
-mod ledger_repair;
-mod ledger_start;
-mod local_disks;
-mod local_raft_admin;
-mod message_budget;
 mod metrics;
-mod node_admin;
-mod node_peers;
-mod provisioning;
-mod quota;
-mod raft_start;
-mod readiness;
-mod reports;
 mod restore;
-mod roles;
-mod server;
-mod shutdown;
-mod sockets;
-mod storage_start;
-mod strangers;
+mod running;
+mod startup;
 mod telemetry;
-mod tiles;
-mod tls;
-mod used_certificates;
-mod waiting;
-mod wiring;
 
 use std::{
     io::{self, Write},
@@ -67,18 +41,23 @@ use custos_ports::{Clock, Entropy};
 use tokio::runtime::{self, Runtime};
 
 use crate::{
+    adapters::{clock::SystemClock, entropy::SystemEntropy},
     cli::{Cli, Command, ConfigCommand, RunArgs},
-    clock::SystemClock,
     config::{LogOptions, Process, ServerConfig},
+    connections::{
+        sockets::{self, Sockets},
+        tls,
+    },
     data_dir::{DataDir, ForeignFiles, Identity},
-    entropy::SystemEntropy,
     error::ServerError,
+    keys::provisioning,
     metrics::MetricsPage,
-    server::Server,
-    shutdown::StopSignals,
-    sockets::Sockets,
+    running::{server::Server, shutdown::StopSignals},
+    startup::{
+        ledger_repair,
+        wiring::{self, ServerDeps},
+    },
     telemetry::Telemetry,
-    wiring::ServerDeps,
 };
 
 /// Tasks after which a busy worker looks for network events. A task that moves content runs for

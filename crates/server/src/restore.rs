@@ -24,18 +24,20 @@ use tokio::task::spawn_blocking;
 
 use crate::{
     ServerError,
+    adapters::{
+        clock::SystemClock,
+        entropy::{SystemEntropy, system_envelope},
+    },
     cli::RestoreArgs,
-    clock::SystemClock,
     config::{self, ServerConfig},
     data_dir::{DataDir, ForeignFiles, LEDGER_DIR, Manifest},
     durable_file,
-    entropy::{SystemEntropy, system_envelope},
     keys::{
         KekId,
         backup_key::{self, BackupKeyFile},
         recovery_key,
     },
-    raft_start,
+    startup::raft_start,
 };
 
 /// Holds the restored ledger until it is verified.

@@ -20,8 +20,8 @@ use tracing_subscriber::{
 
 use crate::{
     ServerError,
+    adapters::entropy::SystemEntropy,
     config::{LogFormat, LogOptions},
-    entropy::SystemEntropy,
 };
 
 /// Environment variable with a `tracing` filter that overrides the configured level.

@@ -1,5 +1,7 @@
 //! The configuration of a process: read from a file ([`load`]), converted to valid values
 //! ([`ServerConfig`]), and printed with all defaults ([`effective()`]).
+//!
+//! Start reading at [`load`].
 
 mod effective;
 mod environment;

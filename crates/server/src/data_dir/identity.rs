@@ -168,10 +168,10 @@ mod tests {
 
     use super::*;
     use crate::{
+        adapters::entropy::SystemEntropy,
         cli::{Cli, Command},
         data_dir::ForeignFiles,
         dev,
-        entropy::SystemEntropy,
     };
 
     struct Case {

@@ -6,6 +6,8 @@
 //! interrupted first start continues from the draft. Once the manifest exists, a missing key or
 //! ledger is an error and is never created again. A process that joins a cluster writes its
 //! manifest after it has reached the ledger.
+//!
+//! Start reading at [`Identity::establish`].
 
 mod identity;
 mod lock;

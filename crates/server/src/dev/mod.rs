@@ -2,6 +2,8 @@
 //!
 //! Creates the configuration, the certificates and `client.toml`. Everything else is the same as in
 //! production.
+//!
+//! Start reading at [`configuration`], then [`prepare`].
 
 mod certificates;
 mod client_config;

@@ -153,7 +153,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     use super::*;
-    use crate::{entropy::SystemEntropy, keys::KeyFile};
+    use crate::{adapters::entropy::SystemEntropy, keys::KeyFile};
 
     const ID: KekId = KekId([0xab; 8]);
 

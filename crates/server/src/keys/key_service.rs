@@ -11,7 +11,7 @@ use data_encoding::BASE64;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use crate::{ServerError, tls};
+use crate::{ServerError, connections::tls};
 
 const RESPONSE_BYTES_MAX: usize = 64 << 10;
 const DEADLINE: Duration = Duration::from_secs(30);

@@ -80,7 +80,7 @@ mod tests {
     use custos_core::Timestamp;
 
     use super::*;
-    use crate::entropy::SystemEntropy;
+    use crate::adapters::entropy::SystemEntropy;
 
     const ID: EvidenceId = EvidenceId::from_bytes([3; 16]);
 

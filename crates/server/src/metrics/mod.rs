@@ -1,4 +1,6 @@
 //! The metrics of a process, on its metrics page and for an OTLP collector, and its probes.
+//!
+//! Start reading at [`MetricsPage`].
 
 mod calls;
 mod certificates;

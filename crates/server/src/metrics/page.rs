@@ -27,8 +27,8 @@ use super::{
     process::ProcessMetrics, search::SearchMetrics,
 };
 use crate::{
-    readiness::{Part, Readiness},
-    strangers::Strangers,
+    connections::strangers::Strangers,
+    running::readiness::{Part, Readiness},
 };
 
 /// Longest wait for the status of the disks or the search index.

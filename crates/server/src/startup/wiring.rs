@@ -20,27 +20,30 @@ use tokio::net::TcpListener;
 
 use crate::{
     ServerError,
+    adapters::{
+        local_disks::LocalDisks, local_raft_admin::LocalRaftAdmin, node_admin::ClusterAdmin,
+        node_peers::RemoteNodes,
+    },
     config::{GatewayConfig, LedgerConfig, ServerConfig, StorageConfig},
-    console::ConsoleServer,
+    connections::{
+        console::ConsoleServer,
+        grpc::Services,
+        sockets::Sockets,
+        tiles,
+        tls::{Certificates, gateway_name},
+    },
     data_dir::{DataDir, Identity, LEDGER_DIR, Manifest, SEARCH_DIR, Stage},
-    first_placement_group, gateway_key,
-    grpc::Services,
-    joining,
-    keys::{LocalKeyRing, backup_key, recovery_key},
-    ledger_repair, ledger_start,
-    local_disks::LocalDisks,
-    local_raft_admin::LocalRaftAdmin,
+    keys::{LocalKeyRing, backup_key, gateway_key, recovery_key},
     metrics::{MetricsPage, RoleMetrics},
-    node_admin::ClusterAdmin,
-    node_peers::RemoteNodes,
-    raft_start,
-    reports::Reports,
-    roles::Roles,
-    server::{Server, StartCondition},
-    sockets::Sockets,
-    storage_start, tiles,
-    tls::{Certificates, gateway_name},
-    waiting::wait_for,
+    running::{
+        reports::Reports,
+        roles::Roles,
+        server::{Server, StartCondition},
+    },
+    startup::{
+        first_placement_group, joining, ledger_repair, ledger_start, raft_start, storage_start,
+        waiting::wait_for,
+    },
 };
 
 /// What a process needs besides its configuration and identity.

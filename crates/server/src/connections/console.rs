@@ -24,8 +24,10 @@ use tower_layer::Layer;
 use crate::{
     ServerError,
     config::{ConsoleConfig, TlsFiles},
-    strangers::{self, Strangers},
-    tls::{RELOAD_INTERVAL, browser_acceptor},
+    connections::{
+        strangers::{self, Strangers},
+        tls::{RELOAD_INTERVAL, browser_acceptor},
+    },
 };
 
 /// A browser opens up to six.

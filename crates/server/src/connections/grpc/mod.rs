@@ -17,7 +17,7 @@ use tonic_health::{ServingStatus, server::HealthReporter};
 use tower_layer::{Identity, Stack};
 
 use self::throttled::CallThrottle;
-use crate::{ServerError, message_budget::MessageBudget, metrics::CallMetrics};
+use crate::{ServerError, connections::message_budget::MessageBudget, metrics::CallMetrics};
 
 type Layers = Stack<MessageBudget, Identity>;
 pub(crate) type Router =

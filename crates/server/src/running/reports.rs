@@ -23,10 +23,9 @@ use zeroize::Zeroizing;
 
 use crate::{
     ServerError,
-    entropy::system_envelope,
-    gateway_key::lacking,
-    keys::{KeyFile, LocalKeyRing},
-    tls::Certificates,
+    adapters::entropy::system_envelope,
+    connections::tls::Certificates,
+    keys::{KeyFile, LocalKeyRing, gateway_key::lacking},
 };
 
 const INTERVAL: Duration = Duration::from_secs(1);

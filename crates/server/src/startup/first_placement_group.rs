@@ -9,7 +9,7 @@ use custos_core::{
 use custos_ledger::{Command, NewPlacementGroup, PLACEMENT_GROUPS_PER_COMMAND_MAX};
 use custos_ports::{Cluster, Entropy, Ledger};
 
-use crate::{ServerError, entropy::system_envelope};
+use crate::{ServerError, adapters::entropy::system_envelope};
 
 /// Attempts while the cluster map keeps changing.
 const PLANS_MAX: usize = 5;

@@ -8,11 +8,11 @@ use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
 
 use crate::{
     ServerError,
+    adapters::entropy::system_envelope,
     data_dir::create_key,
     durable_file,
-    entropy::system_envelope,
     keys::{KekId, KeyFile, LocalKeyRing},
-    waiting::wait_for,
+    startup::waiting::wait_for,
 };
 
 /// Returns a key ring that has all keys of the cluster.

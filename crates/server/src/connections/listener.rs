@@ -20,7 +20,7 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::Connected;
 
-use crate::{
+use crate::connections::{
     message_budget::Account,
     quota::{Claim, Exceeded, Quota},
     strangers::Strangers,

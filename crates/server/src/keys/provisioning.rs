@@ -11,9 +11,9 @@ use custos_ports::Entropy;
 
 use crate::{
     ServerError,
+    adapters::entropy::SystemEntropy,
     cli::{KeyCommand, KeyKind},
     durable_file,
-    entropy::SystemEntropy,
     keys::{
         KekId, KeyFile,
         backup_key::{self, BackupKeyFile},

@@ -16,7 +16,7 @@ use std::{
 use custos_core::{ErrorKind, LedgerMemberId};
 use custos_ledger_node::Signer;
 use custos_ports::Entropy;
-use custos_raftstore::{RaftStore, RaftStoreHandle};
+use custos_raftstore::{OpenError, RaftStore, RaftStoreHandle};
 use custos_remote::Joined;
 use tokio::{task::spawn_blocking, time::sleep};
 
@@ -24,7 +24,7 @@ use crate::{
     ServerError,
     data_dir::LEDGER_DIR,
     durable_file::{self, Readers},
-    raft_start::{Member, TOKEN_FILE, load_token},
+    startup::raft_start::{Member, TOKEN_FILE, load_token},
 };
 
 /// The damaged ledger, while the new one catches up.
@@ -38,6 +38,9 @@ const MEMBERS_INTERVAL: Duration = Duration::from_millis(500);
 const RESTORE: &str = "Keep the damaged data directory, and restore the newest backup into an empty \
     one with `custosd restore`. With the recovery key, `custos recovery run` then takes the \
     evidence that the backup lacks from the disks. See docs/ledger-damage.md";
+const REBUILD: &str = "Move the directory ledger/state elsewhere and start again: if the log still \
+    has all entries, nothing is lost. If that fails too, restore the newest backup with `custosd \
+    restore`, and with the recovery key run `custos recovery run`. See docs/ledger-damage.md";
 const NEW_KEY: &str = "No evidence is lost. Put back a copy of the file, or delete signing-key and \
     signed-checkpoint to get a new key, which verifiers must then be given. A backup and a restore \
     with the recovery key keep their key files valid instead. See docs/ledger-damage.md";
@@ -98,7 +101,13 @@ pub(crate) fn finish(data_dir: &Path) -> Result<(), ServerError> {
 /// Returns the damage, and the way out for a single member.
 async fn find_damage(ledger: &Path) -> Result<Option<(String, &'static str)>, ServerError> {
     match RaftStore::check(ledger).await {
-        Err(error) if error.is_damage() => return Ok(Some((error.to_string(), RESTORE))),
+        Err(error) if error.is_damage() => {
+            let state = ledger.join("state");
+            let is_in_state =
+                matches!(&error, OpenError::Damaged { file, .. } if file.starts_with(&state));
+            let way_out = if is_in_state && state.exists() { REBUILD } else { RESTORE };
+            return Ok(Some((error.to_string(), way_out)));
+        }
         checked => checked?,
     }
     match Signer::check(ledger) {

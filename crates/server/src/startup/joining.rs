@@ -9,7 +9,7 @@ use custos_remote::{Channels, RemoteLedger, RemoteLedgerOptions};
 
 use futures::{StreamExt, stream::FuturesUnordered};
 
-use crate::{ServerError, reports::check_protocol, waiting::wait_for};
+use crate::{ServerError, running::reports::check_protocol, startup::waiting::wait_for};
 
 /// Deadline of each query while the process waits for the ledger.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);

@@ -17,14 +17,12 @@ use tokio::net::TcpListener;
 
 use crate::{
     ServerError,
+    adapters::entropy::system_envelope,
     config::{DiskConfig, RaftConfig, ServerConfig},
-    connections::accept,
+    connections::{grpc, listener::accept, tls::Certificates},
     data_dir::LEDGER_DIR,
     durable_file::{self, Readers},
-    entropy::system_envelope,
-    grpc,
-    tls::Certificates,
-    waiting::wait_for,
+    startup::waiting::wait_for,
 };
 
 /// Holds the random token by which the group recognizes this data directory.

@@ -13,7 +13,7 @@ use custos_gateway::Gateway;
 use custos_verify::tiles::Tile;
 use tokio::{net::TcpListener, sync::Semaphore};
 
-use crate::{console::respond, strangers::Strangers};
+use crate::connections::{console::respond, strangers::Strangers};
 
 const CONNECTIONS_MAX: usize = 256;
 const CONNECTION_TIME_MAX: Duration = Duration::from_secs(3600);

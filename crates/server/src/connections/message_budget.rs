@@ -25,7 +25,7 @@ use parking_lot::Mutex;
 use tonic::{Status, body::Body, codegen::Service};
 use tower_layer::Layer;
 
-use crate::quota::{Claim, Exceeded, Quota};
+use crate::connections::quota::{Claim, Exceeded, Quota};
 
 /// Smaller response data does not count, so that the outcome of a command is not discarded.
 const RESPONSE_COUNTED_BYTES_MIN: usize = 16 << 10;

@@ -11,8 +11,8 @@ use custos_ports::{Entropy, Ledger, LedgerError, LedgerExt};
 use custos_raftstore::{Beginning, Options, RaftStore, RaftStoreHandle};
 
 use crate::{
-    ServerError, config::LedgerConfig, data_dir::Stage, entropy::system_envelope,
-    reports::check_protocol, waiting::wait_for,
+    ServerError, adapters::entropy::system_envelope, config::LedgerConfig, data_dir::Stage,
+    running::reports::check_protocol, startup::waiting::wait_for,
 };
 
 /// Opens the ledger, or creates it at the first start.

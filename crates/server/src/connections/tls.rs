@@ -26,9 +26,9 @@ use x509_parser::prelude::{CertificateRevocationList, FromDer, Pem, X509Certific
 use crate::{
     ServerError,
     config::{ServerConfig, TlsFiles},
+    connections::used_certificates::UsedCertificates,
     durable_file,
     metrics::CertificateMetrics,
-    used_certificates::UsedCertificates,
 };
 
 /// Interval at which the files are read. Notifications would miss the links that Kubernetes swaps.

@@ -10,14 +10,15 @@ use tonic_health::{ServingStatus, server::HealthReporter};
 
 use crate::{
     ServerError,
-    connections::accept,
+    connections::{
+        grpc::Router,
+        listener::accept,
+        sockets::{Sockets, cannot_listen},
+        tls::Certificates,
+    },
     data_dir::DataDir,
-    grpc::Router,
     metrics::{MetricsPage, RoleMetrics},
-    readiness::Part,
-    roles::Roles,
-    sockets::{Sockets, cannot_listen},
-    tls::Certificates,
+    running::{readiness::Part, roles::Roles},
 };
 
 /// Time that requests in progress have to finish when a server stops.
