@@ -47,6 +47,13 @@ impl ChunkPart {
     pub(super) fn end(&self) -> u64 {
         self.first + self.frames.end as u64
     }
+
+    /// Removes up to `count` frames from the start, and returns them.
+    pub(super) fn take_first(&mut self, count: usize) -> Self {
+        let frames = self.frames.start..self.frames.end.min(self.frames.start + count);
+        self.frames.start = frames.end;
+        Self { frames, ..*self }
+    }
 }
 
 /// Returns the frames that have the bytes of a range.

@@ -1,13 +1,18 @@
 //! The read path: streams a byte range of evidence with proofs of its content.
+//!
+//! Start reading at [`View`]. `read_ahead` decides when its frames are read, `pace` how many at a
+//! time, and `frame_prover` adds the proofs. [`LinkFile`] serves browsers.
 
 mod content;
 mod damage_reports;
 mod fetch;
+mod frame_prover;
 mod grant_watch;
 mod hedging;
 mod link_file;
 mod opened_chunk;
 mod pace;
+mod read_ahead;
 mod read_back;
 mod rebuild;
 mod shard_reads;
