@@ -6,10 +6,9 @@ use std::{
 use custos_backup::BackupError;
 use custos_client::ClientError;
 use custos_core::{ErrorKind, EvidenceId, Rejection, RejectionCode, Rule};
+use custos_exchange::policy_file::PolicyFileError;
 
-use crate::{
-    cluster::NameError, interrupt::Signal, output_file::OutputError, policy_file::PolicyFileError,
-};
+use crate::{cluster::NameError, interrupt::Signal, output_file::OutputError};
 
 /// Result of a command, or of a part of it.
 pub(crate) type Result<T, E = CliError> = std::result::Result<T, E>;

@@ -1,35 +1,34 @@
 //! `custos`, the command line.
 //!
 //! Owns arguments, help, output, progress, output files and exit codes. Must not know connections,
-//! retries, hashing or proofs: `custos-client` has them. Start at [`args::Cli`] for the arguments
-//! and at [`commands::run`] for the commands.
+//! retries, hashing or proofs: `custos-client` has them. The formats of packages, imports and
+//! exports are in `custos-exchange`.
+//!
+//! Start at [`args::Cli`] for the arguments and at [`commands::run`] for the commands.
 
 mod args;
 mod cluster;
 mod commands;
 mod descriptor;
-#[cfg(test)]
-mod documented_examples;
 mod error;
 mod error_report;
 mod file_kind;
 mod identity;
-mod import;
 mod input_file;
 mod interrupt;
 mod json;
 mod logging;
 mod output;
 mod output_file;
-mod policy_file;
-mod printable;
 mod progress;
 mod records;
+mod remote;
 mod table;
 
 use std::{env, ffi::OsString, process::ExitCode};
 
 use clap::FromArgMatches;
+use custos_exchange::printable;
 use tokio::runtime::Runtime;
 
 use crate::{args::Cli, error::CliError, output::Console};

@@ -22,6 +22,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-remote",
         "custos-repair",
         "custos-search",
+        "custos-exchange",
     ],
     &[
         "custos-ledger-node",

@@ -2,12 +2,18 @@
 
 use std::{
     fs,
-    io::{Read, Seek, Write},
+    io::{self, Read, Seek, Write},
 };
 
+use custos_exchange::{
+    import::{self, ImportKind},
+    package::archive::{self, Archive},
+    policy_file,
+};
 use custos_media::BLOCK_BYTES;
+use custos_verify::bag::Files;
 
-use crate::{commands, hostile, import::ImportKind, path, policy_file, read, select, selecting};
+use crate::{hostile, path, read, select, selecting};
 
 /// The first byte selects the start of a clip, or a huge size, with which huge offsets are plausible.
 pub(crate) fn container(input: &[u8]) -> bool {
@@ -58,7 +64,7 @@ pub(crate) fn policy_seeds() -> Vec<Vec<u8>> {
 
 pub(crate) fn import(input: &[u8]) -> bool {
     let (kind, text) = select(ImportKind::ALL, input);
-    crate::import::plan(*kind, &String::from_utf8_lossy(text)).faults.is_empty()
+    import::plan(*kind, &String::from_utf8_lossy(text)).faults.is_empty()
 }
 
 pub(crate) fn import_seeds() -> Vec<Vec<u8>> {
@@ -76,12 +82,19 @@ pub(crate) fn archive(input: &[u8]) -> bool {
     }
     let mut file = tempfile::tempfile().expect("created");
     file.write_all(&input).expect("written");
-    commands::read_archive(file)
+    let Ok(archive) = Archive::open(file) else { return false };
+    for path in archive.list().expect("is in memory") {
+        assert!(!path.starts_with('/') && path.split('/').all(|it| it != ".."), "{path}");
+        io::copy(&mut archive.open(&path).expect("is listed"), &mut io::sink()).expect("readable");
+    }
+    true
 }
 
 pub(crate) fn archive_seeds() -> Vec<Vec<u8>> {
     let (mut file, mut bytes) = (tempfile::tempfile().expect("created"), Vec::new());
-    commands::write_archive(file.try_clone().expect("cloned"));
+    let paths = ["bagit.txt", "data/checkpoint.txt"].map(str::to_owned);
+    let root = path("crates/verify/tests/golden/package");
+    archive::write(&root, &paths, "package", file.try_clone().expect("cloned")).expect("written");
     file.rewind().and_then(|()| file.read_to_end(&mut bytes)).expect("readable");
     vec![bytes]
 }

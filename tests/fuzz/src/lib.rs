@@ -2,7 +2,6 @@
 //!
 //! The suite replays `corpus/` and mutates it at random. `cargo xtask fuzz` is guided by coverage.
 
-mod commands;
 mod files;
 mod ledger;
 mod network;
@@ -12,11 +11,6 @@ mod stored;
 #[allow(dead_code)]
 #[path = "../../../crates/verify/tests/hostile/mod.rs"]
 mod hostile;
-#[allow(dead_code, unused_imports)]
-#[path = "../../../crates/cli/src/import/mod.rs"]
-mod import;
-#[path = "../../../crates/cli/src/policy_file.rs"]
-mod policy_file;
 #[path = "../../../crates/console/src/range.rs"]
 mod range;
 

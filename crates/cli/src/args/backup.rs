@@ -16,6 +16,9 @@ was acknowledged before, and the custody log records it. Only files that LOCATIO
 not have are transferred. An interrupted backup is incomplete; the same command resumes
 it. Shards and key files are not included.
 
+Certificates of destruction assume that no backup outlives `backup_days` of the policy.
+Choose --keep accordingly. A lock on the bucket must be shorter than `backup_days`.
+
 The ledger encrypts backups with its backup key. Keep a copy of that key file at another
 site, apart from the backups. Only a restore needs it.
 

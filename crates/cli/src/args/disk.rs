@@ -56,7 +56,9 @@ Examples:
   custos disk decommission 0a1b2c3d --reason \"reads fail, replaced\"
 
 The disk leaves the cluster and returns only if evidence is unreadable. Rejected while it
-has slots or shards: run `custos disk drain` first.";
+has slots or shards: run `custos disk drain` first. Also rejected while its bucket has a
+version of a shard. An unreachable, detached or released disk is not checked: later
+certificates of destruction do not cover it, so erase it yourself.";
 
 const RELEASE_HELP: &str = "\
 Examples:

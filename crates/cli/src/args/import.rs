@@ -1,9 +1,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use custos_exchange::import::ImportKind;
 
 use super::records::named;
-use crate::import::ImportKind;
 
 const HELP: &str = "\
 Examples:

@@ -5,6 +5,7 @@ use std::{fs::File, io::Read, path::Path};
 use custos_client::ClientError;
 use custos_core::records::Key;
 use custos_core::text;
+use custos_exchange::package::{archive::Archive, details};
 use custos_verify::{
     Invalid,
     bag::{Directory, Files},
@@ -22,14 +23,13 @@ use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use super::{Session, package::Archive};
+use super::Session;
 use crate::{
     args::{KeysArgs, ReceiptCommand, VerifyArgs},
     error::{CliError, Result},
     input_file,
     output::Console,
-    printable,
-    table::{self, joined},
+    printable, table,
 };
 
 /// Largest file of root certificates: 4 MiB.
@@ -123,7 +123,7 @@ fn size_of(root: &Path) -> u64 {
     files.iter().filter_map(|path| root.join(path).metadata().ok()).map(|it| it.len()).sum()
 }
 
-fn not_verified(path: &Path, Invalid(reason): Invalid) -> CliError {
+pub(super) fn not_verified(path: &Path, Invalid(reason): Invalid) -> CliError {
     let subject = format!("{} does NOT verify", path.display());
     CliError::About { subject, source: Box::new(Invalid(printable::line(&reason)).into()) }
 }
@@ -159,17 +159,6 @@ pub(super) async fn receipt<'a>(
     let checked = checked.map_err(|it| CliError::Internal { reason: it.to_string() })?;
     checked.map_err(|error| not_verified(&content, error))?;
     print(console, &path, &report)
-}
-
-/// Returns the record and the parameters of an entry in one line.
-pub(super) fn details(Entry { leaf, private }: &Entry) -> String {
-    let record = leaf.record.iter().chain(private.iter().flat_map(|it| &it.record)).cloned();
-    let values = private.iter().flat_map(|it| &it.parameters);
-    // A correction shows its new descriptor. That of the upload is shown with the item.
-    let is_correction = names::action(leaf.action) == "evidence-updated";
-    let values =
-        values.chain(private.iter().filter(|_| is_correction).flat_map(|it| &it.descriptor));
-    joined(record.chain(values.map(|(name, value)| format!("{name} {value}"))), ", ")
 }
 
 fn print_entry(console: &Console, id: &str, entry: &Entry) -> Result<()> {

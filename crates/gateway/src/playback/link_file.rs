@@ -149,7 +149,10 @@ impl Gateway {
     }
 
     /// Opens the clip of a grant for a package. All calls with one request ID are the same copy.
-    pub(crate) async fn copy_clip(
+    ///
+    /// # Errors
+    /// The grant is not for a clip, or the ledger rejects the copy.
+    pub async fn copy_clip(
         &self,
         actor: &Actor,
         request_id: [u8; 16],
@@ -261,7 +264,10 @@ impl LinkFile {
     }
 
     /// Returns the layout and the proof of a clip in a package.
-    pub(crate) async fn package_proof(&self) -> Result<(String, Vec<u8>), GatewayError> {
+    ///
+    /// # Errors
+    /// The evidence cannot be read or verified.
+    pub async fn package_proof(&self) -> Result<(String, Vec<u8>), GatewayError> {
         let (layout, mut proof) = (package_layout(&self.layout), Vec::new());
         for piece in layout.pieces(self.record().parts.size) {
             match piece {

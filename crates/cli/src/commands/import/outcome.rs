@@ -2,33 +2,15 @@ use std::path::Path;
 
 use custos_client::ClientError;
 use custos_core::{LogIndex, records::RecordKind, text};
+use custos_exchange::import::{Fault, Outcome, Planned};
 use serde::Serialize;
 
 use crate::{
     args::ImportArgs,
     error::{CliError, Result},
-    import::{Fault, Planned},
     output::{Console, OutputFormat},
     printable,
 };
-
-/// Outcome of a line. In a dry run there is no entry of the custody log.
-#[derive(Debug)]
-pub(super) enum Outcome {
-    Added(Option<LogIndex>),
-    Changed {
-        columns: Vec<&'static str>,
-        entry: Option<LogIndex>,
-    },
-    /// A second administrator must approve it.
-    Proposed {
-        change: String,
-        entry: LogIndex,
-    },
-    Same,
-    Cannot(Fault),
-    Rejected(ClientError),
-}
 
 /// Output of `import` for a line.
 #[derive(Default, Serialize)]
@@ -109,7 +91,7 @@ impl<'a> Outcomes<'a> {
     }
 
     /// Prints and counts the outcome of a line.
-    pub(super) fn add(&mut self, planned: &Planned, outcome: Outcome) -> Result<()> {
+    pub(super) fn add(&mut self, planned: &Planned, outcome: Outcome<ClientError>) -> Result<()> {
         let (would, summary) = (self.would, &mut self.summary);
         let mut object = LineObject {
             line: planned.line,

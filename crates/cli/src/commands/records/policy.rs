@@ -1,6 +1,7 @@
 use std::path::PathBuf;
 
-use custos_core::records::{RecordsPolicy, ReportInvalidPolicy, UpdatePolicy};
+use custos_core::records::{RecordsPolicy, UpdatePolicy};
+use custos_exchange::policy_file::{self, FILE_BYTES_MAX, PolicyFileError};
 
 use super::Session;
 use crate::{
@@ -8,14 +9,8 @@ use crate::{
     error::{CliError, Result},
     input_file,
     output::Console,
-    policy_file::{self, PolicyFileError},
     printable,
 };
-
-/// Largest policy file: 1 MiB.
-const FILE_BYTES_MAX: u64 = 1 << 20;
-/// Longest part of a parser message that the custody log records.
-const MESSAGE_CHARS_MAX: usize = 200;
 
 /// Checks the syntax of a policy file.
 pub(in crate::commands) fn check(path: PathBuf, console: &Console) -> Result<()> {
@@ -47,10 +42,7 @@ fn read(path: PathBuf) -> Result<RecordsPolicy> {
 
 /// Records the attempt in the custody log, although the file cannot become a command.
 async fn report_invalid(session: &Session<'_>, error: &PolicyFileError) {
-    let PolicyFileError { field, source } = error;
-    let error = printable::line(&format!("{field}: {}", source.message()));
-    let error = error.chars().take(MESSAGE_CHARS_MAX).collect();
-    if let Err(error) = session.client.execute(ReportInvalidPolicy { error }).await {
+    if let Err(error) = session.client.execute(error.report()).await {
         session.console.warn(&format!("the attempt was not recorded: {error}"));
     }
 }

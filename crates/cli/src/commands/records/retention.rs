@@ -167,7 +167,13 @@ async fn show_certificate(session: &Session<'_>, evidence: EvidenceId) -> Result
         ("blake3", blake3.to_string()),
         ("sha256", sha256.to_string()),
         ("disposition", record.disposition.clone()),
-        ("in backups until", format!("{} (its encrypted data key)", record.backups_until)),
+        (
+            "in backups until",
+            format!(
+                "{} (its encrypted data key), by the policy; backups are not checked",
+                record.backups_until
+            ),
+        ),
         ("authorized by entry", record.authorization_index.to_string()),
     ]);
     for (action, time, proof) in

@@ -6,11 +6,18 @@ use custos_core::{
     EvidenceKind, Role, Rule, Stage,
     records::{
         CaseFilePolicy, CaseType, CaseTypePolicy, Classification, ClassificationPolicy, HoldReason,
-        IncompleteDescriptor, KindPolicy, Quota, RecordsPolicy, RoleMapping, SignOnPolicy,
-        SupervisionPolicy,
+        IncompleteDescriptor, KindPolicy, Quota, RecordsPolicy, ReportInvalidPolicy, RoleMapping,
+        SignOnPolicy, SupervisionPolicy,
     },
 };
 use serde::Deserialize;
+
+use crate::printable;
+
+/// Largest policy file: 1 MiB.
+pub const FILE_BYTES_MAX: u64 = 1 << 20;
+/// Longest part of a parser message that the custody log records.
+const MESSAGE_CHARS_MAX: usize = 200;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -80,20 +87,26 @@ fn all_stages() -> Vec<Stage> {
 /// A policy file that cannot be parsed.
 #[derive(Debug, PartialEq, thiserror::Error)]
 #[error("{field} (rule {}): {source}", Self::RULE)]
-pub(crate) struct PolicyFileError {
+pub struct PolicyFileError {
     /// Path of the key, such as `case_types.penalty.stages`; `policy` for the file as a whole.
-    pub(crate) field: String,
+    pub field: String,
     /// The problem, with line and column.
-    pub(crate) source: Box<toml::de::Error>,
+    pub source: Box<toml::de::Error>,
 }
 
 impl PolicyFileError {
     /// The rule that requires a valid policy.
-    pub(crate) const RULE: Rule = Rule::R10;
+    pub const RULE: Rule = Rule::R10;
+
+    /// Returns the command that records in the custody log that somebody tried to set this file.
+    pub fn report(&self) -> ReportInvalidPolicy {
+        let error = printable::line(&format!("{}: {}", self.field, self.source.message()));
+        ReportInvalidPolicy { error: error.chars().take(MESSAGE_CHARS_MAX).collect() }
+    }
 }
 
 /// Parses a policy file. The ledger checks the values when the policy is set.
-pub(crate) fn parse(text: &str) -> Result<RecordsPolicy, PolicyFileError> {
+pub fn parse(text: &str) -> Result<RecordsPolicy, PolicyFileError> {
     let whole = |source| PolicyFileError { field: "policy".to_owned(), source: Box::new(source) };
     let toml = toml::Deserializer::parse(text).map_err(whole)?;
     let file: PolicyFile = serde_path_to_error::deserialize(toml).map_err(|error| {

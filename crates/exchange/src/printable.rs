@@ -1,12 +1,12 @@
-//! Makes untrusted text safe for terminals.
+//! Makes untrusted text safe to show, on a terminal or a cover sheet.
 
 /// Escapes all control characters.
-pub(crate) fn line(text: &str) -> String {
+pub fn line(text: &str) -> String {
     escaped(text, |_| false)
 }
 
 /// Escapes control characters except line breaks and tabs.
-pub(crate) fn lines(text: &str) -> String {
+pub fn lines(text: &str) -> String {
     escaped(text, |c| matches!(c, '\n' | '\t'))
 }
 

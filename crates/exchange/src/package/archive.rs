@@ -17,7 +17,7 @@ use tar::{Builder, EntryType, Header};
 const BLOCK_BYTES: u64 = 512;
 
 /// An archive that is verified without extracting it.
-pub(in crate::commands) struct Archive {
+pub struct Archive {
     file: File,
     /// Offset and length of each file, by its path without the top directory.
     files: BTreeMap<String, (u64, u64)>,
@@ -26,7 +26,7 @@ pub(in crate::commands) struct Archive {
 impl Archive {
     /// Accepts only what [`write()`] writes. Programs that extract archives disagree about other
     /// headers, so they could produce other files than were verified.
-    pub(in crate::commands) fn open(file: File) -> Result<Self, Invalid> {
+    pub fn open(file: File) -> Result<Self, Invalid> {
         let unreadable = |error: io::Error| Invalid(format!("cannot be read: {error}"));
         let len = file.metadata().map_err(unreadable)?.len();
         let (mut files, mut top, mut at) = (BTreeMap::new(), None, 0);
@@ -105,7 +105,7 @@ fn header(path: &str, size: u64) -> io::Result<Header> {
 }
 
 /// Writes the files below `root` to an archive.
-pub(super) fn write(root: &Path, paths: &[String], top: &str, to: File) -> io::Result<()> {
+pub fn write(root: &Path, paths: &[String], top: &str, to: File) -> io::Result<()> {
     let mut archive = Builder::new(io::BufWriter::with_capacity(1 << 20, to));
     for path in paths {
         let file = File::open(root.join(path))?;

@@ -1,11 +1,11 @@
 //! The files of a package that people read (rule R22). They are made of verified data only.
 
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{collections::BTreeMap, io};
 
 use askama::Template;
 use custos_core::text::grouped;
 use custos_verify::{
-    bag,
+    bag::{self, Files},
     entry::{Entry, action},
     names,
     report::{Caution, Item, Report},
@@ -13,7 +13,7 @@ use custos_verify::{
 };
 use data_encoding::HEXLOWER;
 
-use crate::{commands::verify::details, printable};
+use crate::printable;
 
 /// Most entries of one history on the cover sheet.
 const ROWS_MAX: usize = 500;
@@ -43,12 +43,24 @@ fn label(name: &str) -> String {
     format!("{} {}", chinese.unwrap_or_default(), name.replace('-', " "))
 }
 
+/// Returns the record and the parameters of an entry in one line.
+pub fn details(Entry { leaf, private }: &Entry) -> String {
+    let record = leaf.record.iter().chain(private.iter().flat_map(|it| &it.record)).cloned();
+    let values = private.iter().flat_map(|it| &it.parameters);
+    // A correction shows its new descriptor. That of the upload is shown with the item.
+    let is_correction = names::action(leaf.action) == "evidence-updated";
+    let values =
+        values.chain(private.iter().filter(|_| is_correction).flat_map(|it| &it.descriptor));
+    Vec::from_iter(record.chain(values.map(|(name, value)| format!("{name} {value}")))).join(", ")
+}
+
 struct Row {
     index: u64,
     time: String,
     action: String,
     actor: Option<String>,
     details: String,
+    is_note: bool,
 }
 
 /// The first entries of each history.
@@ -56,21 +68,31 @@ struct Row {
 pub(super) struct Histories(BTreeMap<String, Vec<Row>>);
 
 impl Histories {
-    /// `root` is the directory of the package.
-    pub(super) fn add(&mut self, id: &str, entry: &Entry, root: &Path) {
+    pub(super) fn add(&mut self, id: &str, entry: &Entry) {
         let (rows, leaf) = (self.0.entry(id.to_owned()).or_default(), &entry.leaf);
         if rows.len() == ROWS_MAX {
             return;
         }
-        let note = (leaf.action == action::NOTED)
-            .then(|| fs::read_to_string(root.join(format!("data/{id}/notes/{}.txt", leaf.index))));
         rows.push(Row {
             index: leaf.index,
             time: format_time(leaf.time_ms),
             action: label(&names::action(leaf.action)),
             actor: entry.private.as_ref().map(|it| it.actor.clone()),
-            details: printable::lines(&note.and_then(Result::ok).unwrap_or_else(|| details(entry))),
+            details: printable::lines(&details(entry)),
+            is_note: leaf.action == action::NOTED,
         });
+    }
+
+    /// Shows the text of each note that the verified package has.
+    pub(super) fn read_notes(&mut self, files: &dyn Files) {
+        for (id, rows) in &mut self.0 {
+            for row in rows.iter_mut().filter(|row| row.is_note) {
+                let file = files.open(&format!("data/{id}/notes/{}.txt", row.index));
+                if let Ok(text) = file.and_then(io::read_to_string) {
+                    row.details = printable::lines(&text);
+                }
+            }
+        }
     }
 }
 
@@ -175,7 +197,7 @@ pub(super) fn files(
     );
     let [readme, bag_info, certification, cover] = bag::FOR_PEOPLE;
     [
-        (readme, include_str!("../../../templates/README.txt").to_owned()),
+        (readme, include_str!("../../templates/README.txt").to_owned()),
         (bag_info, info),
         (certification, Certification { package }.render().expect("a string grows")),
         (cover, Cover { package }.render().expect("a string grows")),

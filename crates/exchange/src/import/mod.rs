@@ -2,7 +2,7 @@
 //!
 //! [`plan`] parses a file and reports every invalid line. [`step()`] compares a planned line with
 //! the existing record, so that importing a file again changes nothing. Neither uses the network;
-//! the ledger checks the commands.
+//! the ledger checks the commands. [`Importer`] executes or previews a plan, line by line.
 //!
 //! # Files
 //!
@@ -22,6 +22,7 @@
 //! is `name=role`. Empty lines are skipped. Units can be in any order: the plan creates parents
 //! first.
 
+mod importer;
 mod order;
 mod rows;
 mod sheet;
@@ -33,24 +34,34 @@ use custos_core::records::{RecordKind, RecordsCommand};
 
 use sheet::Sheet;
 
-pub(crate) use step::{Step, step};
+pub use importer::{Importer, Mode, Outcome, Records};
+pub use step::{Step, step};
+
+/// Largest file: 64 MiB, several hundred thousand lines.
+pub const FILE_BYTES_MAX: u64 = 64 << 20;
 
 /// Kind of entries of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum ImportKind {
+pub enum ImportKind {
+    /// Organizational units.
     Units,
+    /// People, with their roles.
     Persons,
+    /// Recorders, and who has them.
     Recorders,
+    /// Collection stations.
     Stations,
+    /// Cases, with their officers and parties.
     Cases,
 }
 
 impl ImportKind {
     /// Every kind, in the order in which an agency imports them.
-    pub(crate) const ALL: &[Self] =
+    pub const ALL: &[Self] =
         &[Self::Units, Self::Persons, Self::Recorders, Self::Stations, Self::Cases];
 
-    pub(crate) fn name(self) -> &'static str {
+    /// Returns the name by which users choose the kind.
+    pub fn name(self) -> &'static str {
         match self {
             Self::Units => "units",
             Self::Persons => "persons",
@@ -61,7 +72,7 @@ impl ImportKind {
     }
 
     /// Returns the kind of record of each line.
-    pub(crate) fn record_kind(self) -> RecordKind {
+    pub fn record_kind(self) -> RecordKind {
         match self {
             Self::Units => RecordKind::OrgUnit,
             Self::Persons => RecordKind::Person,
@@ -72,7 +83,7 @@ impl ImportKind {
     }
 
     /// Returns the names of the columns.
-    pub(crate) fn columns(self) -> &'static [&'static str] {
+    pub fn columns(self) -> &'static [&'static str] {
         match self {
             Self::Units => &["id", "title", "parent", "active"],
             Self::Persons => {
@@ -103,45 +114,51 @@ impl fmt::Display for ImportKind {
 
 /// Commands that import a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Plan {
+pub struct Plan {
     /// A command for every valid line, in the order of the file, except that parents of units come
     /// first.
-    pub(crate) commands: Vec<Planned>,
+    pub commands: Vec<Planned>,
     /// All errors, in order of line.
-    pub(crate) faults: Vec<Fault>,
+    pub faults: Vec<Fault>,
 }
 
 /// One line of a file as a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Planned {
+pub struct Planned {
     /// First line, from 1.
-    pub(crate) line: u64,
-    pub(crate) id: String,
+    pub line: u64,
+    /// ID of the record.
+    pub id: String,
     /// Creates the record.
-    pub(crate) command: RecordsCommand,
+    pub command: RecordsCommand,
     /// Other records that must exist, by column.
-    pub(crate) references: Vec<Reference>,
+    pub references: Vec<Reference>,
 }
 
 /// A record that a line refers to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Reference {
-    pub(crate) column: &'static str,
-    pub(crate) kind: RecordKind,
-    pub(crate) id: String,
+pub struct Reference {
+    /// The column that names it.
+    pub column: &'static str,
+    /// Its kind.
+    pub kind: RecordKind,
+    /// Its ID.
+    pub id: String,
 }
 
 /// An error in a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Fault {
+pub struct Fault {
     /// First line, from 1.
-    pub(crate) line: u64,
-    pub(crate) column: Option<String>,
-    pub(crate) reason: String,
+    pub line: u64,
+    /// The wrong column, unless the line as a whole is wrong.
+    pub column: Option<String>,
+    /// What is wrong.
+    pub reason: String,
 }
 
 impl Fault {
-    pub(crate) fn new(line: u64, column: Option<&str>, reason: impl Into<String>) -> Self {
+    fn new(line: u64, column: Option<&str>, reason: impl Into<String>) -> Self {
         Self { line, column: column.map(str::to_owned), reason: reason.into() }
     }
 }
@@ -157,7 +174,7 @@ impl fmt::Display for Fault {
 }
 
 /// Parses a file. Reports every error of every line.
-pub(crate) fn plan(kind: ImportKind, text: &str) -> Plan {
+pub fn plan(kind: ImportKind, text: &str) -> Plan {
     let mut faults = Vec::new();
     let Some(sheet) = Sheet::read(kind.columns(), text, &mut faults) else {
         return Plan { commands: Vec::new(), faults };

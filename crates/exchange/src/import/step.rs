@@ -9,11 +9,16 @@ use super::{Fault, Planned};
 
 /// What to do for one line.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Step {
+pub enum Step {
     /// Create the record.
     Add(RecordsCommand),
     /// Change the columns that differ.
-    Change { command: RecordsCommand, columns: Vec<&'static str> },
+    Change {
+        /// Makes the change.
+        command: RecordsCommand,
+        /// The columns that differ.
+        columns: Vec<&'static str>,
+    },
     /// The record is the same.
     Same,
     /// The record differs in a field that cannot change.
@@ -33,7 +38,7 @@ macro_rules! differing {
 }
 
 /// Compares a line with the existing record. `reason` is the reason for changing a case.
-pub(crate) fn step(planned: &Planned, existing: Option<&Record>, reason: &str) -> Step {
+pub fn step(planned: &Planned, existing: Option<&Record>, reason: &str) -> Step {
     let Some(existing) = existing else { return Step::Add(planned.command.clone()) };
     let columns = match (&planned.command, existing) {
         (

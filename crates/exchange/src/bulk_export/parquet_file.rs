@@ -1,6 +1,6 @@
 //! Writes rows of one type to a Parquet file.
 
-use std::{fs::File, path::Path, sync::Arc};
+use std::{io::Write, sync::Arc};
 
 use custos_core::Timestamp;
 use parquet::{
@@ -83,25 +83,22 @@ fn write<D: DataType, T>(
     out.typed::<D>().write_batch(&values, Some(&defined), None).map(drop)
 }
 
-pub(super) struct ParquetFile<T: 'static> {
+pub(super) struct ParquetFile<T: 'static, W: Write> {
     columns: &'static [Column<T>],
-    writer: SerializedFileWriter<File>,
+    writer: SerializedFileWriter<W>,
     rows: Vec<T>,
 }
 
-impl<T> ParquetFile<T> {
-    pub(super) fn create(path: &Path, columns: &'static [Column<T>], version: u32) -> Result<Self> {
+impl<T, W: Write + Send> ParquetFile<T, W> {
+    pub(super) fn create(file: W, columns: &'static [Column<T>], version: u32) -> Result<Self> {
         let fields: String = columns.iter().map(Column::declaration).collect();
         let schema = parse_message_type(&format!("message custos {{ {fields} }}"))?;
         let version = KeyValue::new("custos.schema_version".to_owned(), version.to_string());
         let properties = WriterProperties::builder()
             .set_compression(Compression::SNAPPY)
             .set_key_value_metadata(Some(vec![version]));
-        let writer = SerializedFileWriter::new(
-            File::create(path)?,
-            Arc::new(schema),
-            Arc::new(properties.build()),
-        )?;
+        let writer =
+            SerializedFileWriter::new(file, Arc::new(schema), Arc::new(properties.build()))?;
         Ok(Self { columns, writer, rows: Vec::new() })
     }
 
@@ -113,9 +110,7 @@ impl<T> ParquetFile<T> {
     /// Completes the file and returns its number of rows.
     pub(super) fn close(mut self) -> Result<i64> {
         self.flush()?;
-        let rows = self.writer.finish()?.file_metadata().num_rows();
-        self.writer.inner().sync_all()?;
-        Ok(rows)
+        Ok(self.writer.finish()?.file_metadata().num_rows())
     }
 
     fn flush(&mut self) -> Result<()> {

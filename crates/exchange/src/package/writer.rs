@@ -1,0 +1,179 @@
+//! Collects the content, the histories and the checkpoints of a package.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use custos_core::{EvidenceId, LogIndex, records::Record};
+use custos_ledger::proofs::EndorsementProof;
+use custos_verify::{
+    clip,
+    entry::{Entry, action},
+    key_set::{self, Trust},
+    note::{Checkpoint, Note},
+    package::{self, ITEMS_MAX},
+    report::Report,
+    text,
+};
+
+use super::{ClipDownload, Download, PackageError, Progress, Request, Sink, Source, draft::Draft};
+
+type Result<T, S> = std::result::Result<T, PackageError<<S as Source>::Error>>;
+
+/// Writes a package, and returns what it proves to somebody who trusts the keys in it. After an
+/// error, the caller must discard what the sink has.
+pub async fn write<S: Source>(
+    source: &S,
+    request: &Request,
+    sink: &mut dyn Sink,
+    progress: impl FnMut(Progress),
+) -> Result<Report, S> {
+    let about = |id| move |error| PackageError::Item(id, Box::new(error));
+    let mut writer =
+        Writer { source, request, draft: Draft::new(sink), earlier: BTreeMap::new(), progress };
+    let (mut copies, clip) = (Vec::new(), granted_clip(source, request).await);
+    for id in select(source, request).await? {
+        let copied = match &clip {
+            Some((grant, evidence)) if *evidence == id => writer.copy_clip(id, grant).await,
+            _ => writer.copy(id).await,
+        };
+        copies.push((id, copied.map_err(about(id))?));
+    }
+
+    // After the copies, so that the checkpoint has their entries.
+    let (note, key_sets) = source.signed_checkpoint().await.map_err(PackageError::Source)?;
+    let (keys, _) = key_set::parse_list(&key_sets)?.pop().expect("a list is not empty");
+    let (checkpoint, _) = Trust::new(keys.clone()).accept(&note)?;
+    writer.draft.write(package::CHECKPOINT, note.as_bytes()).await?;
+    writer.draft.write(package::KEY_SETS, key_sets.as_bytes()).await?;
+    for (id, copy) in copies {
+        writer.add_history(id, copy, &checkpoint).await.map_err(about(id))?;
+    }
+    writer.add_earlier_checkpoints().await?;
+    writer.draft.finish(keys, &mut writer.progress).await
+}
+
+async fn select<S: Source>(source: &S, request: &Request) -> Result<BTreeSet<EvidenceId>, S> {
+    let mut ids: BTreeSet<_> = request.evidence.iter().copied().collect();
+    if let Some(case) = &request.case {
+        let listed = source.evidence_of_case(case).await.map_err(PackageError::Source)?;
+        if listed.is_empty() {
+            return Err(PackageError::EmptyCase(case.clone()));
+        }
+        ids.extend(listed);
+    }
+    if ids.len() > ITEMS_MAX { Err(PackageError::TooManyItems(ids.len())) } else { Ok(ids) }
+}
+
+/// Returns the grant and its evidence if it is for a clip. If the grant cannot be read, the copy
+/// reports why, and the custody log records the attempt.
+async fn granted_clip(source: &impl Source, request: &Request) -> Option<(String, EvidenceId)> {
+    let found = source.grant(request.grant.as_ref()?).await.ok()?;
+    let Record::Grant(grant) = found.record else { return None };
+    grant.clip.and(Some((grant.id, *grant.evidence.first()?)))
+}
+
+struct Writer<'a, S, P> {
+    source: &'a S,
+    request: &'a Request,
+    draft: Draft<'a>,
+    /// Endorsed checkpoints by their size. Items can share one.
+    earlier: BTreeMap<u64, EndorsementProof>,
+    progress: P,
+}
+
+impl<S: Source, P: FnMut(Progress)> Writer<'_, S, P> {
+    /// Copies evidence, and returns the entry that records the copy.
+    async fn copy(&mut self, id: EvidenceId) -> Result<LogIndex, S> {
+        // The holder of a grant may be unable to read the record.
+        let name = self.source.evidence(id).await.ok().and_then(|it| it.descriptor.file_name);
+        let extension = name.and_then(|it| Some(it.rsplit_once('.')?.1.to_ascii_lowercase()));
+        let Request { grant, purpose, .. } = self.request;
+        let file = self.source.copy(id, grant.as_deref(), purpose.as_deref()).await;
+        let file = file.map_err(PackageError::Source)?;
+        self.download(id, "content", &extension.unwrap_or_default(), file).await
+    }
+
+    /// Copies a clip, and returns the entry that records the copy.
+    async fn copy_clip(&mut self, id: EvidenceId, grant: &str) -> Result<LogIndex, S> {
+        let copy = self.source.copy_clip(id, grant, self.request.purpose.as_deref()).await;
+        let ClipDownload { file, extension, layout, proof } = copy.map_err(PackageError::Source)?;
+        self.draft.write(&format!("data/{id}/{}", clip::LAYOUT), layout.as_bytes()).await?;
+        self.draft.write(&format!("data/{id}/{}", clip::PROOF), &proof).await?;
+        self.download(id, "clip", &extension, file).await
+    }
+
+    async fn download(
+        &mut self,
+        id: EvidenceId,
+        stem: &str,
+        extension: &str,
+        file: Download<'_, S::Error>,
+    ) -> Result<LogIndex, S> {
+        let Self { draft, progress, .. } = self;
+        let extension = if package::is_extension(extension) { extension } else { "bin" };
+        let path = format!("data/{id}/{stem}.{extension}");
+        progress(Progress::Copying { evidence: id, size: file.size });
+        let written = draft.stream(&path, file.bytes, |_, offset| {
+            progress(Progress::At(offset));
+            Ok(())
+        });
+        written.await?;
+        progress(Progress::Done);
+        Ok(file.log_index)
+    }
+
+    async fn add_history(
+        &mut self,
+        id: EvidenceId,
+        copy: LogIndex,
+        checkpoint: &Checkpoint,
+    ) -> Result<(), S> {
+        let (mut seal, mut notes) = (LogIndex(0), BTreeSet::new());
+        let (path, parts) =
+            (format!("data/{id}/history.txt"), self.source.history(copy, checkpoint.size));
+        let written = self.draft.stream(&path, parts, |part, _| {
+            for line in part.lines().filter(|line| line.starts_with("entry ")) {
+                let Entry { leaf, private } = Entry::verify(line, checkpoint)?;
+                match leaf.action {
+                    action::SEALED => seal = LogIndex(leaf.index),
+                    action::NOTED if private.is_some() => drop(notes.insert(leaf.index)),
+                    _ => {}
+                }
+            }
+            Ok(())
+        });
+        written.await?;
+
+        if !notes.is_empty() {
+            for revision in self.source.notes(id).await.map_err(PackageError::Source)? {
+                if let Record::Note(note) = revision.record
+                    && notes.remove(&revision.log_index.0)
+                {
+                    let path = format!("data/{id}/notes/{}.txt", revision.log_index);
+                    self.draft.write(&path, note.text.as_bytes()).await?;
+                }
+            }
+        }
+        let endorsements = self.source.endorsements(seal, checkpoint.size).await;
+        for endorsement in endorsements.map_err(PackageError::Source)? {
+            let size = Checkpoint::of(&Note::parse(&endorsement.signed_note)?)?.size;
+            // A time-stamp is for one version of the note, so that version stays.
+            if self.earlier.get(&size).is_none_or(|it| it.time_stamp.is_none()) {
+                self.earlier.insert(size, endorsement);
+            }
+        }
+        Ok(())
+    }
+
+    async fn add_earlier_checkpoints(&mut self) -> Result<(), S> {
+        for (size, EndorsementProof { signed_note, time_stamp, path }) in &self.earlier {
+            let name = |extension| format!("data/earlier/{size}.{extension}");
+            let consistency = format!("{}\n", text::format_path(path));
+            self.draft.write(&name("checkpoint"), signed_note.as_bytes()).await?;
+            self.draft.write(&name("consistency"), consistency.as_bytes()).await?;
+            if let Some(response) = time_stamp {
+                self.draft.write(&name("tsr"), response).await?;
+            }
+        }
+        Ok(())
+    }
+}
