@@ -1,15 +1,15 @@
 //! The signature of a person over a request: a JSON Web Signature (RFC 7515) in compact form, with
 //! the public key in its header. `docs/approvals.md` describes it.
 
-use aws_lc_rs::signature::{
-    ECDSA_P256_SHA256_FIXED, ECDSA_P384_SHA384_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256,
-    UnparsedPublicKey, VerificationAlgorithm,
-};
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::{Invalid, Result, ensure, merkle::Hash};
+use crate::{
+    Invalid, Result, ensure,
+    jws::{Algorithm, Jws, PublicKey, decode},
+    merkle::Hash,
+};
 
 /// Longest signature, including its payload.
 pub const BYTES_MAX: usize = 24 << 10;
@@ -56,25 +56,18 @@ impl Approval {
     pub fn verify(text: &str) -> Result<Self> {
         ensure(text.len() <= BYTES_MAX, "is longer than 24 KiB")?;
         let malformed = || Invalid::new("is not a JSON Web Signature in compact form");
-        let decode = |it: &str| BASE64URL_NOPAD.decode(it.as_bytes()).map_err(|_| malformed());
-        let parse = |it| serde_json::from_slice::<Value>(&decode(it)?).map_err(|_| malformed());
-        let (input, signature) = text.rsplit_once('.').ok_or_else(malformed)?;
-        let (header, payload) = input.split_once('.').ok_or_else(malformed)?;
-        let header = parse(header)?;
+        let jws = Jws::parse(text).ok_or_else(malformed)?;
+        let header = &jws.header;
         let is_known = header["typ"] == TYPE && header.get("crit").is_none();
         ensure(is_known, format_args!("must have the `typ` {TYPE}, and no `crit`"))?;
-        let algorithm: &dyn VerificationAlgorithm = match header["alg"].as_str() {
-            Some("ES256") => &ECDSA_P256_SHA256_FIXED,
-            Some("ES384") => &ECDSA_P384_SHA384_FIXED,
-            Some("EdDSA") => &ED25519,
-            Some("RS256") => &RSA_PKCS1_2048_8192_SHA256,
-            _ => return Err(Invalid::new("must have the `alg` ES256, ES384, EdDSA or RS256")),
+        let Some(algorithm) = header["alg"].as_str().and_then(Algorithm::named) else {
+            return Err(Invalid::new("must have the `alg` ES256, ES384, EdDSA or RS256"));
         };
-        let key = decode(header["spki"].as_str().unwrap_or_default())?;
-        let verified =
-            UnparsedPublicKey::new(algorithm, &key).verify(input.as_bytes(), &decode(signature)?);
-        ensure(verified.is_ok(), "does not verify with the key in `spki`")?;
-        let payload = parse(payload)?;
+        let key = decode(header["spki"].as_str().unwrap_or_default()).ok_or_else(malformed)?;
+        ensure(jws.signature_decodes(), malformed())?;
+        let is_signed = jws.is_signed_by(PublicKey::Encoded(algorithm, &key));
+        ensure(is_signed, "does not verify with the key in `spki`")?;
+        let payload = jws.payload().ok_or_else(malformed)?;
         let (Some(audience), Some(expires), true) =
             (payload["aud"].as_str(), payload["exp"].as_i64(), payload["request"].is_object())
         else {
@@ -82,7 +75,7 @@ impl Approval {
         };
         Ok(Self {
             key: Sha256::digest(key).into(),
-            id: Sha256::digest(input).into(),
+            id: jws.id(),
             audience: audience.to_owned(),
             expires,
             request: payload["request"].clone(),

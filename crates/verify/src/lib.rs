@@ -16,6 +16,7 @@ pub mod bag;
 pub mod clip;
 pub mod entry;
 mod history;
+pub mod jws;
 pub mod key_set;
 pub mod merkle;
 pub mod names;

@@ -3,11 +3,8 @@
 
 mod advice;
 
-use aws_lc_rs::signature::{
-    ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents,
-    UnparsedPublicKey,
-};
 use custos_core::{Rejection, RejectionCode, Role, Rule, Timestamp, records::SignOnPolicy};
+use custos_verify::jws::{Algorithm, Jws, PublicKey, decode};
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -97,10 +94,6 @@ fn ensure(holds: bool, reason: &str) -> Result<(), Rejection> {
     if holds { Ok(()) } else { Err(rejected(reason)) }
 }
 
-fn decode(text: &str) -> Option<Vec<u8>> {
-    BASE64URL_NOPAD.decode(text.as_bytes()).ok()
-}
-
 /// Returns the texts of a claim that is one text or a list.
 fn texts(claim: &Value) -> Vec<&str> {
     let list = claim.as_array().map_or(std::slice::from_ref(claim), Vec::as_slice);
@@ -143,21 +136,14 @@ impl ProviderKey {
             && self.exponent.len() <= 8
     }
 
-    fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
-        let Self { public, exponent, .. } = self;
-        let verified = match self.algorithm.as_str() {
-            "RS256" => RsaPublicKeyComponents { n: public, e: exponent }.verify(
-                &RSA_PKCS1_2048_8192_SHA256,
-                message,
-                signature,
-            ),
-            "ES256" => {
-                UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, public).verify(message, signature)
+    fn public_key(&self) -> Option<PublicKey<'_>> {
+        match self.algorithm.as_str() {
+            "RS256" => Some(PublicKey::Rsa(&self.public, &self.exponent)),
+            name @ ("ES256" | "EdDSA") => {
+                Some(PublicKey::Encoded(Algorithm::named(name)?, &self.public))
             }
-            "EdDSA" => UnparsedPublicKey::new(&ED25519, public).verify(message, signature),
-            _ => return false,
-        };
-        verified.is_ok()
+            _ => None,
+        }
     }
 }
 
@@ -182,18 +168,15 @@ impl SignOnState {
     pub fn verify(&self, token: &str, now: Timestamp) -> Result<Claims<'_>, Rejection> {
         let (policy, provider) = self.ready()?;
         ensure(token.len() <= TOKEN_BYTES_MAX, "is longer than 16 KiB")?;
-        let json = |part| serde_json::from_slice::<Value>(&decode(part)?).ok();
-        let parsed = token.rsplit_once('.').and_then(|(signed, signature)| {
-            let (header, claims) = signed.split_once('.')?;
-            Some((signed.as_bytes(), json(header)?, json(claims)?, decode(signature)?))
-        });
-        let (signed, header, claims, signature) =
-            parsed.ok_or_else(|| rejected("is not a signed JSON Web Token"))?;
+        let malformed = || rejected("is not a signed JSON Web Token");
+        let jws = Jws::parse(token).filter(Jws::signature_decodes).ok_or_else(malformed)?;
+        let (header, claims) = (&jws.header, jws.payload().ok_or_else(malformed)?);
         let is_named = |key: &&ProviderKey| {
             header["alg"] == key.algorithm && header.get("kid").is_none_or(|id| *id == key.id)
         };
+        let mut keys = provider.keys.iter().filter(is_named).filter_map(ProviderKey::public_key);
         ensure(
-            provider.keys.iter().filter(is_named).any(|key| key.has_signed(signed, &signature)),
+            keys.any(|key| jws.is_signed_by(key)),
             "is not signed with RS256, ES256 or EdDSA by a key of the provider; a new key is known \
              within 15 seconds",
         )?;
@@ -211,7 +194,7 @@ impl SignOnState {
             && claims.get("exp").is_none_or(|it| it.as_i64() > Some(now));
         ensure(is_current, "has expired, or the clock of the provider is wrong")?;
         ensure(claims["sub"].is_string(), "lacks the claim `sub`")?;
-        Ok(Claims { policy, claims, id: Sha256::digest(signed).into() })
+        Ok(Claims { policy, claims, id: jws.id() })
     }
 }
 
