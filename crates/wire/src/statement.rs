@@ -3,7 +3,7 @@
 
 use custos_core::{
     Blake3Hash, EvidenceId, UploadKey,
-    records::{GrantScope, RecordsCommand},
+    records::{GrantScope, RecordsCommand, rules::Signature},
 };
 use serde_json::json;
 
@@ -17,56 +17,37 @@ pub const READ_BACK: &str = "read back after the upload";
 /// Purpose of the view with which a gateway finds the bytes of a clip.
 pub const CLIP_INDEX: &str = "read the index for a clip";
 
-/// Returns `None` for a command that needs no signature.
+macro_rules! all_fields {
+    ($($name:ident $permission:tt { $($field:ident),+ })+) => {
+        fn all_fields(command: &RecordsCommand) -> Statement {
+            match command {$(
+                RecordsCommand::$name(it) => {
+                    json!({ "command": command.name(), $(stringify!($field): it.$field),+ })
+                }
+            )+}
+        }
+    };
+}
+custos_core::with_commands!(all_fields);
+
+/// Returns `None` for a command that needs no signature. A signature covers all fields, except for
+/// the commands that are named here.
 #[must_use]
 pub fn of_records(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
-    use RecordsCommand as C;
+    if command.rules().signature == Signature::None {
+        return None;
+    }
+    let name = command.name();
     let mut statement = match command {
-        C::UpdateOrgUnit(it) => json!({ "command": "update_org_unit", "org_unit": it.org_unit }),
-        C::UpdatePerson(it) => json!({ "command": "update_person", "person": it.person }),
-        C::UpdateRecorder(it) => json!({ "command": "update_recorder", "recorder": it.recorder }),
-        C::UpdateStation(it) => json!({ "command": "update_station", "station": it.station }),
-        C::UpdatePolicy(it) => json!({ "command": "update_policy", "policy": it.policy }),
-        C::AddKey(it) => {
-            json!({ "command": "add_key", "key": it.key, "holder": it.holder, "role": it.role })
-        }
-        C::RevokeKey(it) => {
-            json!({ "command": "revoke_key", "key": it.key, "holder": it.holder, "reason": it.reason })
-        }
-        C::RotateKek(it) => json!({ "command": "rotate_kek", "key": it.key, "reason": it.reason }),
-        C::RecoverKey(it) => json!({ "command": "recover_key", "reason": it.reason }),
-        C::ApproveChange(it) => {
-            json!({ "command": "approve_change", "change": it.change, "request": it.request })
-        }
-        C::RejectChange(it) => {
-            json!({ "command": "reject_change", "change": it.change, "reason": it.reason })
-        }
-        C::AssignEvidence(it) => json!({
-            "command": "assign_evidence", "evidence": it.evidence, "case": it.case,
-            "stage": it.stage, "reason": it.reason,
+        RecordsCommand::RecoverKey(it) => json!({ "command": name, "reason": it.reason }),
+        RecordsCommand::UpdateCase(it) => json!({
+            "command": name, "case": it.case, "add_officers": it.add_officers, "reason": it.reason,
         }),
-        C::UpdateCase(it) if !it.add_officers.is_empty() => json!({
-            "command": "update_case", "case": it.case, "add_officers": it.add_officers,
-            "reason": it.reason,
-        }),
-        C::ConfirmClock(it) => json!({ "command": "confirm_clock", "reason": it.reason }),
-        C::ReleaseHold(it) => {
-            json!({ "command": "release_hold", "hold": it.hold, "reason": it.reason })
-        }
-        C::ApproveGrant(it) => json!({
-            "command": "approve_grant", "grant": it.grant, "reason": it.reason,
+        RecordsCommand::ApproveGrant(it) => json!({
+            "command": name, "grant": it.grant, "reason": it.reason,
             "valid_until_ms": it.valid_until.map(|it| it.as_millis()), "max_uses": it.max_uses,
         }),
-        C::CreateDisposition(it) => {
-            json!({ "command": "create_disposition", "evidence": it.evidence, "reason": it.reason })
-        }
-        C::ApproveDisposition(it) => json!({
-            "command": "approve_disposition", "disposition": it.disposition, "reason": it.reason,
-        }),
-        C::ExecuteDisposition(it) => {
-            json!({ "command": "execute_disposition", "disposition": it.disposition })
-        }
-        _ => return None,
+        _ => all_fields(command),
     };
     if let Some(revision) = expected_revision {
         statement["etag"] = revision.to_string().into();

@@ -45,15 +45,27 @@ fn check_command<C: PublicCommand + Into<RecordsCommand>>(command: C) {
     assert_eq!(parts.command, command);
 }
 
+macro_rules! check_if_public {
+    // Not in the public API, and the start of a stream.
+    (CompleteDestruction) => {
+        drop
+    };
+    (ExportRecords) => {
+        drop
+    };
+    ($name:ident) => {
+        check_command
+    };
+}
+
 macro_rules! check_public {
-    ($command:expr, $($kind:ident),+ $(,)?) => {
-        match $command {
-            $(RecordsCommand::$kind(command) => check_command(command),)+
-            // Not in the public API, and the start of a stream.
-            RecordsCommand::CompleteDestruction(_) | RecordsCommand::ExportRecords(_) => {}
+    ($($name:ident $permission:tt $fields:tt)+) => {
+        fn check_public(command: RecordsCommand) {
+            match command { $(RecordsCommand::$name(it) => check_if_public!($name)(it)),+ }
         }
     };
 }
+custos_core::with_commands!(check_public);
 
 proptest! {
     #[test]
@@ -64,17 +76,7 @@ proptest! {
 
     #[test]
     fn public_commands_round_trip(command in records_commands(&Source::anything())) {
-        check_public!(
-            command, UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation, UpdatePolicy,
-            ConfirmClock, CreateCase, UpdateCase, ChangeCaseStage, CloseCase, ArchiveCase,
-            ReopenCase, ClassifyCase, AssignEvidence, CreateNote, UpdateEvidence, CreateRelation,
-            ClassifyEvidence, ExtendRetention, CreateMediaCopy, CreateHold, ReleaseHold,
-            CreateGrant, ApproveGrant, DenyGrant, RevokeGrant, CreateDisposition,
-            ApproveDisposition, CancelDisposition, ExecuteDisposition, ReportInvalidPolicy,
-            MarkCaseMajor, CreateLegalReview, AssignVolume, CreateSample,
-            CreateReview, CreateFinding, ReplyToFinding, CloseFinding, AddKey, RevokeKey,
-            RecoverKey, ApproveChange, RejectChange, RotateKek,
-        );
+        check_public(command);
     }
 }
 

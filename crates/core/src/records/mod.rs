@@ -15,6 +15,7 @@ mod policy;
 mod query;
 mod record;
 mod register;
+pub mod rules;
 mod supervision;
 
 pub use approval::{Change, ChangeState, ClusterMode, Key, SigningContext};

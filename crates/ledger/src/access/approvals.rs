@@ -3,7 +3,10 @@
 
 use custos_core::{
     Rejection, RejectionCode, Role, Rule,
-    records::{ClockState, ClusterMode, GrantScope, RecordsCommand, SigningContext, SigningQuery},
+    records::{
+        ClockState, ClusterMode, GrantScope, RecordsCommand, SigningContext, SigningQuery,
+        rules::Signature,
+    },
 };
 use custos_verify::approval::Approval;
 use custos_wire::statement::{self, Statement};
@@ -15,12 +18,15 @@ use crate::{
         checks::reject,
         context::{find_grant, sealed},
     },
+    maintenance::MaintenanceCommand,
+    repair::RepairCommand,
     stored::{clock::Clock, cluster, signatures, uploads},
     tokens::{CreateLink, TokenCommand},
 };
 
 impl Command {
-    /// Returns what the actor must sign, if anything.
+    /// Returns what the actor must sign, if anything. The match names every command, so that a new one
+    /// does not compile until this is decided.
     #[must_use]
     pub fn statement(&self) -> Option<Statement> {
         match self {
@@ -42,7 +48,56 @@ impl Command {
             }
             Self::Token(TokenCommand::CreateSignInLink(_)) => Some(statement::sign_in()),
             Self::AbortUpload { evidence_id, .. } => Some(statement::abort_upload(*evidence_id)),
-            _ => None,
+            Self::Maintenance(command) => match **command {
+                MaintenanceCommand::ReportProcess(_)
+                | MaintenanceCommand::RewrapKeys(_)
+                | MaintenanceCommand::ChargeUpload(_)
+                | MaintenanceCommand::PublishProvider(_)
+                | MaintenanceCommand::RecordCertificate(_) => None,
+            },
+            Self::Token(
+                TokenCommand::SignIn(_)
+                | TokenCommand::SignOn(_)
+                | TokenCommand::EndSignOn(_)
+                | TokenCommand::RenewSession(_)
+                | TokenCommand::SignOut(_)
+                | TokenCommand::OpenLink(_)
+                | TokenCommand::RevokeLink(_),
+            )
+            | Self::Repair(
+                RepairCommand::BeginMoves(_)
+                | RepairCommand::ReportCopied(_)
+                | RepairCommand::FinishMoves(_)
+                | RepairCommand::CancelMoves(_)
+                | RepairCommand::ReportSlot(_)
+                | RepairCommand::ReportAbsence(_)
+                | RepairCommand::DrainDisks(_)
+                | RepairCommand::RemoveNode(_)
+                | RepairCommand::SetMaintenance(_)
+                | RepairCommand::UpdateSettings(_),
+            )
+            | Self::InitCluster { .. }
+            | Self::OpenUpload { .. }
+            | Self::Seal { .. }
+            | Self::RecordWatch { .. }
+            | Self::RegisterNode { .. }
+            | Self::RegisterDisks { .. }
+            | Self::RemoveDisk { .. }
+            | Self::ReleaseDisk { .. }
+            | Self::RevokeNode { .. }
+            | Self::CreatePlacementGroups { .. }
+            | Self::ReportDamage { .. }
+            | Self::ReportRepair { .. }
+            | Self::RecordRejection { .. }
+            | Self::AdoptKey { .. }
+            | Self::AdmitLedgerMember { .. }
+            | Self::RetireLedgerMember { .. }
+            | Self::RestoreLedger { .. }
+            | Self::ConfirmReadBack(_)
+            | Self::Publish(_)
+            | Self::RecoverEvidence(_)
+            | Self::AdvanceClock
+            | Self::RecordBackup => None,
         }
     }
 
@@ -57,14 +112,9 @@ impl Command {
     /// or to change the directory. The release of a hold is only requested by it.
     fn accepts_browser(&self) -> bool {
         matches!(self, Self::RecordView(_) | Self::Token(TokenCommand::CreateLink(_)))
-            || matches!(
-                self.records(),
-                Some(
-                    RecordsCommand::AssignEvidence(_)
-                        | RecordsCommand::ApproveGrant(_)
-                        | RecordsCommand::ReleaseHold(_)
-                )
-            )
+            || self
+                .records()
+                .is_some_and(|it| it.rules().signature == Signature::CertificateOrBrowser)
     }
 }
 

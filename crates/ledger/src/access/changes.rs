@@ -4,51 +4,40 @@
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     records::{
-        ApproveChange, Change, ChangeState, ClusterMode, Record, RecordKind, RecordsCommand,
-        RejectChange,
+        ApproveChange, Change, ChangeState, Record, RecordKind, RecordsCommand, RejectChange,
     },
 };
 use custos_wire::{ProtoField, statement};
 use prost::Message;
 
-use super::{keys, permissions::Permission};
+use super::keys;
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
         checks::{check_reason, reject},
         context::{CommandContext, find_change, find_key, known},
-        dispatch,
+        dispatch::{self, RecordsContext, handlers},
     },
     cluster::maintenance_handlers,
     proto,
-    stored::{clock::Clock, cluster, revisions},
+    stored::{clock::Clock, revisions},
 };
+
+handlers! {
+    ApproveChange => approve(clock),
+    RejectChange => reject_change,
+}
 
 /// Numbers the entry of an approval, after those of the approved command.
 const APPROVAL_PART: u32 = u32::MAX;
 
-pub(crate) fn needs_approval(kv: &impl KvRead, command: &RecordsCommand) -> bool {
-    use RecordsCommand::{
-        AddKey, RotateKek, UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateStation,
-    };
-    matches!(
-        command,
-        UpdateOrgUnit(_)
-            | UpdatePerson(_)
-            | UpdateStation(_)
-            | UpdatePolicy(_)
-            | AddKey(_)
-            | RotateKek(_)
-    ) && cluster::mode(kv) == ClusterMode::Production
-}
-
 /// Most of its content is checked at the approval, because it can depend on other pending changes.
 pub(crate) fn propose(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     command: &RecordsCommand,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     let (name, _, record) = dispatch::attempted(command);
     match (command, &record) {
         (RecordsCommand::RotateKek(it), _) => {
@@ -79,8 +68,8 @@ pub(crate) fn propose(
     Ok(context.save_part(kv, CustodyAction::ChangeProposed, parameters, Record::Change(change), 0))
 }
 
-fn pending(kv: &impl KvRead, context: &CommandContext<'_>, id: &str) -> Result<Change, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+fn pending(kv: &impl KvRead, context: &RecordsContext<'_>, id: &str) -> Result<Change, Rejection> {
+    context.check_permission(kv, None)?;
     let change = known(find_change(kv, id), Rule::I8, "change", RecordKind::Change, id)?;
     if change.state == ChangeState::Pending {
         return Ok(change);
@@ -88,9 +77,9 @@ fn pending(kv: &impl KvRead, context: &CommandContext<'_>, id: &str) -> Result<C
     reject(RejectionCode::InvalidState, Rule::I8, "change", format!("{id} is {}", change.state))
 }
 
-pub(crate) fn approve(
+fn approve(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     clock: &mut Clock,
     ApproveChange { change: id, request }: &ApproveChange,
 ) -> Result<Outcome, Rejection> {
@@ -124,12 +113,12 @@ pub(crate) fn approve(
         .with(ParameterKey::RequestedBy, proposer);
     let (state, decided) = (ChangeState::Approved, Some(context.attribution("approved")));
     let record = Record::Change(Change { state, decided, ..change });
-    Ok(context.save_part(kv, CustodyAction::ChangeApproved, parameters, record, APPROVAL_PART))
+    Ok(context.save_part(kv, context.action, parameters, record, APPROVAL_PART))
 }
 
-pub(crate) fn reject_change(
+fn reject_change(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     RejectChange { change, reason }: &RejectChange,
 ) -> Result<Outcome, Rejection> {
     let change = pending(kv, context, change)?;
@@ -137,5 +126,5 @@ pub(crate) fn reject_change(
     let (state, decided) = (ChangeState::Rejected, Some(context.attribution(reason)));
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);
     let record = Record::Change(Change { state, decided, ..change });
-    context.save(kv, CustodyAction::ChangeRejected, parameters, record)
+    context.save(kv, parameters, record)
 }

@@ -2,12 +2,15 @@
 //! use.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     limits::CLIP_RANGES_MAX,
-    records::{ApproveGrant, ByteRange, CreateGrant, Grant, GrantState, Record, RecordKind},
+    records::{
+        ApproveGrant, ByteRange, CreateGrant, DenyGrant, Grant, GrantState, Record, RecordKind,
+        RevokeGrant,
+    },
 };
 
-use super::{permissions::Permission, principal::Principal};
+use super::principal::Principal;
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -19,21 +22,29 @@ use crate::{
             CommandContext, effective_classification, find_case, find_grant, known, known_case,
             metadata_of, sealed,
         },
+        dispatch::{RecordsContext, handlers},
     },
     stored::revisions,
 };
+
+handlers! {
+    CreateGrant => create,
+    ApproveGrant => approve,
+    DenyGrant => deny,
+    RevokeGrant => revoke,
+}
 
 /// Most evidence items of a grant.
 const ITEMS_MAX: usize = 64;
 /// Most uses of a grant.
 const USES_MAX: u32 = 1000;
 
-pub(crate) fn create(
+fn create(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateGrant,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Apply, context.principal.org_unit.as_deref())?;
+    context.check_permission(kv, context.principal.org_unit.as_deref())?;
     check_text(Rule::R18, "purpose", &request.purpose, REASON_BYTES_MAX)?;
     if let Some(party) = &request.external_party {
         check_text(Rule::R26, "name", &party.name, TITLE_BYTES_MAX)
@@ -73,7 +84,7 @@ pub(crate) fn create(
         .with_all(ParameterKey::Case, request.case.as_ref())
         .with_all(ParameterKey::Count, count)
         .with(ParameterKey::Purpose, &request.purpose);
-    context.save(kv, CustodyAction::GrantRequested, parameters, Record::Grant(grant))
+    context.save(kv, parameters, Record::Grant(grant))
 }
 
 /// Checks the requested evidence or case, and returns its unit. All evidence must belong to one
@@ -147,12 +158,12 @@ fn check_ranges(
 /// Returns a pending grant with the actor's decision.
 fn decide(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     id: &str,
     reason: &str,
 ) -> Result<Grant, Rejection> {
     let mut grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
-    context.principal.check(kv, Permission::Decide, grant.org_unit.as_deref())?;
+    context.check_permission(kv, grant.org_unit.as_deref())?;
     check_reason(reason)?;
     check_state(&grant, &[GrantState::Pending])?;
     if grant.applied.actor == context.principal.name() {
@@ -171,20 +182,19 @@ fn check_state(grant: &Grant, allowed: &[GrantState]) -> Result<(), Rejection> {
     reject(RejectionCode::InvalidState, Rule::R18, "grant", reason)
 }
 
-pub(crate) fn deny(
+fn deny(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    reason: &str,
+    context: &RecordsContext<'_>,
+    DenyGrant { grant: id, reason }: &DenyGrant,
 ) -> Result<Outcome, Rejection> {
     let grant = Grant { state: GrantState::Denied, ..decide(kv, context, id, reason)? };
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);
-    context.save(kv, CustodyAction::GrantDenied, parameters, Record::Grant(grant))
+    context.save(kv, parameters, Record::Grant(grant))
 }
 
-pub(crate) fn approve(
+fn approve(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &ApproveGrant,
 ) -> Result<Outcome, Rejection> {
     let mut grant = decide(kv, context, &request.grant, &request.reason)?;
@@ -212,25 +222,26 @@ pub(crate) fn approve(
     let parameters = Parameters::default()
         .with(ParameterKey::Until, until)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::GrantApproved, parameters, Record::Grant(grant))
+    context.save(kv, parameters, Record::Grant(grant))
 }
 
-pub(crate) fn revoke(
+fn revoke(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    reason: &str,
+    context: &RecordsContext<'_>,
+    RevokeGrant { grant: id, reason }: &RevokeGrant,
 ) -> Result<Outcome, Rejection> {
     let mut grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
-    if !is_holder(&context.principal, &grant) {
-        context.principal.check(kv, Permission::Revoke, grant.org_unit.as_deref())?;
+    if is_holder(&context.principal, &grant) {
+        context.waive_permission();
+    } else {
+        context.check_permission(kv, grant.org_unit.as_deref())?;
     }
     check_reason(reason)?;
     check_state(&grant, &[GrantState::Pending, GrantState::Approved])?;
     grant.state = GrantState::Revoked;
     grant.revoked = Some(context.attribution(reason));
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);
-    context.save(kv, CustodyAction::GrantRevoked, parameters, Record::Grant(grant))
+    context.save(kv, parameters, Record::Grant(grant))
 }
 
 pub(crate) fn is_holder(principal: &Principal<'_>, grant: &Grant) -> bool {

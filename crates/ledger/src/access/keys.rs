@@ -4,19 +4,19 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    Actor, CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
-    Timestamp,
+    Actor, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{AddKey, Attribution, ClusterMode, Key, Record, RecordKind, RecoverKey, RevokeKey},
 };
 use custos_verify::note::is_signature;
 use custos_wire::statement;
 
-use super::{permissions::Permission, sign_on_handlers, token_handlers::delete_of_owner};
+use super::{sign_on_handlers, token_handlers::delete_of_owner};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
         checks::{ID_BYTES_MAX, check_id, check_reason, reject},
         context::{CommandContext, find_key, find_person, find_station},
+        dispatch::{RecordsContext, handlers},
     },
     custody,
     retention::dispositions,
@@ -27,6 +27,12 @@ use crate::{
         tokens::{self, TokenClass},
     },
 };
+
+handlers! {
+    AddKey => add,
+    RevokeKey => revoke,
+    RecoverKey => recover,
+}
 
 /// Most keys of one holder that are not revoked.
 const KEYS_PER_HOLDER_MAX: usize = 16;
@@ -100,15 +106,14 @@ fn check_key_id(id: &str) -> Result<(), Rejection> {
     reject(RejectionCode::InvalidValue, Rule::R26, "key", reason)
 }
 
-pub(crate) fn add(
+fn add(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     AddKey { key, holder, role }: &AddKey,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     let key = new_key(kv, key, holder, *role)?;
-    let outcome =
-        context.save(kv, CustodyAction::DirectoryChanged, parameters(&key), Record::Key(key))?;
+    let outcome = context.save(kv, parameters(&key), Record::Key(key))?;
     if cluster::mode(kv) == ClusterMode::Setup && *role == Role::Administrator {
         let keys = revisions::page(kv, RecordKind::Key, "", None, usize::MAX).into_iter();
         let administrators = keys.filter_map(|it| match it.record {
@@ -170,12 +175,12 @@ fn parameters(key: &Key) -> Parameters {
         .with_all(ParameterKey::Reason, key.revoked.as_ref().map(|it| &it.reason))
 }
 
-pub(crate) fn recover(
+fn recover(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     RecoverKey { signature, reason }: &RecoverKey,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     check_reason(reason)?;
     let actor = context.principal.actor;
     let message = statement::key_recovery(&signatures::origin(kv).0, &actor.name, &actor.key_id());
@@ -187,7 +192,7 @@ pub(crate) fn recover(
     let valid_from = Some(context.latest_time.plus_days(RECOVERY_DAYS));
     let key = Key { valid_from, ..new_key(kv, &actor.key_id(), &actor.name, actor.role)? };
     let parameters = parameters(&key).with(ParameterKey::Reason, reason);
-    context.save(kv, CustodyAction::DirectoryChanged, parameters, Record::Key(key))
+    context.save(kv, parameters, Record::Key(key))
 }
 
 /// Counts the keys that the recovery key has registered, and that are not valid yet.
@@ -197,14 +202,16 @@ pub(crate) fn pending_recoveries(kv: &impl KvRead, now: Timestamp) -> u64 {
     starts.filter(|from| now < *from).count() as u64
 }
 
-pub(crate) fn revoke(
+fn revoke(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     RevokeKey { key: id, holder, reason }: &RevokeKey,
 ) -> Result<Outcome, Rejection> {
     let key = find_key(kv, id);
-    if !key.as_ref().is_some_and(|it| is_own(context.principal.actor, it)) {
-        context.principal.check(kv, Permission::Register, None)?;
+    if key.as_ref().is_some_and(|it| is_own(context.principal.actor, it)) {
+        context.waive_permission();
+    } else {
+        context.check_permission(kv, None)?;
     }
     check_key_id(id)?;
     check_reason(reason)?;
@@ -248,7 +255,7 @@ pub(crate) fn is_own(actor: &Actor, key: &Key) -> bool {
 /// links, so that a later reactivation does not revive them.
 pub(super) fn revoke_all(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     holder: &str,
     is_affected: impl Fn(Role) -> bool,
 ) {
@@ -267,11 +274,11 @@ pub(super) fn revoke_all(
 
 fn save_revoked(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     key: Key,
     reason: &str,
     part: u32,
 ) -> Outcome {
     let key = Key { revoked: Some(context.attribution(reason)), ..key };
-    context.save_part(kv, CustodyAction::DirectoryChanged, parameters(&key), Record::Key(key), part)
+    context.save_part(kv, context.action, parameters(&key), Record::Key(key), part)
 }

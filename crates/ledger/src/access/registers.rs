@@ -1,19 +1,22 @@
 //! Units, persons, recorders and stations.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
-    records::{ClusterMode, OrgUnit, Person, Record, Recorder, Station},
+    ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
+    records::{
+        ClusterMode, Person, Record, Recorder, UpdateOrgUnit, UpdatePerson, UpdateRecorder,
+        UpdateStation,
+    },
 };
 
-use super::{keys, permissions::Permission};
+use super::keys;
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
         checks::{ID_BYTES_MAX, TITLE_BYTES_MAX, check_id, check_optional, check_text, reject},
         context::{
-            CommandContext, UNIT_LEVELS_MAX, ancestors_of, check_active_unit, find_person,
-            find_recorder, find_unit,
+            UNIT_LEVELS_MAX, ancestors_of, check_active_unit, find_person, find_recorder, find_unit,
         },
+        dispatch::{RecordsContext, handlers},
     },
     stored::{
         cluster,
@@ -21,12 +24,19 @@ use crate::{
     },
 };
 
-pub(crate) fn update_org_unit(
+handlers! {
+    UpdateOrgUnit => update_org_unit,
+    UpdatePerson => update_person,
+    UpdateRecorder => update_recorder,
+    UpdateStation => update_station,
+}
+
+fn update_org_unit(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    org_unit: &OrgUnit,
+    context: &RecordsContext<'_>,
+    UpdateOrgUnit { org_unit }: &UpdateOrgUnit,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     check_id("id", &org_unit.id, ID_BYTES_MAX)?;
     check_text(Rule::R26, "title", &org_unit.title, TITLE_BYTES_MAX)?;
     match (find_unit(kv, &org_unit.id), &org_unit.parent) {
@@ -47,15 +57,15 @@ pub(crate) fn update_org_unit(
         .with(ParameterKey::Title, &org_unit.title)
         .with(ParameterKey::Active, org_unit.active);
     let record = Record::OrgUnit(org_unit.clone());
-    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
+    context.save(kv, parameters, record)
 }
 
-pub(crate) fn update_person(
+fn update_person(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    person: &Person,
+    context: &RecordsContext<'_>,
+    UpdatePerson { person }: &UpdatePerson,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     check_id("id", &person.id, ID_BYTES_MAX)?;
     check_optional("title", person.title.as_deref(), TITLE_BYTES_MAX)?;
     if !person.role.is_person() {
@@ -78,7 +88,7 @@ pub(crate) fn update_person(
         .with(ParameterKey::Clearance, person.clearance)
         .with(ParameterKey::Active, person.active);
     let record = Record::Person(person.clone());
-    let outcome = context.save(kv, CustodyAction::DirectoryChanged, parameters, record)?;
+    let outcome = context.save(kv, parameters, record)?;
     let is_lost = |role: Role| role.is_person() && !(person.active && role == person.role);
     keys::revoke_all(kv, context, &person.id, is_lost);
     Ok(outcome)
@@ -114,14 +124,14 @@ pub(crate) fn holder_of(kv: &impl KvRead, certificate_no: &str) -> Option<Person
     holders.first().and_then(|id| find_person(kv, id))
 }
 
-pub(crate) fn update_recorder(
+fn update_recorder(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    recorder: &Recorder,
+    context: &RecordsContext<'_>,
+    UpdateRecorder { recorder }: &UpdateRecorder,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Issue, Some(&recorder.org_unit))?;
+    context.check_permission(kv, Some(&recorder.org_unit))?;
     if let Some(before) = find_recorder(kv, &recorder.id) {
-        context.principal.check(kv, Permission::Issue, Some(&before.org_unit))?;
+        context.check_permission(kv, Some(&before.org_unit))?;
         // A client that changes another field signs the key that a gateway has shown to it.
         if cluster::mode(kv) != ClusterMode::Development
             && before.signing_key != recorder.signing_key
@@ -152,22 +162,22 @@ pub(crate) fn update_recorder(
         .with_all(ParameterKey::RecorderKey, recorder.signing_key.as_ref())
         .with(ParameterKey::Active, recorder.active);
     let record = Record::Recorder(recorder.clone());
-    context.save(kv, CustodyAction::DirectoryChanged, parameters, record)
+    context.save(kv, parameters, record)
 }
 
-pub(crate) fn update_station(
+fn update_station(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    station: &Station,
+    context: &RecordsContext<'_>,
+    UpdateStation { station }: &UpdateStation,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     check_id("id", &station.id, ID_BYTES_MAX)?;
     check_active_unit(kv, "org_unit", &station.org_unit)?;
     let parameters = Parameters::default()
         .with(ParameterKey::OrgUnit, &station.org_unit)
         .with(ParameterKey::Active, station.active);
     let record = Record::Station(station.clone());
-    let outcome = context.save(kv, CustodyAction::DirectoryChanged, parameters, record)?;
+    let outcome = context.save(kv, parameters, record)?;
     if !station.active {
         keys::revoke_all(kv, context, &station.id, |role| role == Role::Station);
     }

@@ -101,7 +101,7 @@ impl<'a> CommandContext<'a> {
     }
 
     /// Enters the command in the custody log and saves the changed record.
-    pub(crate) fn save(
+    pub(crate) fn save_as(
         &self,
         kv: &mut impl Kv,
         action: CustodyAction,

@@ -5,7 +5,7 @@
 
 use custos_core::{
     Rejection,
-    records::{Attribution, ClockState, RecordsCommand},
+    records::{Attribution, ClockState, rules::AfterRestore},
 };
 
 use crate::{
@@ -41,13 +41,7 @@ fn is_suspended(kv: &impl KvRead, restored: &Attribution, command: &Command) -> 
             evidence::load(kv, *evidence_id),
             Some(EvidenceLifecycle::Open(session)) if session.opened_at <= restored.at
         ),
-        Command::Records { command, .. } => matches!(
-            **command,
-            RecordsCommand::ApproveGrant(_)
-                | RecordsCommand::ApproveDisposition(_)
-                | RecordsCommand::ExecuteDisposition(_)
-                | RecordsCommand::CompleteDestruction(_)
-        ),
+        Command::Records { command, .. } => command.rules().after_restore != AfterRestore::Allowed,
         _ => false,
     }
 }

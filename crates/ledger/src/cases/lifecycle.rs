@@ -1,7 +1,7 @@
 //! Commands on cases.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Stage,
+    ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Stage,
     records::{
         ArchiveCase, Case, CaseState, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase,
         CreateLegalReview, LegalOpinion, LegalReview, MarkCaseMajor, MissingItem, Party, Record,
@@ -22,10 +22,23 @@ use crate::{
             CommandContext, agency_of, check_active_unit, check_not_archived, find_case,
             find_person, is_within, known_case,
         },
+        dispatch::{RecordsContext, handlers},
     },
     evidence::classify::{self, Classified},
     supervision::findings,
 };
+
+handlers! {
+    CreateCase => create,
+    UpdateCase => update,
+    ChangeCaseStage => change_stage,
+    CloseCase => close,
+    ArchiveCase => archive,
+    ReopenCase => reopen,
+    ClassifyCase => classify,
+    MarkCaseMajor => mark_major,
+    CreateLegalReview => create_legal_review,
+}
 
 /// Most officers of a case.
 const OFFICERS_MAX: usize = 32;
@@ -36,12 +49,12 @@ const OFFICERS_MIN: usize = 2;
 /// Missing items that a rejection names.
 const NAMED_MAX: usize = 6;
 
-pub(crate) fn create(
+fn create(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateCase,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::RunCase, Some(&request.org_unit))?;
+    context.check_permission(kv, Some(&request.org_unit))?;
     check_id("case", &request.case, CASE_BYTES_MAX)?;
     if find_case(kv, &request.case).is_some() {
         let reason = format!("{} already exists", request.case);
@@ -81,15 +94,15 @@ pub(crate) fn create(
     let parameters = Parameters::default()
         .with(ParameterKey::CaseType, case.case_type)
         .with(ParameterKey::OrgUnit, &case.org_unit);
-    context.save(kv, CustodyAction::CaseOpened, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
-pub(crate) fn update(
+fn update(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &UpdateCase,
 ) -> Result<Outcome, Rejection> {
-    let mut case = permitted(kv, context, Permission::RunCase, &request.case)?;
+    let mut case = permitted(kv, context, &request.case)?;
     check_not_archived(&case, "case")?;
     check_reason(&request.reason)?;
     check_optional("title", request.title.as_deref(), TITLE_BYTES_MAX)?;
@@ -110,18 +123,13 @@ pub(crate) fn update(
     }
     case.reason = Some(request.reason.clone());
     let parameters = Parameters::default().with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::CaseChanged, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
 /// Returns a case on which the actor has a permission, and for which the actor is cleared.
-fn permitted(
-    kv: &impl KvRead,
-    context: &CommandContext<'_>,
-    permission: Permission,
-    id: &str,
-) -> Result<Case, Rejection> {
+fn permitted(kv: &impl KvRead, context: &RecordsContext<'_>, id: &str) -> Result<Case, Rejection> {
     let case = known_case(kv, id)?;
-    context.principal.check(kv, permission, Some(&case.org_unit))?;
+    context.check_permission(kv, Some(&case.org_unit))?;
     context.principal.check_cleared(case.classification)?;
     Ok(case)
 }
@@ -160,13 +168,13 @@ fn update_officers(
     Ok(())
 }
 
-pub(crate) fn change_stage(
+fn change_stage(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &ChangeCaseStage,
 ) -> Result<Outcome, Rejection> {
     let (stage, reason) = (request.stage, request.reason.as_deref());
-    let mut case = permitted(kv, context, Permission::RunCase, &request.case)?;
+    let mut case = permitted(kv, context, &request.case)?;
     check_state(&case, &[CaseState::Open])?;
     check_optional("reason", reason, REASON_BYTES_MAX)?;
     if stage == Stage::Archiving {
@@ -208,15 +216,15 @@ pub(crate) fn change_stage(
         .with_all(ParameterKey::Reason, reason);
     case.stage = stage;
     case.reason.clone_from(&request.reason);
-    context.save(kv, CustodyAction::CaseChanged, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
-pub(crate) fn close(
+fn close(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CloseCase,
 ) -> Result<Outcome, Rejection> {
-    let mut case = permitted(kv, context, Permission::RunCase, &request.case)?;
+    let mut case = permitted(kv, context, &request.case)?;
     check_state(&case, &[CaseState::Open])?;
     check_reason(&request.reason)?;
     check_certified(kv, "officers", &case)?;
@@ -236,16 +244,16 @@ pub(crate) fn close(
     let parameters = Parameters::default()
         .with(ParameterKey::Until, due)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::CaseClosed, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
-pub(crate) fn archive(
+fn archive(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &ArchiveCase,
 ) -> Result<Outcome, Rejection> {
     let override_reason = request.override_reason.as_deref();
-    let mut case = permitted(kv, context, Permission::Archive, &request.case)?;
+    let mut case = permitted(kv, context, &request.case)?;
     check_state(&case, &[CaseState::Closed])?;
     check_optional("override_reason", override_reason, REASON_BYTES_MAX)?;
     let report = case_report::report(kv, &context.policy, &case);
@@ -273,15 +281,15 @@ pub(crate) fn archive(
     case.archived_at = Some(context.now);
     case.archived_without = missing;
     case.reason.clone_from(&request.override_reason);
-    context.save(kv, CustodyAction::CaseArchived, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
-pub(crate) fn reopen(
+fn reopen(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &ReopenCase,
 ) -> Result<Outcome, Rejection> {
-    let mut case = permitted(kv, context, Permission::Reopen, &request.case)?;
+    let mut case = permitted(kv, context, &request.case)?;
     check_state(&case, &[CaseState::Closed, CaseState::Archived])?;
     check_reason(&request.reason)?;
     if request.stage == Stage::Archiving {
@@ -301,15 +309,15 @@ pub(crate) fn reopen(
     let parameters = Parameters::default()
         .with(ParameterKey::Stage, request.stage)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::CaseReopened, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
-pub(crate) fn classify(
+fn classify(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &ClassifyCase,
 ) -> Result<Outcome, Rejection> {
-    let mut case = permitted(kv, context, Permission::Classify, &request.case)?;
+    let mut case = permitted(kv, context, &request.case)?;
     check_reason(&request.reason)?;
     let classified = Classified {
         classification: &mut case.classification,
@@ -319,17 +327,23 @@ pub(crate) fn classify(
     let (to, org_unit) = (request.classification, Some(case.org_unit.as_str()));
     let parameters = classify::classify(kv, context, classified, to, org_unit, &request.reason)?;
     case.reason = Some(request.reason.clone());
-    context.save(kv, CustodyAction::Classified, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
-pub(crate) fn mark_major(
+fn mark_major(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &MarkCaseMajor,
 ) -> Result<Outcome, Rejection> {
     let is_reviewer = context.principal.check(kv, Permission::LegalReview, None).is_ok();
-    let permission = if is_reviewer { Permission::LegalReview } else { Permission::RunCase };
-    let mut case = permitted(kv, context, permission, &request.case)?;
+    let mut case = known_case(kv, &request.case)?;
+    if is_reviewer {
+        context.principal.check(kv, Permission::LegalReview, Some(&case.org_unit))?;
+        context.waive_permission();
+    } else {
+        context.check_permission(kv, Some(&case.org_unit))?;
+    }
+    context.principal.check_cleared(case.classification)?;
     check_not_archived(&case, "case")?;
     check_reason(&request.reason)?;
     if case.major.is_some() {
@@ -340,15 +354,15 @@ pub(crate) fn mark_major(
     let parameters = Parameters::default()
         .with(ParameterKey::Major, true)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::CaseChanged, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
-pub(crate) fn create_legal_review(
+fn create_legal_review(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateLegalReview,
 ) -> Result<Outcome, Rejection> {
-    let mut case = permitted(kv, context, Permission::LegalReview, &request.case)?;
+    let mut case = permitted(kv, context, &request.case)?;
     check_state(&case, &[CaseState::Open])?;
     check_reason(&request.reason)?;
     if findings::is_among(kv, &context.principal, &case.officers) {
@@ -366,7 +380,7 @@ pub(crate) fn create_legal_review(
     let parameters = Parameters::default()
         .with(ParameterKey::Opinion, request.opinion)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::LegalReviewRecorded, parameters, Record::Case(case))
+    context.save(kv, parameters, Record::Case(case))
 }
 
 fn check_legal_review(

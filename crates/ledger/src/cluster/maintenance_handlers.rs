@@ -3,8 +3,8 @@
 
 use custos_codec::kek::{fingerprint, is_successor};
 use custos_core::{
-    CustodyAction, LedgerMemberState, NodeIdentity, NodeRole, ParameterKey, Parameters, Rejection,
-    RejectionCode, Role, Rule, Timestamp,
+    LedgerMemberState, NodeIdentity, NodeRole, ParameterKey, Parameters, Rejection, RejectionCode,
+    Role, Rule, Timestamp,
     keys::{KEKS_MAX, Kek, KekPublicKey, KeyStatus, ProcessReport, ProcessStatus, REPORT_SECONDS},
     records::{Key, RotateKek},
 };
@@ -12,10 +12,10 @@ use custos_core::{
 use super::operation::{check_operator, enter_change};
 use crate::{
     Envelope, Kv, KvRead, Outcome,
-    access::{keys, permissions::Permission, sign_on_handlers},
+    access::{keys, sign_on_handlers},
     apply::{
         checks::{check_line, check_reason, reject},
-        context::CommandContext,
+        dispatch::{RecordsContext, handlers},
     },
     evidence::quotas,
     maintenance::{
@@ -24,6 +24,10 @@ use crate::{
     retention::policy,
     stored::{clock, cluster, data_key::KekState, ledger_member, maintenance},
 };
+
+handlers! {
+    RotateKek => rotate,
+}
 
 /// A process counts as stopped after it has missed this many reports.
 const MISSED_REPORTS: u64 = 3;
@@ -202,12 +206,12 @@ pub(crate) fn next_kek(
     }
 }
 
-pub(crate) fn rotate(
+fn rotate(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     RotateKek { key: wanted, reason }: &RotateKek,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     check_reason(reason)?;
     let key = next_kek(kv, context.now, wanted)?;
     let parameters = Parameters::default()
@@ -216,7 +220,7 @@ pub(crate) fn rotate(
         .with(ParameterKey::KeyId, wanted)
         .with(ParameterKey::Reason, reason);
     KekState::load(kv).push(kv, Kek { key, since: context.now });
-    let log_index = context.enter(kv, CustodyAction::ClusterChanged, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 

@@ -9,16 +9,13 @@ use custos_wire::{proto_message, proto_oneof};
 use crate::proto::{self, internal};
 
 proto_message!(CompleteDestruction => proto::CompleteDestruction { disposition, evidence });
-proto_oneof!(RecordsCommand => proto::records_command::Command {
-    UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation, UpdatePolicy, ConfirmClock,
-    CreateCase, UpdateCase, ChangeCaseStage, CloseCase, ArchiveCase, ReopenCase, ClassifyCase,
-    AssignEvidence, CreateNote, UpdateEvidence, CreateRelation, ClassifyEvidence, ExtendRetention,
-    CreateMediaCopy, CreateHold, ReleaseHold, CreateGrant, ApproveGrant, DenyGrant, RevokeGrant,
-    CreateDisposition, ApproveDisposition, CancelDisposition, ExecuteDisposition,
-    CompleteDestruction, ReportInvalidPolicy, MarkCaseMajor, CreateLegalReview, AssignVolume,
-    CreateSample, CreateReview, CreateFinding, ReplyToFinding, CloseFinding, ExportRecords,
-    AddKey, RevokeKey, RecoverKey, ApproveChange, RejectChange, RotateKek,
-});
+
+macro_rules! stored_commands {
+    ($($name:ident $permission:tt $fields:tt)+) => {
+        proto_oneof!(RecordsCommand => proto::records_command::Command { $($name),+ });
+    };
+}
+custos_core::with_commands!(stored_commands);
 
 proto_message!(RecordName => internal::RecordName { kind, id });
 proto_message!(HistoryPage => internal::HistoryPage { kind, id, after, limit });

@@ -2,8 +2,8 @@
 //! changes.
 
 use custos_core::{
-    CustodyAction, Descriptor, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection,
-    RejectionCode, Rule,
+    Descriptor, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode,
+    Rule,
     records::{
         AssignEvidence, AssignVolume, CaseType, ClassifyEvidence, CreateMediaCopy, CreateNote,
         CreateRelation, EvidenceMetadata, ExtendRetention, MediaCopy, Note, Record, RecordKind,
@@ -14,16 +14,16 @@ use custos_core::{
 use super::classify::{self, Classified};
 use crate::{
     Kv, KvRead, Outcome,
-    access::permissions::Permission,
     apply::{
         checks::{
             REASON_BYTES_MAX, TITLE_BYTES_MAX, check_len, check_optional, check_reason, check_text,
             reject,
         },
         context::{
-            CommandContext, check_not_archived, effective_classification, find_case, known_case,
-            metadata_of, sealed,
+            check_not_archived, effective_classification, find_case, known_case, metadata_of,
+            sealed,
         },
+        dispatch::{RecordsContext, handlers},
     },
     retention::{policy, retention_status},
     stored::{
@@ -31,6 +31,17 @@ use crate::{
         record_index, revisions,
     },
 };
+
+handlers! {
+    AssignEvidence => assign,
+    CreateNote => create_note,
+    UpdateEvidence => update,
+    CreateRelation => create_relation,
+    ClassifyEvidence => classify,
+    ExtendRetention => extend_retention,
+    CreateMediaCopy => create_media_copy,
+    AssignVolume => assign_volume,
+}
 
 /// Longest note: 4 KiB.
 const NOTE_BYTES_MAX: usize = 4096;
@@ -42,13 +53,12 @@ const NOTES_MAX: usize = 999;
 /// Returns evidence on which the actor has a permission, and for which the actor is cleared.
 fn permitted(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
-    permission: Permission,
+    context: &RecordsContext<'_>,
     id: EvidenceId,
 ) -> Result<(EvidenceRecord, EvidenceMetadata), Rejection> {
     let record = sealed(kv, id)?;
     let metadata = metadata_of(kv, &record);
-    context.principal.check(kv, permission, metadata.org_unit.as_deref())?;
+    context.check_permission(kv, metadata.org_unit.as_deref())?;
     context.principal.check_cleared(effective_classification(kv, &metadata))?;
     check_not_being_destroyed(&metadata)?;
     Ok((record, metadata))
@@ -60,16 +70,16 @@ pub(crate) fn check_not_being_destroyed(metadata: &EvidenceMetadata) -> Result<(
     reject(RejectionCode::DestructionPending, Rule::I3, "evidence", reason)
 }
 
-pub(crate) fn assign(
+fn assign(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &AssignEvidence,
 ) -> Result<Outcome, Rejection> {
     let evidence = request.evidence;
-    let (record, mut metadata) = permitted(kv, context, Permission::Assign, evidence)?;
+    let (record, mut metadata) = permitted(kv, context, evidence)?;
     check_optional("reason", request.reason.as_deref(), REASON_BYTES_MAX)?;
     let case = known_case(kv, &request.case)?;
-    context.principal.check(kv, Permission::Assign, Some(&case.org_unit))?;
+    context.check_permission(kv, Some(&case.org_unit))?;
     context.principal.check_cleared(case.classification)?;
     check_not_archived(&case, "case")?;
     context.check_stage(case.case_type, request.stage)?;
@@ -112,15 +122,15 @@ pub(crate) fn assign(
         .with(ParameterKey::Stage, request.stage)
         .with_all(ParameterKey::PreviousCase, previous)
         .with_all(ParameterKey::Reason, request.reason.as_ref());
-    context.save(kv, CustodyAction::Assigned, parameters, Record::Evidence(metadata))
+    context.save(kv, parameters, Record::Evidence(metadata))
 }
 
-pub(crate) fn assign_volume(
+fn assign_volume(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &AssignVolume,
 ) -> Result<Outcome, Rejection> {
-    let (record, mut metadata) = permitted(kv, context, Permission::Assign, request.evidence)?;
+    let (record, mut metadata) = permitted(kv, context, request.evidence)?;
     if let Some(case) = &metadata.case {
         let reason = format!("is assigned to case {case}; a volume is for evidence without a case");
         return reject(RejectionCode::InvalidState, Rule::R30, "evidence", reason);
@@ -140,8 +150,7 @@ pub(crate) fn assign_volume(
     }
     let parameters = Parameters::default().with(ParameterKey::Volume, &volume);
     (metadata.org_unit, metadata.volume) = (Some(org_unit), Some(volume));
-    let outcome =
-        context.save(kv, CustodyAction::Assigned, parameters, Record::Evidence(metadata))?;
+    let outcome = context.save(kv, parameters, Record::Evidence(metadata))?;
     record_index::set_unassigned(kv, request.evidence, false);
     Ok(outcome)
 }
@@ -179,12 +188,12 @@ pub(crate) fn check_position(
     Ok(())
 }
 
-pub(crate) fn create_note(
+fn create_note(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateNote,
 ) -> Result<Outcome, Rejection> {
-    let (record, _) = permitted(kv, context, Permission::Note, request.evidence)?;
+    let (record, _) = permitted(kv, context, request.evidence)?;
     check_position(&record, request.position_ms)?;
     if request.text.trim().is_empty() {
         return reject(RejectionCode::FieldRequired, Rule::R26, "text", "is empty");
@@ -215,15 +224,15 @@ pub(crate) fn create_note(
         position_ms: request.position_ms,
     };
     let parameters = Parameters::default().with_all(ParameterKey::Supersedes, request.supersedes);
-    context.save(kv, CustodyAction::Noted, parameters, Record::Note(note))
+    context.save(kv, parameters, Record::Note(note))
 }
 
-pub(crate) fn update(
+fn update(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &UpdateEvidence,
 ) -> Result<Outcome, Rejection> {
-    let (record, mut metadata) = permitted(kv, context, Permission::Assign, request.evidence)?;
+    let (record, mut metadata) = permitted(kv, context, request.evidence)?;
     check_reason(&request.reason)?;
     request.descriptor.check()?;
     check_immutable(&record.descriptor, &request.descriptor)?;
@@ -233,7 +242,7 @@ pub(crate) fn update(
     metadata.descriptor = Some(request.descriptor.clone());
     metadata.reason = Some(request.reason.clone());
     let parameters = Parameters::default().with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::EvidenceUpdated, parameters, Record::Evidence(metadata))
+    context.save(kv, parameters, Record::Evidence(metadata))
 }
 
 fn check_immutable(sealed: &Descriptor, given: &Descriptor) -> Result<(), Rejection> {
@@ -256,14 +265,14 @@ fn check_immutable(sealed: &Descriptor, given: &Descriptor) -> Result<(), Reject
     }
 }
 
-pub(crate) fn create_relation(
+fn create_relation(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateRelation,
 ) -> Result<Outcome, Rejection> {
     const FIELD: &str = "related_evidence";
     let CreateRelation { evidence, kind, related_evidence } = *request;
-    permitted(kv, context, Permission::Assign, evidence)?;
+    permitted(kv, context, evidence)?;
     if evidence == related_evidence {
         let reason = "is the same as the evidence";
         return reject(RejectionCode::InvalidValue, Rule::R6, FIELD, reason);
@@ -282,15 +291,15 @@ pub(crate) fn create_relation(
         .with(ParameterKey::Relation, kind)
         .with(ParameterKey::Evidence, related_evidence);
     let relation = Relation { id, evidence, kind, related_evidence };
-    context.save(kv, CustodyAction::Related, parameters, Record::Relation(relation))
+    context.save(kv, parameters, Record::Relation(relation))
 }
 
-pub(crate) fn classify(
+fn classify(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &ClassifyEvidence,
 ) -> Result<Outcome, Rejection> {
-    let (_, mut metadata) = permitted(kv, context, Permission::Classify, request.evidence)?;
+    let (_, mut metadata) = permitted(kv, context, request.evidence)?;
     check_reason(&request.reason)?;
     let classified = Classified {
         classification: &mut metadata.classification,
@@ -300,15 +309,15 @@ pub(crate) fn classify(
     let (to, org_unit) = (request.classification, metadata.org_unit.as_deref());
     let parameters = classify::classify(kv, context, classified, to, org_unit, &request.reason)?;
     metadata.reason = Some(request.reason.clone());
-    context.save(kv, CustodyAction::Classified, parameters, Record::Evidence(metadata))
+    context.save(kv, parameters, Record::Evidence(metadata))
 }
 
-pub(crate) fn extend_retention(
+fn extend_retention(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &ExtendRetention,
 ) -> Result<Outcome, Rejection> {
-    let (record, mut metadata) = permitted(kv, context, Permission::Extend, request.evidence)?;
+    let (record, mut metadata) = permitted(kv, context, request.evidence)?;
     check_reason(&request.reason)?;
     let (current, retained_for) = retention_status::retain_until(kv, &record, &metadata);
     if request.until <= current {
@@ -326,15 +335,15 @@ pub(crate) fn extend_retention(
         .with(ParameterKey::PreviousUntil, current)
         .with(ParameterKey::Until, request.until)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::RetentionExtended, parameters, Record::Evidence(metadata))
+    context.save(kv, parameters, Record::Evidence(metadata))
 }
 
-pub(crate) fn create_media_copy(
+fn create_media_copy(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateMediaCopy,
 ) -> Result<Outcome, Rejection> {
-    let (record, _) = permitted(kv, context, Permission::Copy, request.evidence)?;
+    let (record, _) = permitted(kv, context, request.evidence)?;
     check_reason(&request.reason)?;
     check_text(Rule::R26, "medium", &request.medium, TITLE_BYTES_MAX)?;
     check_text(Rule::R26, "location", &request.location, TITLE_BYTES_MAX)?;
@@ -356,5 +365,5 @@ pub(crate) fn create_media_copy(
         .with(ParameterKey::Location, &copy.location)
         .with_all(ParameterKey::Package, copy.package)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, CustodyAction::CopyRegistered, parameters, Record::MediaCopy(copy))
+    context.save(kv, parameters, Record::MediaCopy(copy))
 }

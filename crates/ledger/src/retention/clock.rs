@@ -1,20 +1,25 @@
 //! Large steps of cluster time (rule R3), and the confirmation of these steps and of a restore.
 
 use custos_core::{
-    Actor, CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
+    Actor, ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
+    records::ConfirmClock,
 };
 use sha2::{Digest, Sha256};
 
 use crate::{
     Envelope, Kv, Outcome,
-    access::{keys, permissions::Permission},
+    access::keys,
     apply::{
         checks::{check_reason, reject},
-        context::CommandContext,
+        dispatch::{RecordsContext, handlers},
     },
     cluster::operation,
     stored::clock::Clock,
 };
+
+handlers! {
+    ConfirmClock => confirm(clock),
+}
 
 /// Follows the leader's clock before a command is executed. A step that two persons must confirm is
 /// entered before the entry of the command, because later times may be wrong by that much, and
@@ -42,13 +47,13 @@ pub(crate) fn follow(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock, s
 
 /// Confirms the clock, and that everything lost by a restore was repeated. The second confirmation
 /// takes effect.
-pub(crate) fn confirm(
+fn confirm(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     clock: &mut Clock,
-    reason: &str,
+    ConfirmClock { reason }: &ConfirmClock,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::ConfirmClock, None)?;
+    context.check_permission(kv, None)?;
     check_reason(reason)?;
     if !clock.is_unconfirmed() {
         let reason = "has no unconfirmed step or restore";
@@ -85,6 +90,6 @@ pub(crate) fn confirm(
         }
     };
     let parameters = parameters.with(ParameterKey::Reason, reason);
-    let log_index = context.enter(kv, CustodyAction::ClockConfirmed, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }

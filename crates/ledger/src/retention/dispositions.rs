@@ -3,24 +3,24 @@
 //! the storage nodes to delete the shards. Each completed destruction leaves a destruction record.
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode,
-    Rule,
+    CustodyAction, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     records::{
-        CreateDisposition, Disposition, DispositionState, EvidenceMetadata, ExcludedEvidence,
-        Record, RecordKind, RecordName,
+        ApproveDisposition, CancelDisposition, CompleteDestruction, CreateDisposition, Disposition,
+        DispositionState, EvidenceMetadata, ExcludedEvidence, ExecuteDisposition, Record,
+        RecordKind, RecordName,
     },
 };
 
 use super::retention_status;
 use crate::{
     Kv, KvRead, Outcome,
-    access::permissions::Permission,
     apply::{
         checks::{check_reason, reject},
         context::{
             CommandContext, effective_classification, find_disposition, known, metadata_history_of,
             metadata_of, sealed,
         },
+        dispatch::{RecordsContext, handlers},
     },
     stored::{
         data_key,
@@ -32,6 +32,14 @@ use crate::{
     },
 };
 
+handlers! {
+    CreateDisposition => create,
+    ApproveDisposition => approve,
+    CancelDisposition => cancel,
+    ExecuteDisposition => execute,
+    CompleteDestruction => complete_destruction,
+}
+
 /// Most evidence items of a disposition.
 const ITEMS_MAX: usize = 256;
 /// Approvals that a disposition needs, none of them by its proposer.
@@ -39,12 +47,12 @@ const APPROVALS: usize = 2;
 /// States in which a disposition can be cancelled.
 const CANCELLABLE: [DispositionState; 2] = [DispositionState::Proposed, DispositionState::Approved];
 
-pub(crate) fn create(
+fn create(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateDisposition,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Propose, context.principal.org_unit.as_deref())?;
+    context.check_permission(kv, context.principal.org_unit.as_deref())?;
     check_reason(&request.reason)?;
     let rejected = |code, rule, reason| reject(code, rule, "evidence", reason);
     let count = request.evidence.len();
@@ -63,7 +71,7 @@ pub(crate) fn create(
         }
         let record = sealed(kv, *id)?;
         let metadata = metadata_of(kv, &record);
-        context.principal.check(kv, Permission::Propose, metadata.org_unit.as_deref())?;
+        context.check_permission(kv, metadata.org_unit.as_deref())?;
         context.principal.check_cleared(effective_classification(kv, &metadata))?;
         if org_unit.as_ref().is_some_and(|org_unit| *org_unit != metadata.org_unit) {
             let reason = "belongs to several units".to_owned();
@@ -100,7 +108,7 @@ pub(crate) fn create(
         .with(ParameterKey::Count, count)
         .with(ParameterKey::Reason, &request.reason);
     let record = Record::Disposition(disposition);
-    context.save(kv, CustodyAction::DispositionProposed, parameters, record)
+    context.save(kv, parameters, record)
 }
 
 /// Returns the retention and the holds that currently protect evidence, if there are any.
@@ -130,15 +138,14 @@ fn check_state(it: &Disposition, allowed: &[DispositionState]) -> Result<(), Rej
     reject(RejectionCode::InvalidState, Rule::I3, "disposition", reason)
 }
 
-pub(crate) fn approve(
+fn approve(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    reason: &str,
+    context: &RecordsContext<'_>,
+    ApproveDisposition { disposition: id, reason }: &ApproveDisposition,
 ) -> Result<Outcome, Rejection> {
     let mut it = known_disposition(kv, id)?;
     let principal = &context.principal;
-    principal.check(kv, Permission::Approve, it.org_unit.as_deref())?;
+    context.check_permission(kv, it.org_unit.as_deref())?;
     check_reason(reason)?;
     check_state(&it, &[DispositionState::Proposed])?;
     let rejected = |code, reason| reject(code, Rule::I8, "actor", reason);
@@ -169,21 +176,20 @@ pub(crate) fn approve(
     let parameters = Parameters::default()
         .with_all(ParameterKey::Until, it.grace_until)
         .with(ParameterKey::Reason, reason);
-    context.save(kv, CustodyAction::DispositionApproved, parameters, Record::Disposition(it))
+    context.save(kv, parameters, Record::Disposition(it))
 }
 
-pub(crate) fn cancel(
+fn cancel(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    reason: &str,
+    context: &RecordsContext<'_>,
+    CancelDisposition { disposition: id, reason }: &CancelDisposition,
 ) -> Result<Outcome, Rejection> {
     let it = known_disposition(kv, id)?;
-    context.principal.check(kv, Permission::CancelDisposition, it.org_unit.as_deref())?;
+    context.check_permission(kv, it.org_unit.as_deref())?;
     check_reason(reason)?;
     check_state(&it, &CANCELLABLE)?;
     let (parameters, record) = cancelled(context, it, reason);
-    context.save(kv, CustodyAction::DispositionCancelled, parameters, record)
+    context.save(kv, parameters, record)
 }
 
 fn cancelled(context: &CommandContext<'_>, it: Disposition, reason: &str) -> (Parameters, Record) {
@@ -211,13 +217,13 @@ pub(crate) fn cancel_all(
 }
 
 /// Authorizes the destruction of each item. Items that have become protected are excluded.
-pub(crate) fn execute(
+fn execute(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
+    context: &RecordsContext<'_>,
+    ExecuteDisposition { disposition: id }: &ExecuteDisposition,
 ) -> Result<Outcome, Rejection> {
     let mut it = known_disposition(kv, id)?;
-    context.principal.check(kv, Permission::ExecuteDisposition, it.org_unit.as_deref())?;
+    context.check_permission(kv, it.org_unit.as_deref())?;
     check_state(&it, &[DispositionState::Approved])?;
     if let Some(until) = it.grace_until.filter(|until| context.compliance_time < *until) {
         let reason = format!("{id} has a grace period until {until}");
@@ -242,7 +248,7 @@ pub(crate) fn execute(
         true => DispositionState::Done,
         false => DispositionState::Executing,
     };
-    let action = CustodyAction::DispositionExecuted;
+    let action = context.action;
     let log_index = context.enter(kv, action, None, Some(name.clone()), parameters, 0);
     for (part, (evidence, mut metadata)) in (1..).zip(authorized) {
         let (evidence, none) = (Some(evidence), Parameters::default());
@@ -257,13 +263,13 @@ pub(crate) fn execute(
 
 /// Deletes the data key and all records of evidence whose shards are deleted. A destruction record
 /// remains.
-pub(crate) fn complete_destruction(
+fn complete_destruction(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    evidence_id: EvidenceId,
+    context: &RecordsContext<'_>,
+    CompleteDestruction { disposition: id, evidence: evidence_id }: &CompleteDestruction,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::CompleteDestruction, None)?;
+    let evidence_id = *evidence_id;
+    context.check_permission(kv, None)?;
     let mut it = known_disposition(kv, id)?;
     check_state(&it, &[DispositionState::Executing])?;
     let record = sealed(kv, evidence_id)?;
@@ -277,7 +283,7 @@ pub(crate) fn complete_destruction(
     };
     let name = RecordName { kind: RecordKind::Disposition, id: id.to_owned() };
     let parameters = Parameters::default().with(ParameterKey::LogIndex, authorization_index);
-    let action = CustodyAction::Destroyed;
+    let action = context.action;
     let log_index = context.enter(kv, action, Some(evidence_id), Some(name), parameters, 0);
     let classification = effective_classification(kv, &metadata);
     delete_records(kv, &record, &metadata);

@@ -2,21 +2,17 @@
 
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
-    records::{CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind},
+    records::{CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind, ReleaseHold},
 };
 
 use super::retention_status::FILTER_HOLDS_MAX;
 use crate::{
     Kv, KvRead, Outcome,
-    access::{
-        keys::{self, Credential},
-        permissions::Permission,
-    },
+    access::keys::{self, Credential},
     apply::{
         checks::{REASON_BYTES_MAX, TITLE_BYTES_MAX, check_optional, check_reason, reject},
-        context::{
-            CommandContext, agency_of, find_hold, find_unit, known, known_case, metadata_of, sealed,
-        },
+        context::{agency_of, find_hold, find_unit, known, known_case, metadata_of, sealed},
+        dispatch::{RecordsContext, handlers},
     },
     evidence::metadata::check_not_being_destroyed,
     stored::{
@@ -25,12 +21,17 @@ use crate::{
     },
 };
 
+handlers! {
+    CreateHold => create,
+    ReleaseHold => release,
+}
+
 /// Most days until the review of a hold.
 const REVIEW_DAYS_MAX: u32 = 3660;
 
-pub(crate) fn create(
+fn create(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateHold,
 ) -> Result<Outcome, Rejection> {
     let org_unit = check_target(kv, context, &request.target)?;
@@ -61,7 +62,7 @@ pub(crate) fn create(
     let parameters = Parameters::default()
         .with(ParameterKey::HoldReason, request.reason)
         .with_all(ParameterKey::Reason, request.text.as_ref());
-    context.save(kv, CustodyAction::HoldPlaced, parameters, Record::Hold(hold))
+    context.save(kv, parameters, Record::Hold(hold))
 }
 
 fn in_target(rejection: Rejection) -> Rejection {
@@ -71,10 +72,10 @@ fn in_target(rejection: Rejection) -> Rejection {
 /// Checks that the target exists and that the actor may hold it, and returns its unit.
 fn check_target(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     target: &EvidenceFilter,
 ) -> Result<Option<String>, Rejection> {
-    let check = |org_unit: Option<&str>| context.principal.check(kv, Permission::Hold, org_unit);
+    let check = |org_unit: Option<&str>| context.check_permission(kv, org_unit);
     check(context.principal.org_unit.as_deref())?;
     if target.is_empty() {
         return reject(RejectionCode::FieldRequired, Rule::R11, "target", "is empty");
@@ -136,14 +137,13 @@ fn has_most_filter_holds(kv: &impl KvRead, org_unit: Option<&str>) -> bool {
         && holds.filter(|it| agency(it.org_unit.as_deref()) == own).count() >= FILTER_HOLDS_MAX
 }
 
-pub(crate) fn release(
+fn release(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    reason: &str,
+    context: &RecordsContext<'_>,
+    ReleaseHold { hold: id, reason }: &ReleaseHold,
 ) -> Result<Outcome, Rejection> {
     let mut hold = known(find_hold(kv, id), Rule::R11, "hold", RecordKind::Hold, id)?;
-    context.principal.check(kv, Permission::Release, hold.org_unit.as_deref())?;
+    context.check_permission(kv, hold.org_unit.as_deref())?;
     check_reason(reason)?;
     if let Some(released) = &hold.released {
         let reason = format!("{id} was already released by {}", released.actor);
@@ -171,9 +171,9 @@ pub(crate) fn release(
         }
         _ => {
             hold.released = Some(context.attribution(reason));
-            CustodyAction::HoldReleased
+            context.action
         }
     };
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);
-    context.save(kv, action, parameters, Record::Hold(hold))
+    context.save_as(kv, action, parameters, Record::Hold(hold))
 }

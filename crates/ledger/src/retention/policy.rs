@@ -3,26 +3,33 @@
 use std::{cell::RefCell, sync::Arc};
 
 use custos_core::{
-    CalendarUnit, CustodyAction, EvidenceKind, LogIndex, ParameterKey, Parameters, Rejection,
-    RejectionCode, Rule, Stage,
+    CalendarUnit, EvidenceKind, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    Stage,
     records::{
-        CaseType, CaseTypePolicy, Record, RecordKind, RecordsPolicy, Revision, SupervisionPolicy,
+        CaseType, CaseTypePolicy, Record, RecordKind, RecordsPolicy, ReportInvalidPolicy, Revision,
+        SupervisionPolicy, UpdatePolicy,
     },
 };
 
 use crate::{
     Kv, KvRead, Outcome,
-    access::{permissions::Permission, sign_on_handlers},
+    access::sign_on_handlers,
     apply::{
         checks::{
-            ID_BYTES_MAX, TITLE_BYTES_MAX, check_count, check_id, check_text, reject, within,
+            ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX, check_count, check_id, check_text,
+            reject, within,
         },
-        context::CommandContext,
+        dispatch::{RecordsContext, handlers},
     },
     evidence::quotas,
     stored::revisions,
     supervision::findings::CORRECTION_DAYS_MAX,
 };
+
+handlers! {
+    UpdatePolicy => update,
+    ReportInvalidPolicy => report_invalid,
+}
 
 /// Longest period of a policy: 36,600 days, about a hundred years.
 pub(crate) const DAYS_MAX: u32 = 36_600;
@@ -83,12 +90,12 @@ pub(crate) fn backup_days_since(kv: &impl KvRead, entry: LogIndex) -> u32 {
     since(kv, entry).iter().map(|it| it.backup_days).max().unwrap_or_default()
 }
 
-pub(crate) fn update(
+fn update(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    policy: &RecordsPolicy,
+    context: &RecordsContext<'_>,
+    UpdatePolicy { policy }: &UpdatePolicy,
 ) -> Result<Outcome, Rejection> {
-    context.principal.check(kv, Permission::Register, None)?;
+    context.check_permission(kv, None)?;
     if context.expected_revision.is_none() {
         let reason = "is required, because the policy is replaced as a whole";
         return reject(RejectionCode::FieldRequired, Rule::I6, "etag", reason);
@@ -97,7 +104,21 @@ pub(crate) fn update(
     let current = revisions::load(kv, RecordKind::Policy, RecordsPolicy::ID);
     let revision = current.map_or(0, |it| it.version) + 1;
     let parameters = Parameters::default().with(ParameterKey::Revision, revision);
-    context.save(kv, CustodyAction::PolicySet, parameters, Record::Policy(policy.clone()))
+    context.save(kv, parameters, Record::Policy(policy.clone()))
+}
+
+fn report_invalid(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    ReportInvalidPolicy { error }: &ReportInvalidPolicy,
+) -> Result<Outcome, Rejection> {
+    context.check_permission(kv, None)?;
+    check_text(Rule::R26, "error", error, REASON_BYTES_MAX)?;
+    let parameters = Parameters::default()
+        .with(ParameterKey::Command, "update_policy")
+        .with(ParameterKey::Reason, error);
+    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 
 /// Rejects an invalid policy, and one whose `min_retention_days` is less than `least`.

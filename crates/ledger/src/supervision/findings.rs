@@ -3,7 +3,8 @@
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
     records::{
-        Classification, CreateFinding, Person, Record, RecordKind, ReviewFinding, ReviewTag,
+        Classification, CloseFinding, CreateFinding, Person, Record, RecordKind, ReplyToFinding,
+        ReviewFinding, ReviewTag,
     },
 };
 
@@ -21,6 +22,7 @@ use crate::{
             CommandContext, agency_of, effective_classification, find_case, find_finding,
             find_person, find_unit, known, known_case, metadata_of, sealed,
         },
+        dispatch::{RecordsContext, handlers},
     },
     catalogue::officers_of,
     evidence::metadata::check_position,
@@ -31,6 +33,12 @@ use crate::{
     },
 };
 
+handlers! {
+    CreateFinding => create,
+    ReplyToFinding => reply,
+    CloseFinding => close,
+}
+
 /// Longest period for a correction.
 pub(crate) const CORRECTION_DAYS_MAX: u32 = 366;
 /// Most replies to a finding, and most of one person, so that nobody can use up those of others.
@@ -39,19 +47,19 @@ const OWN_REPLIES_MAX: usize = 8;
 /// Findings that rise with one step of the clock.
 const ESCALATIONS_MAX: usize = 256;
 
-pub(crate) fn create(
+fn create(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateFinding,
 ) -> Result<Outcome, Rejection> {
     let finding = new(kv, context, request, Vec::new())?;
-    Ok(open(kv, context, finding, 0))
+    Ok(open(kv, context, context.action, finding, 0))
 }
 
 /// Checks a request, and returns the finding without saving it.
 pub(crate) fn new(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateFinding,
     tags: Vec<ReviewTag>,
 ) -> Result<ReviewFinding, Rejection> {
@@ -71,7 +79,7 @@ pub(crate) fn new(
         }
         _ => return Err(invalid("evidence", "name either evidence or a case")),
     };
-    context.principal.check(kv, Permission::Review, org_unit.as_deref())?;
+    context.check_permission(kv, org_unit.as_deref())?;
     reviews::check_other_unit(kv, &context.principal, org_unit.as_ref())?;
     let mut finding = ReviewFinding {
         id: revisions::next_id(kv, RecordKind::Finding),
@@ -145,6 +153,7 @@ pub(crate) fn new(
 pub(crate) fn open(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
+    action: CustodyAction,
     finding: ReviewFinding,
     part: u32,
 ) -> Outcome {
@@ -153,18 +162,19 @@ pub(crate) fn open(
         .with(ParameterKey::Person, &finding.responsible)
         .with(ParameterKey::Until, finding.due)
         .with(ParameterKey::Reason, &finding.opened.reason);
-    context.save_part(kv, CustodyAction::FindingOpened, parameters, Record::Finding(finding), part)
+    context.save_part(kv, action, parameters, Record::Finding(finding), part)
 }
 
-pub(crate) fn reply(
+fn reply(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    text: &str,
+    context: &RecordsContext<'_>,
+    ReplyToFinding { finding: id, text }: &ReplyToFinding,
 ) -> Result<Outcome, Rejection> {
     let mut finding = open_finding(kv, &context.principal, id)?;
-    if !concerns(kv, &context.principal, &finding) {
-        context.principal.check(kv, Permission::Review, Some(&finding.org_unit))?;
+    if concerns(kv, &context.principal, &finding) {
+        context.waive_permission();
+    } else {
+        context.check_permission(kv, Some(&finding.org_unit))?;
     }
     check_text(Rule::R16, "text", text, REASON_BYTES_MAX)?;
     let own = finding.replies.iter().filter(|it| it.actor == context.principal.name());
@@ -176,14 +186,13 @@ pub(crate) fn reply(
     }
     finding.replies.push(context.attribution(text));
     let parameters = Parameters::default().with(ParameterKey::Reason, text);
-    context.save(kv, CustodyAction::FindingAnswered, parameters, Record::Finding(finding))
+    context.save(kv, parameters, Record::Finding(finding))
 }
 
-pub(crate) fn close(
+fn close(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
-    id: &str,
-    reason: &str,
+    context: &RecordsContext<'_>,
+    CloseFinding { finding: id, reason }: &CloseFinding,
 ) -> Result<Outcome, Rejection> {
     let mut finding = open_finding(kv, &context.principal, id)?;
     if concerns(kv, &context.principal, &finding) {
@@ -191,7 +200,7 @@ pub(crate) fn close(
             format!("{id} concerns {}; another person must close it", context.principal.name());
         return reject(RejectionCode::SelfApproval, Rule::R16, "actor", reason);
     }
-    context.principal.check(kv, Permission::Review, Some(&finding.org_unit))?;
+    context.check_permission(kv, Some(&finding.org_unit))?;
     let Principal { org_unit: own, .. } = &context.principal;
     let is_assessed =
         context.principal.role() == Role::UnitHead && own.as_ref() == Some(&finding.org_unit);
@@ -202,7 +211,7 @@ pub(crate) fn close(
         return reject(RejectionCode::SelfApproval, Rule::R16, "actor", reason);
     }
     if let Some(unit) = &finding.escalated_to
-        && context.principal.check(kv, Permission::Review, Some(unit)).is_err()
+        && context.check_permission(kv, Some(unit)).is_err()
     {
         let reason = format!("{id} is overdue and has risen to unit {unit}, which must close it");
         return reject(RejectionCode::OutsideScope, Rule::R16, "finding", reason);
@@ -215,7 +224,7 @@ pub(crate) fn close(
         )
         .with(ParameterKey::Reason, reason);
     (finding.closed, finding.escalate_at) = (Some(context.attribution(reason)), None);
-    context.save(kv, CustodyAction::FindingClosed, parameters, Record::Finding(finding))
+    context.save(kv, parameters, Record::Finding(finding))
 }
 
 /// Raises overdue findings by one unit. In an agency, which has no unit above it, they stay.

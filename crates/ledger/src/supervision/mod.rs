@@ -2,6 +2,7 @@
 //!
 //! Start at `samples.rs`; `reviews.rs` and `findings.rs` follow in the order of the work.
 
+mod exports;
 pub(crate) mod findings;
 pub(crate) mod reviews;
 pub(crate) mod samples;

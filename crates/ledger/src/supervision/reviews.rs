@@ -16,6 +16,7 @@ use crate::{
     apply::{
         checks::{REASON_BYTES_MAX, check_optional, reject},
         context::{CommandContext, effective_classification, find_case, metadata_of, sealed},
+        dispatch::{RecordsContext, handlers},
     },
     catalogue::officers_of,
     custody,
@@ -23,6 +24,10 @@ use crate::{
     retention::policy,
     stored::{custody_log, revisions},
 };
+
+handlers! {
+    CreateReview => create,
+}
 
 const REVIEWS_MAX: usize = 32;
 /// The newest entries about evidence, in which the view of the reviewer is looked for.
@@ -107,14 +112,16 @@ pub(super) fn check_other_unit(
     }
 }
 
-pub(crate) fn create(
+fn create(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateReview,
 ) -> Result<Outcome, Rejection> {
     let (evidence, reviewer) = (request.evidence, context.principal.name());
     let record = sealed(kv, evidence)?;
-    check_reviewer(kv, &context.principal, &record, &metadata_of(kv, &record))?;
+    let metadata = metadata_of(kv, &record);
+    context.check_permission(kv, metadata.org_unit.as_deref())?;
+    check_reviewer(kv, &context.principal, &record, &metadata)?;
     check_optional("text", request.text.as_deref(), REASON_BYTES_MAX)?;
     let earlier: Vec<_> = of_evidence(kv, evidence).collect();
     if earlier.iter().any(|it| matches!(&it.record, Record::Review(it) if it.reviewer == reviewer))
@@ -164,9 +171,9 @@ pub(crate) fn create(
         text: request.text.clone(),
         finding: finding.as_ref().map(|it| it.id.clone()),
     };
-    let outcome = context.save(kv, CustodyAction::Reviewed, parameters, Record::Review(review))?;
+    let outcome = context.save(kv, parameters, Record::Review(review))?;
     if let Some(finding) = finding {
-        findings::open(kv, context, finding, 1);
+        findings::open(kv, context, CustodyAction::FindingOpened, finding, 1);
     }
     Ok(outcome)
 }

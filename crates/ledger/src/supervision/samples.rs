@@ -16,10 +16,11 @@ use sha2::{Digest, Sha256};
 use super::reviews;
 use crate::{
     CustodyLeaf, Kv, KvRead, Outcome, SamplingUnit, Subject,
-    access::{permissions::Permission, principal::Principal, registers},
+    access::{principal::Principal, registers},
     apply::{
         checks::reject,
         context::{CommandContext, ancestors_of, find_sample, find_unit, known},
+        dispatch::{RecordsContext, handlers},
     },
     catalogue::officers_of,
     custody,
@@ -29,6 +30,10 @@ use crate::{
         revisions,
     },
 };
+
+handlers! {
+    CreateSample => create,
+}
 
 /// Most items of a sample, so that its entry is smaller than 64 KiB.
 const SAMPLE_ITEMS_MAX: usize = 2000;
@@ -65,14 +70,14 @@ pub(crate) fn sampling_unit(
     })
 }
 
-pub(crate) fn create(
+fn create(
     kv: &mut impl Kv,
-    context: &CommandContext<'_>,
+    context: &RecordsContext<'_>,
     request: &CreateSample,
 ) -> Result<Outcome, Rejection> {
     let unit = &request.org_unit;
     known(find_unit(kv, unit), Rule::R16, "org_unit", RecordKind::OrgUnit, unit)?;
-    context.principal.check(kv, Permission::Review, Some(unit))?;
+    context.check_permission(kv, Some(unit))?;
     let design = design(context, request)?;
     check_not_repeated(kv, context, &design)?;
     let groups = population(kv, &design)?;
@@ -101,7 +106,7 @@ pub(crate) fn create(
     let seed = custody::checkpoint(kv);
     let drawn = Subject::SampleDrawn(draw(&seed.root, &design, groups));
     let parameters = Parameters::default().with(ParameterKey::Count, size);
-    let log_index = context.publish(kv, CustodyAction::SampleDrawn, name, parameters, drawn, 1);
+    let log_index = context.publish(kv, context.action, name, parameters, drawn, 1);
     let sample = Sample {
         id,
         design,

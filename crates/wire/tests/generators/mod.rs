@@ -168,7 +168,6 @@ generate_structs! {
     Quota { id, mib_per_day }
     SignOnPolicy { issuer, client_id, scopes, name_claim, role_claim, roles }
     RoleMapping { group, role }
-    RotateKek { key, reason }
     Case {
         id, case_type, org_unit, title, location, officers, parties, custodian, classification,
         requested_classification, classification_request, stage, state, opened_at, closed_at,
@@ -200,42 +199,6 @@ generate_structs! {
     Note { id, evidence, author, text, supersedes, position_ms }
     Relation { id, evidence, kind, related_evidence }
     MediaCopy { id, evidence, blake3, medium, location, package, created }
-    UpdateOrgUnit { org_unit }
-    UpdatePerson { person }
-    UpdateRecorder { recorder }
-    UpdateStation { station }
-    UpdatePolicy { policy }
-    ConfirmClock { reason }
-    ReportInvalidPolicy { error }
-    CreateCase {
-        case, case_type, org_unit, title, location, officers, parties, custodian, classification,
-    }
-    UpdateCase {
-        case, title, location, custodian, add_officers, remove_officers, add_parties, reason,
-    }
-    ChangeCaseStage { case, stage, reason }
-    CloseCase { case, reason }
-    ArchiveCase { case, override_reason }
-    ReopenCase { case, stage, reason }
-    ClassifyCase { case, classification, reason }
-    AssignEvidence { evidence, case, stage, reason }
-    CreateNote { evidence, text, supersedes, position_ms }
-    UpdateEvidence { evidence, descriptor, reason }
-    CreateRelation { evidence, kind, related_evidence }
-    ClassifyEvidence { evidence, classification, reason }
-    ExtendRetention { evidence, until, reason }
-    CreateMediaCopy { evidence, blake3, medium, location, package, reason }
-    CreateHold { reason, text, reference, target, review_at }
-    ReleaseHold { hold, reason }
-    CreateGrant { external_party, scope, evidence, case, range, clip, purpose, requested_until }
-    ApproveGrant { grant, reason, valid_until, max_uses }
-    DenyGrant { grant, reason }
-    RevokeGrant { grant, reason }
-    CreateDisposition { evidence, reason }
-    ApproveDisposition { disposition, reason }
-    CancelDisposition { disposition, reason }
-    ExecuteDisposition { disposition }
-    CompleteDestruction { disposition, evidence }
     LegalReview { opinion, by }
     MissingItem { stage, requirement, names, evidence }
     DocumentPolicy { name, stage, case_types, signed }
@@ -256,22 +219,8 @@ generate_structs! {
         id, evidence, position_ms, case, org_unit, officers, classification, rule, tags, opened, responsible, due,
         replies, escalated_to, escalate_at, closed,
     }
-    MarkCaseMajor { case, reason }
-    CreateLegalReview { case, opinion, reason }
-    AssignVolume { evidence, routine }
-    CreateSample { org_unit, since, until, per, percent, count }
-    CreateReview { evidence, tags, text, position_ms, responsible, due }
-    CreateFinding { evidence, case, rule, text, position_ms, responsible, due }
-    ReplyToFinding { finding, text }
-    CloseFinding { finding, reason }
-    ExportRecords { filter, purpose }
     Key { id, holder, role, valid_from, revoked }
     Change { id, request, command, proposed, key, state, decided }
-    AddKey { key, holder, role }
-    RevokeKey { key, holder, reason }
-    RecoverKey { signature, reason }
-    ApproveChange { change, request }
-    RejectChange { change, reason }
 }
 
 macro_rules! union {
@@ -291,64 +240,16 @@ impl Generate for Record {
     }
 }
 
-macro_rules! commands {
-    ($source:ident, $($name:ident),+ $(,)?) => {
-        union!($source, RecordsCommand { $($name($name)),+ })
+macro_rules! generate_commands {
+    ($($name:ident $permission:tt $fields:tt)+) => {
+        generate_structs! { $($name $fields)+ }
+
+        pub(crate) fn records_commands(source: &Source) -> BoxedStrategy<RecordsCommand> {
+            union!(source, RecordsCommand { $($name($name)),+ })
+        }
     };
 }
-
-pub(crate) fn records_commands(source: &Source) -> BoxedStrategy<RecordsCommand> {
-    commands!(
-        source,
-        UpdateOrgUnit,
-        UpdatePerson,
-        UpdateRecorder,
-        UpdateStation,
-        UpdatePolicy,
-        ConfirmClock,
-        ReportInvalidPolicy,
-        CreateCase,
-        UpdateCase,
-        ChangeCaseStage,
-        CloseCase,
-        ArchiveCase,
-        ReopenCase,
-        ClassifyCase,
-        AssignEvidence,
-        CreateNote,
-        UpdateEvidence,
-        CreateRelation,
-        ClassifyEvidence,
-        ExtendRetention,
-        CreateMediaCopy,
-        CreateHold,
-        ReleaseHold,
-        CreateGrant,
-        ApproveGrant,
-        DenyGrant,
-        RevokeGrant,
-        CreateDisposition,
-        ApproveDisposition,
-        CancelDisposition,
-        ExecuteDisposition,
-        CompleteDestruction,
-        MarkCaseMajor,
-        CreateLegalReview,
-        AssignVolume,
-        CreateSample,
-        CreateReview,
-        CreateFinding,
-        ReplyToFinding,
-        CloseFinding,
-        ExportRecords,
-        AddKey,
-        RevokeKey,
-        RotateKek,
-        RecoverKey,
-        ApproveChange,
-        RejectChange,
-    )
-}
+custos_core::with_commands!(generate_commands);
 
 pub(crate) fn revisions(source: &Source) -> BoxedStrategy<Revision> {
     revisions_of(Record::generate(source))

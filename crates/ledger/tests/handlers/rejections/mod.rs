@@ -204,7 +204,7 @@ impl ToCommand for RecordsCommand {
 }
 
 macro_rules! to_command {
-    ($($kind:ident),+ $(,)?) => {$(
+    ($($kind:ident $permission:tt $fields:tt)+) => {$(
         impl ToCommand for custos_core::records::$kind {
             fn to_command(self, agency: &Agency) -> Command {
                 RecordsCommand::from(self).to_command(agency)
@@ -212,16 +212,7 @@ macro_rules! to_command {
         }
     )+};
 }
-
-to_command! {
-    ApproveDisposition, ApproveGrant, ArchiveCase, AssignEvidence, CancelDisposition,
-    ChangeCaseStage, ClassifyCase, ClassifyEvidence, CloseCase, CompleteDestruction, ConfirmClock,
-    CreateCase, CreateDisposition, CreateGrant, CreateHold, CreateMediaCopy, CreateNote,
-    CreateRelation, DenyGrant, ExecuteDisposition, ExtendRetention, ReleaseHold, ReopenCase,
-    ReportInvalidPolicy, RevokeGrant, UpdateCase, UpdateEvidence, UpdatePolicy, MarkCaseMajor,
-    CreateLegalReview, AssignVolume, CreateSample, CreateReview, CreateFinding,
-    ReplyToFinding, CloseFinding, ExportRecords,
-}
+custos_core::with_commands!(to_command);
 
 impl World {
     fn command(&self, command: Command) -> Command {

@@ -146,21 +146,6 @@ impl Model {
             RecordsCommand::ReportInvalidPolicy(_) => {
                 return Expected::entry(CustodyAction::Rejected, None);
             }
-            RecordsCommand::MarkCaseMajor(_)
-            | RecordsCommand::CreateLegalReview(_)
-            | RecordsCommand::AssignVolume(_)
-            | RecordsCommand::CreateSample(_)
-            | RecordsCommand::CreateReview(_)
-            | RecordsCommand::CreateFinding(_)
-            | RecordsCommand::ReplyToFinding(_)
-            | RecordsCommand::CloseFinding(_)
-            | RecordsCommand::AddKey(_)
-            | RecordsCommand::RevokeKey(_)
-            | RecordsCommand::RotateKek(_)
-            | RecordsCommand::RecoverKey(_)
-            | RecordsCommand::ApproveChange(_)
-            | RecordsCommand::RejectChange(_)
-            | RecordsCommand::ExportRecords(_) => crate::request::not_modelled(),
             RecordsCommand::CreateCase(it) => {
                 (Record::Case(self.do_create_case(it)), CustodyAction::CaseOpened)
             }
@@ -246,6 +231,7 @@ impl Model {
             RecordsCommand::CompleteDestruction(it) => {
                 (Record::Disposition(self.do_complete_destruction(it)), CustodyAction::Destroyed)
             }
+            _ => crate::request::not_modelled(),
         };
         let evidence = match &record {
             Record::Evidence(it) => it.id.parse().ok(),
