@@ -72,14 +72,15 @@ def trial():
     expect_isolation()
     client.check_link("custos.custos.svc")
     assert "needs 3 zones" in sh("custos node drain custos-storage-2", code=3)
+    if not LONG:
+        return client.check()
 
     with client.load():
         page.run("Scale up")
         assert all(disk["slots"] > 0 for node in expect_whole(client, 5)["nodes"] for disk in node["disks"])
         page.run("Scale down", "Replace a storage volume", "Replace a ledger volume")
-        if LONG:
-            sh("kubectl delete --wait=false pvc/data-custos-ledger-1 pod/custos-ledger-1; ready")
-            sh("kubectl delete --wait=false pvc/{data,disk-0,disk-1}-custos-storage-2 pod/custos-storage-2; ready")
+        sh("kubectl delete --wait=false pvc/data-custos-ledger-1 pod/custos-ledger-1; ready")
+        sh("kubectl delete --wait=false pvc/{data,disk-0,disk-1}-custos-storage-2 pod/custos-storage-2; ready")
         assert 1 not in [member["id"] for member in expect_whole(client, 3, origin)["ledger_members"]]
         page.run("Upgrade pods")
     assert all(it["spec"]["containers"][0]["image"].endswith("0.1.1") or "deletionTimestamp" in it["metadata"] for it in pods().values())
@@ -87,13 +88,12 @@ def trial():
     page.run("Stop and start")
     expect_whole(client, 3, origin)
     page.run("Back up in Kubernetes")
-    if LONG:
-        assert "has a majority" in sh("deploy/kubernetes/restore.sh replace-ledger", code=3)
-        sh("deploy/kubernetes/restore.sh replace-ledger no-such-backup", code=5)
-        expect_whole(client, 3, origin)
-        say("all ledger volumes are lost")
-        sh("kubectl delete --wait=false pvc,pod --selector app.kubernetes.io/component=ledger")
-        sh("ready")
+    assert "has a majority" in sh("deploy/kubernetes/restore.sh replace-ledger", code=3)
+    sh("deploy/kubernetes/restore.sh replace-ledger no-such-backup", code=5)
+    expect_whole(client, 3, origin)
+    say("all ledger volumes are lost")
+    sh("kubectl delete --wait=false pvc,pod --selector app.kubernetes.io/component=ledger")
+    sh("ready")
     page.run("Restore in Kubernetes", "Confirm a restore")
     sh("ready")
     expect_whole(client, 3, origin)

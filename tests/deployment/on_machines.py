@@ -7,7 +7,7 @@ import time
 os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
 
 from collector import Collector
-from manual import Client, Page, say, sh, wait_for
+from manual import LONG, Client, Page, say, sh, wait_for
 
 HOSTS = ["custos-1", "custos-2", "custos-3"]
 page = Page()
@@ -66,13 +66,7 @@ def find_slow_disk(client, collector):
         assert metric["unit"] == unit and metric[kind]["dataPoints"], metric
 
 
-def main():
-    collector = Collector()
-    page.run("First cluster on machines", "First people", "Prometheus")
-    subprocess.Popen(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", "--log.level=error"])
-    client = Client("https://custos-1:7400", retry_for="60s")
-    client.put(9 << 20)
-    client.check_link("custos-1")
+def change_under_load(client):
     with client.load():
         page.run("Add a disk", "Retire a disk", "Add a node")
         assert "gateway-key" not in sh("ssh store-4 find /etc/custos")
@@ -81,6 +75,17 @@ def main():
         page.run("Retire a node", "Renew a certificate")
         wait_for("the renewal", lambda: "certificates reloaded" in sh("ssh custos-2 journalctl -u custosd"))
         page.run("Replace a ledger member")
+
+
+def main():
+    collector = Collector()
+    page.run("First cluster on machines", "First people", "Prometheus")
+    subprocess.Popen(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", "--log.level=error"])
+    client = Client("https://custos-1:7400", retry_for="60s")
+    client.put(9 << 20)
+    client.check_link("custos-1")
+    if LONG:
+        change_under_load(client)
     for host in HOSTS:
         settings = "OTEL_EXPORTER_OTLP_ENDPOINT=http://workstation:4317 OTEL_METRIC_EXPORT_INTERVAL=3000"
         sh(f"printf '%s\\n' {settings} | ssh {host} tee /etc/custos/environment")
@@ -88,6 +93,8 @@ def main():
     find_slow_disk(client, collector)
 
     expect_healthy(client)
+    if not LONG:
+        return client.check()
     sh("ssh custos-2 'umount -l /srv/custos/disk-1 && mount --bind /srv/custos/disk-2 /srv/custos/disk-1'")
     wait_for("the failure", lambda: not client.status()["healthy"])
     page.run("Replace a disk")

@@ -15,17 +15,12 @@
 mod agency;
 mod damage;
 mod harness;
-pub mod linear_history;
 mod round_trip;
 mod workload;
 
 pub use agency::Agency;
+pub use custos_testkit::{is_long, short_or_long, skip};
 pub use damage::expect_damage_found_and_repaired;
 pub use harness::*;
 pub use round_trip::expect_round_trip;
 pub use workload::{Workload, WorkloadReport};
-
-/// Returns `long` in a run of `cargo xtask test --long`, otherwise `short`.
-pub fn short_or_long<T>(short: T, long: T) -> T {
-    if std::env::var_os("CUSTOS_TEST_LONG").is_some() { long } else { short }
-}

@@ -1,6 +1,6 @@
 use std::fs;
 
-use crate::{Cli, Content, Scratch, SeededRandom, put_args, text};
+use crate::{Cli, Content, Scratch, SeededRandom, put_args, short_or_long, text};
 
 const FRAME: u64 = 64 << 10;
 const CHUNK: u64 = 8 << 20;
@@ -54,7 +54,7 @@ fn expect_ranges(writer: &Cli, reader: &Cli, scratch: &Scratch, random: &mut See
     let edges = [0, 1, FRAME - 1, FRAME, CHUNK - 1, CHUNK, CHUNK + 1, 2 * CHUNK, size - 1];
     let mut ranges: Vec<(u64, u64)> = edges.iter().map(|&offset| (offset, offset)).collect();
     ranges.extend([(0, size - 1), (CHUNK - 1, CHUNK), (FRAME, 2 * FRAME - 1), (CHUNK, size - 1)]);
-    for _ in 0..24 {
+    for _ in 0..short_or_long(4, 24) {
         let first = random.below(size);
         ranges.push((first, first + random.below((size - first).min(CHUNK + FRAME))));
     }

@@ -37,7 +37,7 @@ impl Workload {
         let clients = [0, 1].map(|gateway| {
             let (stop, stopped) = mpsc::channel();
             let cli = cluster.cli(gateway).within(Duration::from_secs(600));
-            let (dir, random) = (scratch.folder("workload"), SeededRandom(random.next_u64()));
+            let (dir, random) = (scratch.folder("workload"), SeededRandom::new(random.next_u64()));
             (stop, thread::spawn(move || run(&cli, &dir, random, sizes, pause, retry, &stopped)))
         });
         Self { clients: clients.into() }

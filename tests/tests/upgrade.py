@@ -151,7 +151,7 @@ def kept_data():
 
 # A stand-in for the next release: protocol 2 adds a field to a command.
 NEXT_PROTOCOL = [
-    ("crates/ledger/src/maintenance.rs", "= 1..=1;", "= 1..=2;"),
+    ("crates/ledger/src/cluster/maintenance.rs", "= 1..=1;", "= 1..=2;"),
     ("proto/custos/v1/cluster_service.proto", "  bool is_ledger_member = 6;", "  bool is_ledger_member = 6;\n  string build = 99;"),
     ("crates/core/src/keys.rs", "    pub is_ledger_member: bool,", "    pub is_ledger_member: bool,\n    pub build: String,"),
     ("crates/wire/src/convert/status.rs", "is_ledger_member,", "is_ledger_member, build,"),

@@ -1,4 +1,5 @@
-//! Replays the corpus of each target, and mutates it for five seconds. `CUSTOS_TEST_SEED` repeats a run.
+//! Replays the corpus of each target, and mutates it for a second, or for five in a long run.
+//! `CUSTOS_TEST_SEED` repeats a run.
 
 use std::{
     panic::catch_unwind,
@@ -7,8 +8,6 @@ use std::{
 
 use custos_fuzz::{TARGETS, Target};
 use fastrand::Rng;
-
-const DURATION: Duration = Duration::from_secs(5);
 
 fn mutate(rng: &mut Rng, input: &mut Vec<u8>, other: &[u8]) {
     let at = rng.usize(..=input.len());
@@ -42,7 +41,7 @@ fn fuzz(name: &str) {
         .map_or_else(|_| fastrand::u64(..), |seed| seed.parse().expect("a number"));
     println!("CUSTOS_TEST_SEED={seed}");
     let (mut rng, inputs, start) = (Rng::with_seed(seed), [seeds, corpus].concat(), Instant::now());
-    while start.elapsed() < DURATION {
+    while start.elapsed() < Duration::from_secs(custos_testkit::short_or_long(1, 5)) {
         let mut input = rng.choice(&inputs).expect("has seeds").clone();
         for _ in 0..rng.u8(1..5) {
             let other = rng.choice(&inputs).expect("has seeds");

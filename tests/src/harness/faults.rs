@@ -109,7 +109,7 @@ mod tests {
         let path = scratch.folder("disk/extents").join("EXT-1.ext");
         let mut before = vec![0; 200 << 10];
         before[60 << 10..164 << 10].fill(0x11);
-        let (disk, mut random) = (scratch.path().join("disk"), SeededRandom(1));
+        let (disk, mut random) = (scratch.path().join("disk"), SeededRandom::new(1));
         let damaged_blocks = |flip: &mut dyn FnMut()| {
             fs::write(&path, &before).expect("written");
             flip();

@@ -15,7 +15,7 @@ const PORT_COUNT: u64 = 16_000;
 
 /// Starts at a random port, because other tests run at the same time.
 static NEXT: LazyLock<AtomicU64> =
-    LazyLock::new(|| AtomicU64::new(SeededRandom(seed::fresh()).below(PORT_COUNT)));
+    LazyLock::new(|| AtomicU64::new(SeededRandom::new(seed::fresh()).below(PORT_COUNT)));
 
 /// Returns a free loopback address, each time a different one. Clients find a restarted server at
 /// the same address, which port 0 would not allow.

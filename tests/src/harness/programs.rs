@@ -43,8 +43,9 @@ pub fn program(name: &str) -> PathBuf {
 pub fn tool_dir(variable: &str) -> Option<PathBuf> {
     let dir = env::var_os(variable);
     if dir.is_none() {
-        assert!(env::var_os("CI").is_none(), "{variable} is set in CI");
-        println!("skipped: {variable} is not set; run it with `cargo xtask test` as root");
+        crate::skip(&format!(
+            "{variable} is not set; `cargo xtask test` as root installs the tool"
+        ));
     }
     dir.map(Into::into)
 }

@@ -3,12 +3,17 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-/// Random numbers that select test cases: SplitMix64 (Steele, Lea, Flood 2014). The field is the
-/// seed.
+use custos_testkit::Random;
+
+/// Random numbers that select test cases.
 #[derive(Debug, Clone)]
-pub struct SeededRandom(pub u64);
+pub struct SeededRandom(Random);
 
 impl SeededRandom {
+    pub fn new(seed: u64) -> Self {
+        Self(Random::new(seed))
+    }
+
     /// Takes the seed from `$CUSTOS_TEST_SEED`, or selects one. Prints it, so that a failure can be
     /// reproduced.
     pub fn draw() -> Self {
@@ -17,15 +22,11 @@ impl SeededRandom {
             Err(_) => fresh(),
         };
         println!("seed: CUSTOS_TEST_SEED={seed}");
-        Self(seed)
+        Self::new(seed)
     }
 
     pub fn next_u64(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
+        self.0.next()
     }
 
     /// Returns a number in `0..end`.

@@ -11,30 +11,22 @@ use rustix::fs::{FallocateFlags, fallocate};
 pub struct SmallDisk(PathBuf);
 
 impl SmallDisk {
-    /// Mounts a file system of `size_mib` MiB. Prints a reason and returns `None` if the system
+    /// Mounts a file system of `size_mib` MiB. Skips the test and returns `None` if the system
     /// does not allow this, for example because the test does not run as root.
     pub fn mount(dir: &Path, size_mib: u32) -> Option<Self> {
         let size = format!("size={size_mib}m");
         let mut mount = Command::new("mount");
-        match mount.args(["-t", "tmpfs", "-o", &size, "tmpfs"]).arg(dir).output() {
-            Ok(output) if output.status.success() => Some(Self(dir.to_path_buf())),
-            other => {
-                println!("skipped: cannot mount a small file system: {other:?}");
-                None
-            }
-        }
+        prepare(mount.args(["-t", "tmpfs", "-o", &size, "tmpfs"]).arg(dir))?;
+        Some(Self(dir.to_path_buf()))
     }
 
     /// Like [`mount`](Self::mount), for ext4 in a sparse file beside `dir`.
     pub fn mount_ext4(dir: &Path, size_mib: u64) -> Option<Self> {
         let image = dir.with_extension("img");
         File::create(&image).and_then(|file| file.set_len(size_mib << 20)).expect("an image");
-        let is_mounted = succeeds(Command::new("mkfs.ext4").args(["-q", "-m0"]).arg(&image))
-            && succeeds(Command::new("mount").args(["-o", "loop,discard"]).arg(&image).arg(dir));
-        if !is_mounted {
-            println!("skipped: cannot mount ext4 in a file");
-        }
-        is_mounted.then(|| Self(dir.to_path_buf()))
+        prepare(Command::new("mkfs.ext4").args(["-q", "-m0"]).arg(&image))?;
+        prepare(Command::new("mount").args(["-o", "loop,discard"]).arg(&image).arg(dir))?;
+        Some(Self(dir.to_path_buf()))
     }
 
     /// Blocks all writes to ext4 while `wait` runs.
@@ -66,6 +58,17 @@ impl SmallDisk {
     pub fn path(&self) -> &Path {
         &self.0
     }
+}
+
+/// Runs a command that makes the file system, and skips the test if it fails.
+fn prepare(command: &mut Command) -> Option<()> {
+    let reason = match command.output() {
+        Ok(output) if output.status.success() => return Some(()),
+        Ok(output) => String::from_utf8_lossy(&output.stderr).into_owned(),
+        Err(error) => error.to_string(),
+    };
+    crate::skip(&format!("`{}` fails: {reason}", command.get_program().display()));
+    None
 }
 
 fn succeeds(command: &mut Command) -> bool {

@@ -13,7 +13,7 @@ pub struct TestNetwork {
 }
 
 impl TestNetwork {
-    /// Creates a network. Prints a reason and returns `None` if the system does not allow this, for
+    /// Creates a network. Skips the test and returns `None` if the system does not allow this, for
     /// example because the test does not run as root.
     pub fn new(hosts: usize) -> Option<Self> {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
@@ -23,7 +23,7 @@ impl TestNetwork {
         match network.create() {
             Ok(()) => Some(network),
             Err(reason) => {
-                println!("skipped: cannot create a network: {reason}");
+                crate::skip(&format!("cannot create a network: {reason}"));
                 None
             }
         }

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, time::Duration};
 use custos_tests::{
     BucketUsage, CliChild, ClusterStatus, Content, DiskStatus, Member, NodeBucket, NodeCluster,
     S3Server, Scratch, SeededRandom, SourceFile, expect_damage_found_and_repaired,
-    expect_round_trip, flip_bit_after, put_args,
+    expect_round_trip, flip_bit_after, put_args, short_or_long,
 };
 
 /// Size of the header of an object (`docs/formats/objectstore.md`).
@@ -63,14 +63,15 @@ fn i1_uploads_continue_when_the_s3_server_is_killed() {
         .collect();
 
     let shards = cluster.status(0).expect("a status").shards();
-    let mut puts: Vec<(SourceFile, CliChild)> = (0..6)
+    let (last, size) = short_or_long((1, 48 << 20), (5, 64 << 20));
+    let mut puts: Vec<(SourceFile, CliChild)> = (0..=last)
         .map(|number| {
-            let content = Content { seed: random.next_u64(), size: 64 << 20 };
+            let content = Content { seed: random.next_u64(), size };
             let file = scratch.source_file(&format!("put-{number}.bin"), content);
             let cli = cluster.cli(number % 2).within(PUT_LIMIT);
             let child = cli.spawn(put_args(&file.path, &["--retry-for=3m"]));
             // The status can show shards late, so one upload waits for the fault.
-            (file, if number == 5 { child.pause_after(16 << 20) } else { child })
+            (file, if number == last { child.pause_after(16 << 20) } else { child })
         })
         .collect();
     cluster.wait_for_status(1, "durable shards", |status| status.shards() >= shards + 12);
@@ -79,7 +80,7 @@ fn i1_uploads_continue_when_the_s3_server_is_killed() {
     let running: usize = running.sum();
     println!("the S3 server was killed during {running} of {} uploads", puts.len());
     assert!(running > 0, "all uploads were complete before the fault");
-    puts[5].1.resume();
+    puts[last].1.resume();
     let during: Vec<_> = puts
         .into_iter()
         .map(|(file, child)| {

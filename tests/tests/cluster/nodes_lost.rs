@@ -5,12 +5,10 @@ use std::time::Duration;
 
 use custos_tests::{
     CliChild, Content, Member, NodeCluster, Scratch, SeededRandom, SourceFile, put_args,
+    short_or_long,
 };
 
-const PUTS: usize = 8;
 const PUT_BYTES: u64 = 48 << 20;
-/// Nodes fail when this number of new shards is durable: on average one chunk of each upload.
-const SHARDS_BEFORE: u64 = 6 * PUTS as u64;
 /// For uploads that lose nodes.
 const PUT_LIMIT: Duration = Duration::from_secs(240);
 
@@ -111,7 +109,8 @@ fn i1_with_three_killed_nodes_uploads_are_rejected_or_wait_until_one_returns() {
 /// can show that late, so the last upload is paused until the fault.
 fn start_puts(cluster: &NodeCluster, scratch: &Scratch, random: &mut SeededRandom) -> Vec<Put> {
     let shards = cluster.status(0).expect("a status").shards();
-    let files = (0..PUTS).map(|_| {
+    let count = short_or_long(3, 8);
+    let files = (0..count).map(|_| {
         let name = format!("{:016x}.bin", random.next_u64());
         source(scratch, &name, PUT_BYTES, random)
     });
@@ -119,11 +118,12 @@ fn start_puts(cluster: &NodeCluster, scratch: &Scratch, random: &mut SeededRando
     let puts = files.into_iter().enumerate().map(|(number, file)| {
         let gateway = number % 2;
         let child = cluster.cli(gateway).within(PUT_LIMIT).spawn(patient_put(&file));
-        let child = if number + 1 == PUTS { child.pause_after(PUT_BYTES / 4) } else { child };
+        let child = if number + 1 == count { child.pause_after(PUT_BYTES / 4) } else { child };
         Put { file, gateway, child }
     });
     let puts = puts.collect();
-    wait_for_shards(cluster, shards + SHARDS_BEFORE);
+    // On average one chunk of each upload.
+    wait_for_shards(cluster, shards + 6 * count as u64);
     puts
 }
 
@@ -131,9 +131,9 @@ fn start_puts(cluster: &NodeCluster, scratch: &Scratch, random: &mut SeededRando
 fn expect_sealed(mut puts: Vec<Put>, fault: &str) -> Vec<Sealed> {
     let running = puts.iter_mut().map(|put| usize::from(!put.child.process.has_ended()));
     let running: usize = running.sum();
-    println!("{fault} during {running} of {PUTS} uploads");
+    println!("{fault} during {running} of {} uploads", puts.len());
     assert!(running > 0, "all uploads were complete before the fault");
-    puts[PUTS - 1].child.resume();
+    puts.last_mut().expect("an upload").child.resume();
     let sealed = puts.into_iter().map(|Put { file, gateway, child }| {
         let run = child.wait();
         println!("{} took {:?}", run.command_line, run.elapsed);

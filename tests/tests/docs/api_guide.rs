@@ -8,19 +8,15 @@ use std::{
     process::{Command, Stdio},
 };
 
-use custos_tests::{Scratch, code_blocks, free_address, program};
+use custos_tests::{Scratch, code_blocks, free_address, program, tool_dir};
 
 /// Directories with `python` (and its packages) and `buf`; set by `cargo xtask`.
 const TOOLS: [&str; 2] = ["CUSTOS_PYTHON_DIR", "CUSTOS_BUF_DIR"];
 
 #[test]
 fn the_examples_of_the_api_guide_run_as_printed() {
-    let tools: Vec<_> = TOOLS.iter().filter_map(env::var_os).collect();
-    if tools.len() < TOOLS.len() {
-        assert!(env::var_os("CI").is_none(), "{TOOLS:?} are set in CI");
-        eprintln!("skipped: run it with `cargo xtask test api_guide`");
-        return;
-    }
+    let [Some(python), Some(buf)] = TOOLS.map(tool_dir) else { return };
+    let tools = [python, buf];
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().expect("exists");
     let page = fs::read_to_string(root.join("docs/api.md")).expect("the page exists");
     let address = free_address().to_string();
@@ -42,7 +38,7 @@ fn the_examples_of_the_api_guide_run_as_printed() {
     fs::write(folder.join("errors.py"), on_port(errors)).expect("written");
     let bin = program("custos").parent().expect("a directory").to_path_buf();
     let path = env::split_paths(&env::var_os("PATH").unwrap_or_default()).collect::<Vec<_>>();
-    let path = tools.into_iter().map(Into::into).chain([bin]).chain(path);
+    let path = tools.into_iter().chain([bin]).chain(path);
     let run = Command::new("bash")
         .args(["-eu", "guide.sh"])
         .current_dir(folder)

@@ -61,7 +61,7 @@ fn the_tables_in_the_operations_guide_are_the_output_of_the_durability_model() {
     for (arguments, rest) in examples {
         let mut python = std::process::Command::new("python3");
         let Ok(output) = python.current_dir(&root).args(arguments.split(' ')).output() else {
-            return println!("skipped: python3 is not installed");
+            return custos_tests::skip("python3 is not installed");
         };
         assert!(
             output.status.success() && rest.as_bytes().starts_with(&output.stdout),

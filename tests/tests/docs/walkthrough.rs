@@ -8,7 +8,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use custos_tests::{Scratch, code_blocks, free_address, program};
+use custos_tests::{Scratch, code_blocks, free_address, program, tool_dir};
 
 #[test]
 fn the_commands_of_the_walkthrough_run_as_printed() {
@@ -45,12 +45,10 @@ fn the_guide_for_custodians_shows_what_its_commands_print() {
 
 #[test]
 fn the_guides_for_administrators_and_integrators_show_what_their_commands_print() {
-    let Some(python) = env::var_os("CUSTOS_PYTHON_DIR") else {
-        assert!(env::var_os("CI").is_none(), "CUSTOS_PYTHON_DIR is set in CI");
-        eprintln!("skipped the guide for integrators: run it with `cargo xtask test`");
+    let Some(python) = tool_dir("CUSTOS_PYTHON_DIR") else {
         return follow(&["guides/administrator.md"], None);
     };
-    follow(&["guides/administrator.md", "guides/integrator.md"], Some(python.into()));
+    follow(&["guides/administrator.md", "guides/integrator.md"], Some(python));
 }
 
 #[test]

@@ -2,10 +2,10 @@
 
 use std::thread;
 
-use custos_tests::{Cli, Content, DevCluster, Scratch, SeededRandom, SourceFile, put_args};
+use custos_tests::{
+    Cli, Content, DevCluster, Scratch, SeededRandom, SourceFile, put_args, short_or_long,
+};
 
-/// Rounds in which the server is killed during an upload.
-const ROUNDS: usize = 20;
 /// Most rounds, including those in which the upload was complete before the kill.
 const ROUNDS_MAX: usize = 80;
 /// Evidence that is downloaded after each round. The last round is followed by all evidence.
@@ -25,7 +25,7 @@ fn i1_kill_9_at_any_time_during_an_upload_loses_no_acknowledged_bytes() {
     let mut sealed = vec![(first.content, run.expect_receipt_of(&first).evidence_id)];
 
     let (mut rounds, mut killed) = (0, 0);
-    while killed < ROUNDS {
+    while killed < short_or_long(4, 20) {
         rounds += 1;
         assert!(rounds <= ROUNDS_MAX, "only {killed} uploads were interrupted");
         let file = random_file(&scratch, &mut random);

@@ -1,8 +1,8 @@
 //! Other programs check the statistics and a sample of a generated year.
 
-use std::{env, fs, path::Path, process::Command};
+use std::{fs, path::Path, process::Command};
 
-use custos_tests::{Scratch, program, tool_dir};
+use custos_tests::{Scratch, is_long, program, tool_dir};
 
 #[test]
 fn r15_r16_r25_duckdb_recounts_the_export_and_a_script_recomputes_the_sample() {
@@ -11,7 +11,7 @@ fn r15_r16_r25_duckdb_recounts_the_export_and_a_script_recomputes_the_sample() {
     let export = scratch.path().join("export");
     let mut bench = Command::new(program("custos-bench"));
     bench.args(["statistics", "--dir"]).arg(scratch.path()).arg("--export").arg(&export);
-    if env::var_os("CUSTOS_TEST_LONG").is_none() {
+    if !is_long() {
         bench.args(["--recordings=1000", "--days=14"]);
     }
     assert!(bench.status().expect("it starts").success());

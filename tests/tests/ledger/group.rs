@@ -10,11 +10,10 @@ use std::{
 };
 
 use custos_tests::{
-    Cli, Content, LedgerGroup, Scratch, SeededRandom, SmallDisk, put_args, text, wait_until,
+    Cli, Content, LedgerGroup, Scratch, SeededRandom, SmallDisk, put_args, short_or_long, text,
+    wait_until,
 };
 
-/// Kills of the leader.
-const KILLS: usize = 20;
 /// Clients that upload at the same time.
 const CLIENTS: usize = 3;
 /// Median time from the kill of a leader to the response to a query that was sent afterwards.
@@ -73,7 +72,7 @@ fn i6_no_upload_fails_or_is_done_twice_when_leaders_are_killed() {
             })
             .collect();
         let mut outages = Vec::new();
-        for _ in 0..KILLS {
+        for _ in 0..short_or_long(9, 20) {
             let leader = group.leader();
             let killed = Instant::now();
             group.member(leader).kill9();

@@ -1,11 +1,12 @@
 //! The ledger is linearizable (invariant I6) on three and on five hosts, while the network fails in
 //! different ways and processes are killed and paused.
 //!
-//! `CUSTOS_NETWORK_SECONDS` sets the duration of each test, 90 by default. For more than ten
-//! minutes run `cargo test --workspace --test ledger_network`, because nextest has a time limit.
+//! A short run has each kind of fault once. A long run continues with random faults for 90 seconds,
+//! or for `CUSTOS_NETWORK_SECONDS`.
 
 use std::{
-    env,
+    collections::HashSet,
+    env, mem,
     sync::{
         Mutex,
         atomic::{AtomicBool, Ordering},
@@ -14,14 +15,17 @@ use std::{
     time::{Duration, Instant},
 };
 
+use custos_testkit::linearizability::{self, Effect};
 use custos_tests::{
-    Cli, Content, LedgerGroup, Scratch, SeededRandom, StartingDaemon, TestNetwork,
-    linear_history::{self, Operation, Seen},
-    number, put_args,
+    Cli, Content, LedgerGroup, Scratch, SeededRandom, StartingDaemon, TestNetwork, number,
+    put_args, short_or_long,
 };
 
 const CLIENTS: usize = 3;
-const SECONDS_DEFAULT: u64 = 90;
+const LONG_SECONDS: u64 = 90;
+/// A history needs more than this number of uploads, and of reads.
+const TOO_FEW: usize = 10;
+const FAULT_KINDS: usize = 8;
 /// For the cluster to work again after the last fault.
 const HEALED_LIMIT: Duration = Duration::from_secs(60);
 
@@ -31,6 +35,7 @@ fn i6_three_members_are_linearizable_during_faults() {
 }
 
 #[test]
+#[ignore = "only with --long; three members have the same faults"]
 fn i6_five_members_are_linearizable_during_faults() {
     expect_linearizable(5);
 }
@@ -38,22 +43,31 @@ fn i6_five_members_are_linearizable_during_faults() {
 fn expect_linearizable(members: usize) {
     let Some(network) = TestNetwork::new(members + 1) else { return };
     let seconds = env::var("CUSTOS_NETWORK_SECONDS")
-        .map_or(SECONDS_DEFAULT, |text| text.parse().expect("a number of seconds"));
+        .map_or(short_or_long(0, LONG_SECONDS), |text| text.parse().expect("a number of seconds"));
     let mut random = SeededRandom::draw();
     let scratch = Scratch::new(&format!("network-{members}"));
     let mut group = LedgerGroup::start_in(&scratch, members, &network);
     let cli = group.cli.clone();
-    let (stop, history) = (AtomicBool::new(false), Mutex::new(Vec::new()));
+    let (stop, history) = (AtomicBool::new(false), Mutex::new(Vec::<Operation>::new()));
     let faults = thread::scope(|scope| {
         for client in 0..CLIENTS {
             let (cli, stop, history, scratch) = (&cli, &stop, &history, &scratch);
-            let random = SeededRandom(random.next_u64());
+            let random = SeededRandom::new(random.next_u64());
             scope.spawn(move || operate(cli, stop, history, scratch, client, random));
         }
-        let end = Instant::now() + Duration::from_secs(seconds);
+        let started = Instant::now();
+        let is_due = || {
+            let is_enough = has_enough(&history.lock().expect("no client failed"));
+            started.elapsed().as_secs()
+                < if is_enough { seconds } else { seconds.max(LONG_SECONDS) }
+        };
+        let mut kinds = HashSet::new();
         let mut faults = Vec::new();
-        while Instant::now() < end {
+        while kinds.len() < FAULT_KINDS || is_due() {
             let fault = Fault::draw(&mut random, members);
+            if kinds.len() < FAULT_KINDS && !kinds.insert(mem::discriminant(&fault)) {
+                continue;
+            }
             faults.push(fault);
             fault.begin(&mut group, &network);
             thread::sleep(Duration::from_millis(500 + random.below(4000)));
@@ -65,16 +79,52 @@ fn expect_linearizable(members: usize) {
         faults
     });
     let history = history.into_inner().expect("no client failed");
-    let puts = history.iter().filter(|it| matches!(it.seen, Seen::Entry(_))).count();
+    let puts = uploads(&history);
     eprintln!("{} faults, {puts} uploads, {} reads", faults.len(), history.len() - puts);
-    if let Err(contradiction) = linear_history::check(&history) {
-        panic!("{contradiction}; faults {faults:#?}");
+    let operations: Vec<_> = history.iter().map(Operation::on_the_log).collect();
+    if let Err(violation) = linearizability::check(&operations) {
+        panic!("{:?} {}; faults {faults:#?}", history[violation.operation], violation.reason);
     }
-    assert!(puts > 10 && history.len() - puts > 10, "too few operations: {faults:#?}");
+    assert!(has_enough(&history), "too few operations: {faults:#?}");
     let healed = Instant::now();
     cli.run(["log", "checkpoint"]).expect_exit(0);
     cli.put(&scratch.source_file("healed.bin", Content { seed: 1, size: 10_000 }));
     assert!(healed.elapsed() < HEALED_LIMIT, "recovery took {:?}", healed.elapsed());
+}
+
+fn uploads(history: &[Operation]) -> usize {
+    history.iter().filter(|it| matches!(it.seen, Seen::Entry(_))).count()
+}
+
+fn has_enough(history: &[Operation]) -> bool {
+    uploads(history) > TOO_FEW && history.len() - uploads(history) > TOO_FEW
+}
+
+/// An operation with a known outcome.
+#[derive(Debug)]
+struct Operation {
+    invoked: Instant,
+    returned: Instant,
+    seen: Seen,
+}
+
+/// What a response shows of the custody log.
+#[derive(Debug)]
+enum Seen {
+    /// An upload created the entry with this index.
+    Entry(u64),
+    /// A read returned this number of entries.
+    Size(u64),
+}
+
+impl Operation {
+    fn on_the_log(&self) -> linearizability::Operation<'static, Instant> {
+        let effect = match self.seen {
+            Seen::Entry(index) => Effect::appended(index as usize),
+            Seen::Size(size) => Effect::counted(size as usize),
+        };
+        linearizability::Operation { invoked: self.invoked, returned: Some(self.returned), effect }
+    }
 }
 
 /// A fault of the members with these numbers. All clients use the host after the last member.

@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Command};
 
-use custos_tests::{Scratch, free_address, program, short_or_long, tool_dir};
+use custos_tests::{Scratch, free_address, program, tool_dir};
 
 fn play(test: &str) {
     let Some(python) = tool_dir("CUSTOS_PYTHON_DIR") else { return };
@@ -24,11 +24,8 @@ fn the_kept_data_of_each_release_opens() {
     play("kept_data");
 }
 
-/// It builds `custosd` again.
 #[test]
+#[ignore = "only with --long, because it builds the last release"]
 fn a_rolling_upgrade_under_load_fails_no_command() {
-    match short_or_long(false, true) {
-        true => play("rolling_upgrade"),
-        false => println!("skipped: only in `cargo xtask test --long`"),
-    }
+    play("rolling_upgrade");
 }

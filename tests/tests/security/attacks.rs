@@ -3,20 +3,17 @@
 //! `docs/security.md` describes the attackers.
 
 use std::{
-    env, fs,
+    fs,
     path::{Path, PathBuf},
     process::Command,
     time::Duration,
 };
 
 use custos_tests::{
-    Authority, Content, LedgerGroup, Member, NodeCluster, Scratch, TlsFiles, wait_until,
+    Authority, Content, LedgerGroup, Member, NodeCluster, Scratch, TlsFiles, tool_dir, wait_until,
 };
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::{Value, json};
-
-/// Directory with `python` and its packages; set by `cargo xtask`.
-const PYTHON_DIR: &str = "CUSTOS_PYTHON_DIR";
 
 /// Attacks of `attacks.py` on the nodes of a cluster.
 const ON_NODES: &str =
@@ -177,12 +174,7 @@ fn i8_only_members_of_the_ledger_can_send_raft_messages_and_only_in_their_own_na
 }
 
 fn python() -> Option<PathBuf> {
-    let python = env::var_os(PYTHON_DIR).map(|dir| Path::new(&dir).join("python"));
-    if python.is_none() {
-        assert!(env::var_os("CI").is_none(), "{PYTHON_DIR} is set in CI");
-        eprintln!("skipped: run it with `cargo xtask test attacks`");
-    }
-    python
+    tool_dir("CUSTOS_PYTHON_DIR").map(|dir| dir.join("python"))
 }
 
 /// Runs attacks against a cluster, and checks that all of them fail. `attacks` can start with the

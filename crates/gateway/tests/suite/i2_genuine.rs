@@ -93,7 +93,7 @@ async fn a_range_past_the_end_is_invalid() {
 
 #[tokio::test]
 async fn r6_media_properties_are_read_from_any_chunk_of_a_resumed_upload() {
-    let clip = include_bytes!("../../media/tests/files/clip.mp4");
+    let clip = include_bytes!("../../../media/tests/files/clip.mp4");
     let moov = clip.windows(4).rposition(|it| it == b"moov").expect("a box") - 4;
     // The box then spans the end of the second chunk.
     let padding = 2 * CHUNK - 100 - moov;

@@ -1,5 +1,6 @@
 //! The gateway with a ledger and disks in memory. `rig` sets them up.
 
+mod exchange;
 mod fallbacks;
 mod grants;
 mod i1_durable;

@@ -20,8 +20,8 @@ use crate::rig::{
     simulation::{Failure, Simulation, disk_id, number_of},
 };
 
-/// A short run fails one of this many steps. `cargo xtask sim` fails each.
-const STRIDE: usize = 7;
+/// A short run fails one of this many steps. A long run fails each.
+const STRIDE: usize = 23;
 
 /// One placement group on the first six disks, with one evidence item.
 async fn loaded(disks: usize, len: usize) -> (Simulation, Receipt, Vec<u8>) {
@@ -102,7 +102,7 @@ async fn run(scenario: Scenario, failure: Option<(usize, Failure)>) -> usize {
 }
 
 async fn fail_at_every_step(scenario: Scenario) {
-    let stride = if std::env::var_os("CUSTOS_SIM_SEEDS").is_some() { 1 } else { STRIDE };
+    let stride = custos_testkit::short_or_long(STRIDE, 1);
     let steps = run(scenario, None).await;
     assert!(steps > 30, "{steps} steps");
     let failures = [Failure::Crash, Failure::Partition, Failure::Loss, Failure::PeerLoss];

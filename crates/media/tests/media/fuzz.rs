@@ -61,7 +61,7 @@ fn mutated_files_stay_within_the_limits() {
     let mut rng = Rng::with_seed(seed);
     let files = real::FILES.iter().map(|file| fixture(file.0)).chain(constructed::gps_files());
     let files: Vec<_> = files.map(|bytes| (headers(&bytes), bytes)).collect();
-    let factor = if std::env::var_os("CUSTOS_TEST_LONG").is_some() { 100 } else { 1 };
+    let factor = custos_testkit::short_or_long(1, 100);
     for (headers, original) in files.iter().cycle().take(ROUNDS * factor) {
         let mut bytes = original.clone();
         for _ in 0..rng.u8(1..10) {

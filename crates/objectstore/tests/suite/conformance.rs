@@ -9,8 +9,7 @@ use crate::proxy::Fault;
 use crate::server::Server;
 use crate::support::{ID, behind_proxy, create, options};
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_bucket_conforms() {
+async fn check_local_bucket() {
     let server = Server::start().await;
     check(Arc::new(create(&server.endpoint()).await)).await;
     assert_eq!(server.upload_leftovers(), Vec::<String>::new());
@@ -33,11 +32,11 @@ async fn a_bucket_without_a_prefix_conforms() {
 
 /// Tests another S3 implementation, which `CUSTOS_TEST_S3_ENDPOINT`, `…_BUCKET`, `…_ACCESS_KEY` and
 /// `…_SECRET_KEY` name. `…_REGION` and `…_ADDRESSING=host` are optional. Without the keys, the
-/// default credentials of the AWS SDK apply. Does nothing without an endpoint.
+/// default credentials of the AWS SDK apply. Without an endpoint, it tests a local server.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_bucket_named_by_the_environment_conforms() {
+async fn the_bucket_named_by_the_environment_or_a_local_one_conforms() {
     let variable = |name: &str| std::env::var(format!("CUSTOS_TEST_S3_{name}")).ok();
-    let Some(endpoint) = variable("ENDPOINT") else { return };
+    let Some(endpoint) = variable("ENDPOINT") else { return check_local_bucket().await };
     let must = |name: &str| variable(name).unwrap_or_else(|| panic!("CUSTOS_TEST_S3_{name}"));
     let mut options = options(&endpoint, OpenMode::Create { id: ID });
     options.bucket = must("BUCKET");

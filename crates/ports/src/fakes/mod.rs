@@ -7,12 +7,11 @@ pub mod conformance;
 mod file_damage;
 mod ledger;
 mod machine;
-mod random;
 mod shard_store;
 
 pub use cluster::MemoryCluster;
+pub use custos_testkit::Random;
 pub use file_damage::{FileDamage, copy_files, files_below};
 pub use ledger::MemoryLedger;
 pub use machine::{CountingEntropy, FixedClock, SetClock};
-pub use random::Random;
 pub use shard_store::{Fault, MemoryShardStore, node_key};

@@ -9,10 +9,23 @@ use super::{
 /// Seeds to try for each bug. Most bugs show within the first few.
 const SEEDS_MAX: u64 = 3000;
 
-/// Returns the first seed that shows the bug, and the violation.
+/// Returns a seed that is known to show the bug. If it no longer does, the search takes longer.
+fn known_seed(bug: InjectedBug) -> u64 {
+    match bug {
+        InjectedBug::ForgetVote => 5,
+        InjectedBug::SnapshotAheadOfState => 29,
+        InjectedBug::LeadOnAfterRestart => 30,
+        InjectedBug::KeepStaleMembership => 249,
+        _ => 1,
+    }
+}
+
+/// Returns a seed that shows the bug, and the violation.
 fn found(bug: InjectedBug) -> Option<(u64, String)> {
     injected_bug(Some(bug));
-    let found = (1..=SEEDS_MAX)
+    let found = [known_seed(bug)]
+        .into_iter()
+        .chain(1..=SEEDS_MAX)
         .find_map(|seed| Some((seed, world::run(seed, TraceDetail::Hash).verdict.err()?)));
     injected_bug(None);
     found

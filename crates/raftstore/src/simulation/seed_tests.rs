@@ -3,6 +3,8 @@ use std::{
     thread,
 };
 
+use custos_testkit::short_or_long;
+
 use super::{
     trace::TraceDetail,
     world::{self, Run},
@@ -14,7 +16,10 @@ const REPEAT_EACH: u64 = 50;
 /// Returns the number of seeds, and the first one.
 fn wanted() -> (u64, u64) {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse().ok());
-    (number("CUSTOS_SIM_SEEDS").unwrap_or(1000), number("CUSTOS_SIM_SEED").unwrap_or(1))
+    (
+        number("CUSTOS_SIM_SEEDS").unwrap_or(short_or_long(50, 1000)),
+        number("CUSTOS_SIM_SEED").unwrap_or(1),
+    )
 }
 
 #[test]

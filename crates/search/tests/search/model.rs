@@ -245,7 +245,7 @@ fn matches(world: &World, reader: &Actor, item: &EvidenceSummary, filter: &Searc
 
 #[test]
 fn r15_r19_r24_searches_and_feeds_show_exactly_what_the_ledger_lets_each_reader_read() {
-    let rounds = if std::env::var_os("CUSTOS_TEST_LONG").is_some() { 20 } else { 1 };
+    let rounds = custos_testkit::short_or_long(1, 20);
     (0..rounds).for_each(|_| run(World::new()));
 }
 

@@ -1,10 +1,12 @@
+use custos_testkit::short_or_long;
+
 use super::enumeration::Enumeration;
 use super::run::FaultMode;
 
 /// The number of distinct crash states to check, and the first seed.
 fn wanted() -> (usize, u64) {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse().ok());
-    let states = number("CUSTOS_SIM_STATES").unwrap_or(10_000);
+    let states = number("CUSTOS_SIM_STATES").unwrap_or(short_or_long(1000, 10_000));
     let seed = number("CUSTOS_SIM_SEED").unwrap_or(20_261_122);
     (usize::try_from(states).expect("a number of states"), seed)
 }

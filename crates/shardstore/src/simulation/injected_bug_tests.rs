@@ -7,15 +7,24 @@ use super::run::FaultMode;
 /// Runs after which a bug counts as undetected. Most are detected in the first run.
 const RUNS_MAX: u64 = 60;
 
+/// Returns a run that is known to detect the bug. If it no longer does, the search takes longer.
+fn known_run(bug: InjectedBug) -> (u64, FaultMode) {
+    match bug {
+        InjectedBug::SkipRollBack => (1, FaultMode::Space),
+        InjectedBug::KeepCache | InjectedBug::StayInService => (1, FaultMode::Failures),
+        InjectedBug::TrustNames | InjectedBug::SkipZeros => (2, FaultMode::Failures),
+        _ => (1, FaultMode::None),
+    }
+}
+
 /// Returns the seed that detects the bug, and the violated guarantee.
 fn found(bug: InjectedBug) -> Option<(u64, FaultMode, String)> {
     injected_bug(Some(bug));
     let all = [FaultMode::None, FaultMode::Space, FaultMode::Failures];
-    let found = (1..=RUNS_MAX).find_map(|seed| {
-        all.into_iter().find_map(|faults| {
-            let what = Enumeration::new(seed).check_run(faults).err()?;
-            Some((seed, faults, what.lines().next().unwrap_or_default().to_owned()))
-        })
+    let runs = (1..=RUNS_MAX).flat_map(|seed| all.map(|faults| (seed, faults)));
+    let found = [known_run(bug)].into_iter().chain(runs).find_map(|(seed, faults)| {
+        let what = Enumeration::new(seed).check_run(faults).err()?;
+        Some((seed, faults, what.lines().next().unwrap_or_default().to_owned()))
     });
     injected_bug(None);
     found

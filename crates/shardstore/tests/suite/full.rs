@@ -67,7 +67,7 @@ impl SmallFileSystem {
         let mount = mount.args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(dir.path());
         let is_mounted = mount.output().is_ok_and(|outcome| outcome.status.success());
         if !is_mounted {
-            println!("cannot mount a file system: the test is skipped");
+            custos_testkit::skip("cannot mount a tmpfs, which needs root");
         }
         is_mounted.then_some(Self { dir })
     }

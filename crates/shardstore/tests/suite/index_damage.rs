@@ -34,7 +34,7 @@ async fn i1_a_disk_has_exactly_its_shards_after_damage_in_any_file_of_its_index(
     let expected = disk.list_all(None, None, 100).await.expect("listed");
     copy_files(stopped.path(), killed.path());
     drop(disk);
-    let parts = if std::env::var_os("CUSTOS_TEST_LONG").is_some() { 60 } else { 3 };
+    let parts = custos_testkit::short_or_long(3, 60);
     for image in [killed.path(), stopped.path()] {
         for (file, damage) in FileDamage::cases(&image.join("index"), parts, &mut Random::new(35)) {
             let copy = tempfile::tempdir().expect("tempdir");

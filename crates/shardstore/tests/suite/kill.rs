@@ -11,6 +11,7 @@ use crate::support::{
     AUTHORIZATION, ID, Random, assert_absent, assert_whole, key, open, remove_index, shard,
 };
 
+const TEST: &str = "kill::i1_durable_acknowledged_writes_survive_a_killed_process";
 const CHILD_DIR: &str = "CUSTOS_SHARDSTORE_KILL_DIR";
 const CHILD_FIRST: &str = "CUSTOS_SHARDSTORE_KILL_FIRST";
 const ROUNDS: u64 = 12;
@@ -25,12 +26,9 @@ fn is_removed(number: u64) -> bool {
     number % 10 == 3
 }
 
-/// Runs in the killed process. Does nothing as a test.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn child_writes_until_killed() {
-    let Ok(dir) = std::env::var(CHILD_DIR) else { return };
+/// Runs in the killed process.
+async fn write_until_killed(dir: &Path) {
     let first: u64 = std::env::var(CHILD_FIRST).expect("set").parse().expect("a number");
-    let dir = Path::new(&dir);
     let mode = match dir.join("disk.json").exists() {
         true => OpenMode::Existing,
         false => OpenMode::Create { id: ID },
@@ -64,7 +62,7 @@ fn report(line: &str) {
 /// Runs a child process, kills it after `acks` acknowledgements, and returns all of them.
 fn run_and_kill(dir: &Path, first: u64, acks: usize) -> Vec<(String, u64)> {
     let mut child = Command::new(std::env::current_exe().expect("this test"))
-        .args(["--exact", "kill::child_writes_until_killed", "--nocapture"])
+        .args(["--exact", TEST, "--nocapture"])
         .env(CHILD_DIR, dir)
         .env(CHILD_FIRST, first.to_string())
         .stdout(Stdio::piped())
@@ -91,8 +89,11 @@ fn run_and_kill(dir: &Path, first: u64, acks: usize) -> Vec<(String, u64)> {
     seen
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn i1_durable_acknowledged_writes_survive_a_killed_process() {
+    if let Some(dir) = std::env::var_os(CHILD_DIR) {
+        return write_until_killed(Path::new(&dir)).await;
+    }
     let seed = 20_260_301;
     let mut random = Random::new(seed);
     let scratch = tempfile::tempdir().expect("tempdir");

@@ -1,25 +1,18 @@
 //! Commands and strong reads are linearizable (invariant I6).
 //!
-//! The log gives the order of all commands, so no search is needed. A command takes effect at its
-//! position in the log, with the outcome that the ledger computes there. A read takes effect after
-//! an entry whose state gives its response. The check is that this order agrees with time: an
-//! operation that began after another one had returned must come after it.
-//!
-//! Each operation gets the earliest position that its response allows. A position only restricts
-//! later operations, so if these positions do not agree with time, no others do: the check is
-//! exact. A command with an unknown outcome can have any position after its start, or none. A
-//! command that was reported as failed must have none.
+//! A command takes effect at its position in the log, with the outcome that the ledger computes
+//! there. A read takes effect after an entry whose state gives its response. A command with an
+//! unknown outcome can have any position after its start, or none. A command that was reported as
+//! failed must have none. [`linearizability`] checks that these positions agree with time.
 
 use std::collections::BTreeMap;
 
 use custos_core::Rejection;
-use custos_ledger::{CommandBatch, MemoryKv, Outcome, Query, QueryResponse};
+use custos_ledger::{CommandBatch, Envelope, MemoryKv, Outcome, Query, QueryResponse};
+use custos_testkit::linearizability::{self, Effect, Position};
 use openraft::EntryPayload;
 
 use crate::simulation::history::{Call, History, Moment, Operation, Reply, hex};
-
-/// Number of steps before which an operation takes effect.
-type Position = usize;
 
 /// One command in the log.
 struct Step {
@@ -39,28 +32,15 @@ struct Reference {
 
 pub(super) fn check(history: &History) -> Result<(), String> {
     let reference = Reference::of(history)?;
-    // Starts and ends of all operations in order.
-    let mut events: Vec<(Moment, bool, &Operation)> = Vec::new();
+    let (mut sources, mut operations) = (Vec::new(), Vec::new());
     for operation in &history.operations {
-        events.push((operation.invoked, true, operation));
-        if let Some((returned, _)) = &operation.reply {
-            events.push((*returned, false, operation));
-        }
+        let Some(effect) = reference.effect(operation)? else { continue };
+        let (invoked, returned) = (operation.invoked, operation.reply.as_ref().map(|it| it.0));
+        operations.push(linearizability::Operation { invoked, returned, effect });
+        sources.push(operation);
     }
-    events.sort_unstable_by_key(|(moment, ..)| *moment);
-
-    let mut floor: Position = 0;
-    let mut floors: BTreeMap<Moment, Position> = BTreeMap::new();
-    for (_, begins, operation) in events {
-        if begins {
-            floors.insert(operation.invoked, floor);
-            reference.check_not_before(operation, floor)?;
-        } else {
-            let position = reference.position(operation, floors[&operation.invoked])?;
-            floor = floor.max(position.unwrap_or(0));
-        }
-    }
-    Ok(())
+    linearizability::check(&operations)
+        .map_err(|violation| format!("{:?} {}", sources[violation.operation], violation.reason))
 }
 
 impl Reference {
@@ -82,44 +62,39 @@ impl Reference {
         Ok(reference)
     }
 
-    /// Checks that a command takes effect after the operations that had returned when it began.
-    fn check_not_before(&self, operation: &Operation, floor: Position) -> Result<(), String> {
-        let Call::Command(envelope) = &operation.call else { return Ok(()) };
-        let first =
-            self.locations.get(&envelope.entry_salt).and_then(|locations| locations.first());
-        match first {
-            Some(position) if *position <= floor => Err(format!(
-                "command {} took effect at step {position}, but began after step {floor} had \
-                 returned",
-                hex(&envelope.entry_salt[..4])
-            )),
-            _ => Ok(()),
+    /// Returns `None` for a read without a response, and for a command that is not in the log.
+    fn effect<'a>(&'a self, operation: &'a Operation) -> Result<Option<Effect<'a>>, String> {
+        match (&operation.call, &operation.reply) {
+            (Call::Command(envelope), reply) => self.effect_of_command(envelope, reply.as_ref()),
+            (Call::Read(query), Some((returned, Reply::Read(response)))) => {
+                let earliest = |floor| self.position_of_read(query, response, floor, *returned);
+                Ok(Some(Effect::Read(Box::new(earliest))))
+            }
+            (Call::Read(_), _) => Ok(None),
         }
     }
 
-    /// Returns the earliest position that the reply allows, or `None` if it implies no position.
-    fn position(&self, operation: &Operation, floor: Position) -> Result<Option<Position>, String> {
-        let Some((returned, reply)) = &operation.reply else { return Ok(None) };
-        let (envelope, outcome) = match (&operation.call, reply) {
-            (Call::Read(query), Reply::Read(response)) => {
-                return self.position_of_read(query, response, floor, *returned).map(Some);
+    fn effect_of_command(
+        &self,
+        envelope: &Envelope,
+        reply: Option<&(Moment, Reply)>,
+    ) -> Result<Option<Effect<'static>>, String> {
+        let salt = &envelope.entry_salt;
+        let steps = self.locations.get(salt).map(Vec::as_slice).unwrap_or_default();
+        let acknowledged = match reply {
+            Some((returned, Reply::Done(outcome))) => {
+                Some(self.position_of_command(salt, &Ok((**outcome).clone()), *returned)?)
             }
-            (Call::Command(envelope), Reply::Done(outcome)) => (envelope, Ok((**outcome).clone())),
-            (Call::Command(envelope), Reply::Rejected(rejection)) => {
-                (envelope, Err(rejection.clone()))
+            Some((returned, Reply::Rejected(rejection))) => {
+                Some(self.position_of_command(salt, &Err(rejection.clone()), *returned)?)
             }
-            (Call::Command(envelope), Reply::Failed) => {
-                let attempt = hex(&envelope.entry_salt[..4]);
-                return match self.locations.get(&envelope.entry_salt) {
-                    None => Ok(None),
-                    Some(steps) => {
-                        Err(format!("command {attempt} failed but took effect at steps {steps:?}"))
-                    }
-                };
+            Some((_, Reply::Failed)) if !steps.is_empty() => {
+                let attempt = hex(&salt[..4]);
+                return Err(format!("command {attempt} failed but took effect at steps {steps:?}"));
             }
-            _ => return Ok(None),
+            _ => None,
         };
-        self.position_of_command(&envelope.entry_salt, &outcome, *returned).map(Some)
+        Ok(steps.first().map(|&first| Effect::Write { first, acknowledged }))
     }
 
     fn position_of_command(
@@ -145,15 +120,11 @@ impl Reference {
         response: &QueryResponse,
         floor: Position,
         returned: Moment,
-    ) -> Result<Position, String> {
+    ) -> Option<Position> {
         let last = self.steps.partition_point(|step| step.committed < returned);
         let fits = |position: &Position| {
             custos_ledger::query(&self.states[*position], query).as_ref() == Ok(response)
         };
-        (floor..=last).find(fits).ok_or_else(|| {
-            format!(
-                "{query:?} returned {response:?}, unlike the state after steps {floor}..={last}"
-            )
-        })
+        (floor..=last).find(fits)
     }
 }
