@@ -22,7 +22,17 @@ const OWN_VARIABLES: [&str; 3] = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_"]
 /// results.
 pub(crate) fn cargo(workspace: &Workspace) -> Command {
     // Not `$CARGO`, because rustup must select the toolchain that the checkout pins.
-    let mut command = Command::new("cargo");
+    in_workspace(Command::new("cargo"), workspace)
+}
+
+/// Like [`cargo`], but it gets only the processor time that other programs leave.
+pub(crate) fn cargo_in_background(workspace: &Workspace) -> Command {
+    let mut nice = Command::new("nice");
+    nice.args(["-n", "19", "cargo"]);
+    in_workspace(nice, workspace)
+}
+
+fn in_workspace(mut command: Command, workspace: &Workspace) -> Command {
     command.current_dir(&workspace.root);
     for (name, _) in std::env::vars_os() {
         if OWN_VARIABLES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {

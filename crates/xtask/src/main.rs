@@ -13,13 +13,15 @@ mod footage;
 mod fuzz;
 mod image;
 mod layers;
-mod names;
 mod process;
+mod script_lints;
 mod setup;
 mod sim;
+mod skipped;
 mod source_limits;
 mod spdx;
 mod steps;
+mod suite;
 mod tools;
 mod verify;
 mod workspace;
@@ -29,6 +31,7 @@ use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 
+use crate::suite::Tier;
 use crate::workspace::Workspace;
 
 const HELP: &str = "\
@@ -40,9 +43,9 @@ cargo xtask COMMAND
   test [FILTER…]    Run setup and verify, as CI does; with FILTER, only the tests whose names
                     contain it
   test --long [FILTER…]
-                    Run the repair, chaos, deployment, feed, parser and player tests in full size
-                    (two hours)
-  verify            Run all checks and tests
+                    Run all tests in full size, with all seeds and scenarios (several hours)
+  verify            Run all checks, and one short case of each test
+  lint              Check the Python, JavaScript and shell files
   fix               Format the code and apply the automatic fixes of clippy
   setup             Install the system packages that the build needs
   sim [--long] [--seed N]
@@ -86,9 +89,9 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
             if arguments.is_empty() {
                 verify::run(&workspace)
             } else if arguments[0] == "--long" {
-                verify::run_long_tests(&workspace, &arguments[1..])
+                suite::run(&workspace, Tier::Long, &arguments[1..])
             } else {
-                verify::run_matching_tests(&workspace, &arguments)
+                suite::run(&workspace, Tier::Short, &arguments)
             }
         }
         "image" => {
@@ -99,6 +102,7 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
         "sim" => sim::run(&workspace, &arguments),
         name if !arguments.is_empty() => bail!("`{name}` takes no arguments\n\n{HELP}"),
         "verify" => verify::run(&workspace),
+        "lint" => script_lints::check(&workspace),
         "fix" => verify::fix(&workspace),
         "setup" => setup::run(),
         "footage" => footage::print(&workspace),

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
 
-use crate::{console, process};
+use crate::{console, process, skipped};
 
 /// A system package that the build needs.
 #[derive(Clone, Copy)]
@@ -155,9 +155,8 @@ pub(crate) fn for_deployment_tests() -> Result<bool> {
     }
     // With a running systemd, the installation would start Prometheus and containerd.
     if Installer::detect() != Installer::Root || Path::new("/run/systemd/system").exists() {
-        console::say(&format!(
-            "the deployment tests need root and these packages: {DEPLOYMENT_PACKAGES}"
-        ));
+        let reason = format!("they need root and these packages: {DEPLOYMENT_PACKAGES}");
+        skipped::unavailable("the deployment tests", &reason)?;
         return Ok(false);
     }
     install_packages(Installer::Root, DEPLOYMENT_PACKAGES.split(' '))?;
@@ -198,7 +197,8 @@ fn for_tests_of(subject: &str, packages: &str) -> Result<bool> {
     }
     let installer = Installer::detect();
     if installer.apt_get().is_none() {
-        console::say(&format!("the tests of {subject} need these packages: {packages}"));
+        let reason = format!("they need these packages: {packages}");
+        skipped::unavailable(&format!("the tests of {subject}"), &reason)?;
         return Ok(false);
     }
     install_packages(installer, packages.split_whitespace())?;

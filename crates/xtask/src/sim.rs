@@ -25,6 +25,9 @@ const SEED_VARIABLE: &str = "CUSTOS_SIM_SEED";
 const SEQUENCES_VARIABLE: &str = "CUSTOS_MODEL_SEQUENCES";
 const MODEL_SEED_VARIABLE: &str = "CUSTOS_MODEL_SEED";
 
+/// Options of cargo that pay for their compile time when the ledger simulation runs many seeds.
+const OPTIMIZED: [&str; 2] = ["--config", "profile.dev.package.custos-raftstore.opt-level=1"];
+
 /// Runs all simulations.
 ///
 /// # Errors
@@ -48,7 +51,8 @@ struct Plan {
 impl Plan {
     fn run(&self, workspace: &Workspace, tests: &[&str]) -> Result<()> {
         let mut command = cargo(workspace);
-        command.arg("test").args(tests).args(["--", "--nocapture"]);
+        command.arg("test").args(OPTIMIZED).args(tests).args(["--", "--nocapture"]);
+        command.env("CUSTOS_TEST_LONG", "1");
         command.env(STATES_VARIABLE, self.states.to_string());
         command.env(SEEDS_VARIABLE, self.seeds.to_string());
         command.env(SEQUENCES_VARIABLE, self.sequences.to_string());

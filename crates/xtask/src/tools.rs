@@ -2,13 +2,13 @@
 //! packages, drivers of browsers, S3 servers and Kubernetes. They are installed below the target
 //! directory.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Result;
 
 use crate::workspace::Workspace;
-use crate::{console, process, setup};
+use crate::{console, process, setup, skipped};
 
 const BUF: &str = "@bufbuild/buf@1.76.0";
 const BROWSER_DRIVERS: [&str; 4] =
@@ -38,17 +38,7 @@ const S3_PACKAGES: [&str; 3] =
 /// # Errors
 /// In CI, if it cannot be installed.
 pub(crate) fn buf(workspace: &Workspace) -> Result<Option<PathBuf>> {
-    let directory = workspace.tools().join("buf");
-    let programs = directory.join("node_modules/.bin");
-    if !programs.join("buf").exists() {
-        std::fs::create_dir_all(&directory)?;
-        let mut npm = Command::new("npm");
-        npm.args(["install", "--silent", "--no-fund", "--no-audit", "--prefix"]);
-        if !installed("buf", npm.arg(&directory).arg(BUF))? {
-            return Ok(None);
-        }
-    }
-    Ok(Some(programs))
+    Ok(from_npm(workspace, "buf", &[BUF])?.map(|prefix| prefix.join("node_modules/.bin")))
 }
 
 /// Returns the directory with the Node.js modules that drive browsers, or `None` if they or the
@@ -60,18 +50,7 @@ pub(crate) fn browser(workspace: &Workspace, is_long: bool) -> Result<Option<Pat
     if !setup::for_browser_tests(is_long)? {
         return Ok(None);
     }
-    let directory = workspace.tools().join("browser");
-    let complete = directory.join("complete");
-    if std::fs::read_to_string(&complete).ok() != Some(BROWSER_DRIVERS.join(" ")) {
-        std::fs::create_dir_all(&directory)?;
-        let mut npm = Command::new("npm");
-        npm.args(["install", "--silent", "--no-fund", "--no-audit", "--prefix"]);
-        if !installed("Playwright", npm.arg(&directory).args(BROWSER_DRIVERS))? {
-            return Ok(None);
-        }
-        std::fs::write(complete, BROWSER_DRIVERS.join(" "))?;
-    }
-    Ok(Some(directory))
+    from_npm(workspace, "browser", &BROWSER_DRIVERS)
 }
 
 /// Returns the directory of a `python` with the packages, or `None` if they cannot be installed.
@@ -79,22 +58,7 @@ pub(crate) fn browser(workspace: &Workspace, is_long: bool) -> Result<Option<Pat
 /// # Errors
 /// In CI, if they cannot be installed.
 pub(crate) fn python(workspace: &Workspace) -> Result<Option<PathBuf>> {
-    let directory = workspace.tools().join("python");
-    let complete = directory.join("complete");
-    let programs = directory.join("bin");
-    if std::fs::read_to_string(&complete).ok() != Some(PYTHON_PACKAGES.join(" ")) {
-        std::fs::create_dir_all(workspace.tools())?;
-        let mut create = Command::new("python3");
-        let mut install = Command::new(programs.join("pip"));
-        install.args(["install", "--quiet", "--disable-pip-version-check"]).args(PYTHON_PACKAGES);
-        if !installed("Python", create.args(["-m", "venv", "--clear"]).arg(&directory))?
-            || !installed("Python packages", &mut install)?
-        {
-            return Ok(None);
-        }
-        std::fs::write(complete, PYTHON_PACKAGES.join(" "))?;
-    }
-    Ok(Some(programs))
+    from_pip(workspace, "python", &PYTHON_PACKAGES)
 }
 
 /// Returns the directory of the programs of Kubernetes, or `None` if they or the system packages of
@@ -121,30 +85,70 @@ pub(crate) fn s3_servers(workspace: &Workspace, is_long: bool) -> Result<Option<
     from_conda(workspace, "s3", &S3_PACKAGES)
 }
 
+/// Installs packages of npm, and returns the directory that contains `node_modules`.
+pub(crate) fn from_npm(
+    workspace: &Workspace,
+    name: &str,
+    packages: &[&str],
+) -> Result<Option<PathBuf>> {
+    install_once(workspace, name, packages, |directory| {
+        std::fs::create_dir_all(directory)?;
+        let mut npm = Command::new("npm");
+        npm.args(["install", "--silent", "--no-fund", "--no-audit", "--prefix"]);
+        run(npm.arg(directory).args(packages))
+    })
+}
+
+/// Installs Python packages in a virtual environment, and returns the directory of its programs.
+pub(crate) fn from_pip(
+    workspace: &Workspace,
+    name: &str,
+    packages: &[&str],
+) -> Result<Option<PathBuf>> {
+    let directory = install_once(workspace, name, packages, |directory| {
+        run(Command::new("python3").args(["-m", "venv", "--clear"]).arg(directory))?;
+        let mut pip = Command::new(directory.join("bin/pip"));
+        run(pip.args(["install", "--quiet", "--disable-pip-version-check"]).args(packages))
+    })?;
+    Ok(directory.map(|it| it.join("bin")))
+}
+
 /// Installs packages of conda-forge, and returns the directory of their programs.
-fn from_conda(workspace: &Workspace, name: &str, packages: &[&str]) -> Result<Option<PathBuf>> {
+pub(crate) fn from_conda(
+    workspace: &Workspace,
+    name: &str,
+    packages: &[&str],
+) -> Result<Option<PathBuf>> {
+    let directory = install_once(workspace, name, packages, |directory| {
+        let mut create = Command::new("micromamba");
+        create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
+        run(create.arg(directory).args(packages))
+    })?;
+    Ok(directory.map(|it| it.join("bin")))
+}
+
+/// Returns the directory of a tool, and calls `install` unless it has these packages already. A
+/// failed installation gives `None`, or in CI an error.
+fn install_once(
+    workspace: &Workspace,
+    name: &str,
+    packages: &[&str],
+    install: impl FnOnce(&Path) -> Result<()>,
+) -> Result<Option<PathBuf>> {
     let directory = workspace.tools().join(name);
     let complete = directory.join("complete");
     if std::fs::read_to_string(&complete).ok() != Some(packages.join(" ")) {
-        let mut create = Command::new("micromamba");
-        create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
-        if !installed(name, create.arg(&directory).args(packages))? {
+        std::fs::create_dir_all(workspace.tools())?;
+        if let Err(error) = install(&directory) {
+            skipped::unavailable(&format!("the checks that need {name}"), &format!("{error:#}"))?;
             return Ok(None);
         }
         std::fs::write(complete, packages.join(" "))?;
     }
-    Ok(Some(directory.join("bin")))
+    Ok(Some(directory))
 }
 
-/// Runs an installation. Returns false if it fails, except in CI, where no check may be skipped.
-fn installed(what: &str, command: &mut Command) -> Result<bool> {
+fn run(command: &mut Command) -> Result<()> {
     console::command(&process::shown(command));
-    match process::stdout_of(command) {
-        Ok(_) => Ok(true),
-        Err(error) if std::env::var_os("CI").is_some() => Err(error),
-        Err(error) => {
-            console::say(&format!("{what} cannot be installed; skipping its checks: {error:#}"));
-            Ok(false)
-        }
-    }
+    process::stdout_of(command).map(drop)
 }
