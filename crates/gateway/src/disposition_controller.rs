@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use custos_core::{
-    Actor, EvidenceId, RejectionCode, Timestamp,
+    Actor, DiskState, ErrorKind, EvidenceId, RejectionCode, Timestamp,
     records::{
         ClockQuery, ClockState, CompleteDestruction, DestructionRecord, Disposition,
         DispositionState, EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind,
@@ -186,6 +186,14 @@ impl Gateway {
         // A lock on one disk must not keep the shards on the others.
         let outcomes: Vec<_> = removals.buffer_unordered(CONCURRENT_DISKS_MAX).collect().await;
         outcomes.into_iter().collect::<Result<(), _>>()?;
+        if let Some(disk) = map.disks.iter().find(|disk| disk.state == DiskState::Released) {
+            let message = format!(
+                "disk {} is released and can still have shards: add it to a node, or erase and \
+                 decommission it",
+                disk.disk_id
+            );
+            return Err(GatewayError::new(ErrorKind::Unavailable, message));
+        }
         let complete = CompleteDestruction { disposition: disposition.to_owned(), evidence };
         self.submit(&Actor::system(), records(complete)).await?;
         Ok(())

@@ -138,8 +138,20 @@ pub(crate) enum DirectReadError {
     Gateway(#[from] GatewayError),
 }
 
+/// Joins failures of the form `store: ...: cause`. Messages have a limited length, so a store with the
+/// same long cause as an earlier one is only named.
 pub(crate) fn join_failures<E: Display>(failures: &[E]) -> String {
-    failures.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+    const REPEATED_BYTES_MAX: usize = 100;
+    let mut joined: Vec<(String, String)> = Vec::new();
+    for text in failures.iter().map(ToString::to_string) {
+        let store = text.split(": ").next().unwrap_or_default();
+        let cause = text.rsplit(": ").next().unwrap_or_default();
+        match joined.iter_mut().find(|it| it.0 == cause && cause.len() > REPEATED_BYTES_MAX) {
+            Some((_, first)) => first.extend(["; likewise ", store]),
+            None => joined.push((cause.to_owned(), text)),
+        }
+    }
+    joined.into_iter().map(|(_, text)| text).collect::<Vec<_>>().join("; ")
 }
 
 #[cfg(test)]

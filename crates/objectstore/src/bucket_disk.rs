@@ -1,6 +1,6 @@
 //! State that all operations on one bucket share.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -32,6 +32,8 @@ pub(crate) struct BucketDisk {
     pub(crate) shard_count: Mutex<ShardCount>,
     pub(crate) health: Mutex<Health>,
     pub(crate) archived: Mutex<Archived>,
+    /// The lock that delays a destruction, by the prefix of the evidence.
+    pub(crate) delayed_destructions: Mutex<BTreeMap<String, String>>,
     pub(crate) known_items: Mutex<KnownItems>,
     /// The time of the last listing of `is_listed`, and its shards that nobody has asked for yet.
     pub(crate) listed: Mutex<(Instant, BTreeSet<ShardKey>)>,
@@ -60,6 +62,7 @@ impl BucketDisk {
             shard_count: Mutex::default(),
             health: Mutex::default(),
             archived: Mutex::default(),
+            delayed_destructions: Mutex::default(),
             known_items: Mutex::default(),
             listed: Mutex::new((Instant::now(), BTreeSet::new())),
             trusts_tags: AtomicBool::new(false),

@@ -21,6 +21,7 @@ mod failure;
 mod folder;
 mod head;
 mod health;
+mod kept;
 mod known_chunks;
 pub mod limits;
 mod listing;

@@ -28,9 +28,11 @@ impl BucketDisk {
             let prefix = self.names.evidence(placement_group, evidence_id);
             let remains = remains_key(placement_group, evidence_id);
             let is_last = reason == RemovalReason::Disposition && keys.remove(&remains);
-            self.delete_keys(&keys, reason).await?;
+            let failed = |error: &ShardError| self.destruction_failed(&prefix, error);
+            self.delete_keys(&keys, reason).await.inspect_err(failed)?;
             if is_last {
-                self.delete_remains(&prefix, remains).await?;
+                self.delete_remains(&prefix, remains).await.inspect_err(failed)?;
+                self.delayed_destructions.lock().remove(&prefix);
             }
         }
         Ok(())

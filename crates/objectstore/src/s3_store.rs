@@ -306,9 +306,12 @@ impl ShardStore for S3Store {
         self.read(key, None).await.map(drop)
     }
 
-    /// Lists objects under the prefix that are not shards, as found by the shard count.
+    /// Lists what could not be deleted, then the objects under the prefix that are not shards.
     async fn quarantine(&self, limit: usize) -> Result<Vec<Quarantined>, ShardError> {
-        Ok(self.disk.shard_count.lock().unknown.iter().take(limit).cloned().collect())
+        let mut items = self.disk.kept().await?;
+        items.extend_from_slice(&self.disk.shard_count.lock().unknown);
+        items.truncate(limit);
+        Ok(items)
     }
 
     async fn remove(
@@ -335,6 +338,7 @@ impl ShardStore for S3Store {
             let _ = tokio::time::timeout(PROBE_DEADLINE, disk.check_archived()).await;
         }
         let archived = disk.archived.lock().alarm();
+        let delayed = disk.delayed_destructions.lock().len() as u64;
         let health = disk.health.lock();
         let shard_count = disk.shard_count.lock();
         DiskReport {
@@ -348,7 +352,7 @@ impl ShardStore for S3Store {
             free_bytes: if health.is_full { 0 } else { u64::MAX },
             fullness: if health.is_full { Fullness::Full } else { Fullness::Normal },
             io_errors: health.failures,
-            quarantined: shard_count.unknown_count,
+            quarantined: shard_count.unknown_count + delayed,
             scrub: None,
             repair: None,
         }

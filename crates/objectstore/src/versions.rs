@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use aws_sdk_s3::types::ObjectLockLegalHoldStatus;
 use bytes::Bytes;
-use custos_core::Timestamp;
+use custos_core::{Quarantined, Timestamp};
 
 use crate::bucket::{Bucket, Precondition};
 use crate::failure::Failure;
@@ -14,6 +14,10 @@ use crate::limits::EMPTY_PAGES_MAX;
 
 /// ID of the version that was written without versioning.
 const NULL_VERSION: &str = "null";
+/// Ends the name of an object that tests whether deletions are final.
+const PROBE: &str = "custos-probe";
+/// Begins the text that names a lock.
+pub(crate) const LOCKED: &str = "Object Lock keeps";
 
 /// Everything that a bucket keeps under one name.
 #[derive(Debug, Default)]
@@ -38,6 +42,14 @@ impl Bucket {
         is_selected: impl Fn(&str) -> bool,
     ) -> Result<(), Failure> {
         let mut found = self.versions(prefix).await?;
+        for (name, versions) in &found {
+            // A probe has no evidence, so a lock on it must not delay anything.
+            if name.ends_with(PROBE)
+                && let Err(failure) = self.delete_versions(name, versions).await
+            {
+                tracing::debug!(%failure, "cannot delete a probe");
+            }
+        }
         found.retain(|name, _| is_selected(name));
         if found.is_empty() {
             return Ok(());
@@ -59,7 +71,37 @@ impl Bucket {
         &self,
         prefix: &str,
     ) -> Result<BTreeMap<String, Versions>, Failure> {
-        match self.list_versions(prefix).await {
+        self.versions_until(prefix, |_| false).await
+    }
+
+    /// Describes the first version with content among the selected objects under `prefix`.
+    pub(crate) async fn first_version(
+        &self,
+        prefix: &str,
+        is_selected: impl Fn(&str) -> bool,
+    ) -> Result<Option<Quarantined>, Failure> {
+        let select = |all: &mut BTreeMap<String, Versions>| {
+            all.retain(|name, it| is_selected(name) && !it.contents.is_empty());
+            !all.is_empty()
+        };
+        let mut found = self.versions_until(prefix, &select).await?;
+        select(&mut found);
+        let Some((name, versions)) = found.pop_first() else { return Ok(None) };
+        let (id, len) = &versions.contents[0];
+        let id = id.as_deref().unwrap_or(NULL_VERSION);
+        let reason = self.locks(&name, id).await.unwrap_or_else(|| {
+            format!("{} has version {id} of {name}, and shows no lock on it", self.location)
+        });
+        Ok(Some(Quarantined { location: name, len: *len, reason }))
+    }
+
+    /// Between two pages, `is_enough` can drop versions and end the listing.
+    async fn versions_until(
+        &self,
+        prefix: &str,
+        is_enough: impl Fn(&mut BTreeMap<String, Versions>) -> bool,
+    ) -> Result<BTreeMap<String, Versions>, Failure> {
+        match self.list_versions(prefix, is_enough).await {
             // The service has no versions, or the credentials may not list them.
             Err(Failure::Unsupported(_) | Failure::Setup(_)) => {
                 self.check_unversioned(prefix).await?
@@ -71,7 +113,11 @@ impl Bucket {
         Ok(objects.into_iter().map(|(name, len)| (name, only(len))).collect())
     }
 
-    async fn list_versions(&self, prefix: &str) -> Result<BTreeMap<String, Versions>, Failure> {
+    async fn list_versions(
+        &self,
+        prefix: &str,
+        is_enough: impl Fn(&mut BTreeMap<String, Versions>) -> bool,
+    ) -> Result<BTreeMap<String, Versions>, Failure> {
         let mut all = BTreeMap::<String, Versions>::new();
         let (mut cursor, mut empty_pages) = ((None, None), 0);
         loop {
@@ -92,7 +138,7 @@ impl Bucket {
                     .markers
                     .extend(marker.version_id);
             }
-            if page.is_truncated != Some(true) {
+            if page.is_truncated != Some(true) || is_enough(&mut all) {
                 // A wrong listing must not get other objects deleted.
                 all.retain(|name, _| name.starts_with(prefix));
                 return Ok(all);
@@ -110,7 +156,7 @@ impl Bucket {
     /// `prefix`. This needs no permission beyond writing and deleting.
     async fn check_unversioned(&self, prefix: &str) -> Result<(), Failure> {
         if !self.has_hidden.load(Ordering::Relaxed) {
-            let name = format!("{prefix}custos-probe");
+            let name = format!("{prefix}{PROBE}");
             match self.put(&name, Bytes::from_static(b"probe"), None, Precondition::None).await {
                 // A full bucket must be able to get emptier.
                 Ok(_) | Err(Failure::Full(_)) => self.delete(&name, None).await?,
@@ -170,6 +216,16 @@ impl Bucket {
 
     /// Names the locks of a version whose deletion has failed.
     async fn why_kept(&self, name: &str, id: &str, failure: &Failure) -> Failure {
+        Failure::Kept(self.locks(name, id).await.unwrap_or_else(|| {
+            format!(
+                "cannot delete version {id} of {name}, which needs s3:DeleteObjectVersion, and \
+                 s3:GetObjectRetention and s3:GetObjectLegalHold show no Object Lock: {failure}"
+            )
+        }))
+    }
+
+    /// Names the locks of a version, if the bucket shows any.
+    async fn locks(&self, name: &str, id: &str) -> Option<String> {
         let location = &self.location;
         let retention = self.client.get_object_retention().bucket(&location.bucket).key(name);
         let hold = self.client.get_object_legal_hold().bucket(&location.bucket).key(name);
@@ -183,13 +239,8 @@ impl Bucket {
         let hold = hold.ok().and_then(|response| response.legal_hold?.status);
         let hold = (hold == Some(ObjectLockLegalHoldStatus::On))
             .then(|| "a legal hold until it is removed in the bucket".to_owned());
-        let locks: Vec<_> = hold.into_iter().chain(retention).collect();
-        Failure::Kept(match locks.join(" and ").as_str() {
-            "" => format!(
-                "cannot delete version {id} of {name}, which needs s3:DeleteObjectVersion, and \
-                 s3:GetObjectRetention and s3:GetObjectLegalHold show no Object Lock: {failure}"
-            ),
-            locks => format!("Object Lock keeps {name} with {locks} (version {id} in {location})"),
-        })
+        let locks = hold.into_iter().chain(retention).collect::<Vec<_>>().join(" and ");
+        (!locks.is_empty())
+            .then(|| format!("{LOCKED} {name} with {locks} (version {id} in {location})"))
     }
 }

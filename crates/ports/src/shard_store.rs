@@ -107,7 +107,8 @@ pub trait ShardStore: Send + Sync {
         Err(ShardError::NotAuthorized { store, reason })
     }
 
-    /// Lists data that the store does not recognize and therefore keeps.
+    /// Lists data that the store does not recognize and therefore keeps. A bucket also lists what
+    /// it could not delete: see [`VERSION_LEFT`].
     ///
     /// # Errors
     /// `Offline`, `Io`.
@@ -125,6 +126,10 @@ pub trait ShardStore: Send + Sync {
 
     async fn status(&self) -> DiskReport;
 }
+
+/// Begins the reason of the first quarantined item of a bucket that lists no shards but may still have
+/// a version of one. Such a disk must not be decommissioned (ADR 33).
+pub const VERSION_LEFT: &str = "the bucket is not empty";
 
 /// Returns the key that stands for everything of an evidence item that a store does not list, such
 /// as the hidden versions and damaged objects in a bucket. A destruction removes it last (ADR 33).

@@ -22,6 +22,7 @@ pub(crate) const DISKS: usize = 6;
 pub(crate) struct Setup {
     /// Whether each disk is a directory whose shards move to the bucket at once.
     pub(crate) is_tiered: bool,
+    pub(crate) disks: usize,
     /// The table `[buckets.NAME]` without its prefix.
     pub(crate) bucket: Value,
     pub(crate) environment: Vec<(&'static str, String)>,
@@ -33,7 +34,7 @@ impl Setup {
     pub(crate) fn new(s3: SocketAddr) -> Self {
         let bucket =
             json!({ "endpoint": format!("http://{s3}"), "bucket": BUCKET, "path_style": true });
-        Self { is_tiered: false, bucket, environment: environment(s3), days_ago: 0 }
+        Self { is_tiered: false, disks: DISKS, bucket, environment: environment(s3), days_ago: 0 }
     }
 
     pub(crate) fn with(mut self, key: &str, value: impl Into<Value>) -> Self {
@@ -62,7 +63,7 @@ impl Setup {
             json!({ "cluster_name": "custos.test", "development": true, "expect_nodes": 1 });
         let ledger_options = prepare(&["ledger"], config);
         let ledger = start_in_the_past(&ledger_options, self.days_ago);
-        let names = (0..DISKS).map(|number| format!("d{number}"));
+        let names = (0..self.disks).map(|number| format!("d{number}"));
         let disks = names.clone().map(|name| match self.is_tiered {
             true => json!({ "path": dir.join(&name), "cold": name, "cold_after_days": 0 }),
             false => json!({ "bucket": name }),
@@ -100,6 +101,19 @@ impl Cluster {
             let added = self.cli.run_json(args);
             client(&self.dir, &self.authority, &self.node, name, text(&added, "role"))
         })
+    }
+
+    /// Restarts the node with a changed list of disks. Returns the previous list.
+    pub(crate) fn configure_disks(&mut self, change: impl FnOnce(&mut Vec<Value>)) -> Vec<Value> {
+        let file = self.dir.join("storage.toml");
+        let mut config: Value =
+            toml::from_str(&fs::read_to_string(&file).expect("read")).expect("TOML");
+        let disks = config["disks"].as_array_mut().expect("a list");
+        let before = disks.clone();
+        change(disks);
+        fs::write(&file, toml::to_string(&config).expect("TOML")).expect("written");
+        self.node.restart();
+        before
     }
 
     pub(crate) fn set_ledger_clock(&mut self, days_ago: u32) {

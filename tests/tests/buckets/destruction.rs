@@ -1,12 +1,14 @@
 //! No certificate of destruction is issued while a version of a shard exists.
 
+use std::fs;
+
 use custos_objectstore::S3Store;
 use custos_ports::{
     DeletionAuthorization, RemovalReason, ShardKey, ShardStore,
     fakes::conformance::{AUTHORIZATION, key, shard},
     remains_key,
 };
-use custos_tests::{Agency, Content, put_args, short_or_long, wait_until};
+use custos_tests::{Agency, Content, put_args, short_or_long, text, wait_until};
 
 use crate::{
     LIMIT,
@@ -109,6 +111,70 @@ fn i3_object_lock_delays_a_destruction_and_is_named() {
 }
 
 #[test]
+fn i3_a_drained_disk_with_a_locked_version_stays_and_delays_the_destruction() {
+    let Some(server) = Server::start(Make::Minio, Protection::ObjectLock) else { return };
+    let mut expired =
+        Expired::new(&server, Setup { disks: DISKS + 1, ..Setup::new(server.address) });
+    let (id, cli) = (expired.ids[0].clone(), expired.cluster.cli.within(LIMIT));
+    let held = server.versions(&id).remove(0);
+    server.set_legal_hold(&held, "ON");
+    let number: usize = name(&held)[1..2].parse().expect("the prefix has the number of the disk");
+    let drained = cli.run_json(&["disk", "drain", &format!("storage/disk {number}"), "--wait"]);
+    let disk = drained["disks"][0].as_str().expect("an ID");
+    let decommission = || cli.run(["disk", "decommission", disk, "--reason=retired"]);
+    decommission().expect_exit(3).expect_message(&["a legal hold", name(&held)]);
+
+    // The next disk takes over its name, as a replacement would.
+    let all = expired.cluster.configure_disks(|disks| drop(disks.remove(number)));
+    expired.cluster.wait_for("the missing bucket", |it| {
+        it.has_health_issue("storage", &["no longer configured"])
+    });
+    expired.dispose();
+    expired.expect_obstacle(&id, " yet: ");
+    cli.run_json(&["disk", "release", disk, "--reason=moved"]);
+    expired.expect_obstacle(&id, "is released");
+
+    expired.cluster.configure_disks(|disks| *disks = all);
+    expired.expect_obstacle(&id, "a legal hold");
+    expired.cluster.wait_for("the notice", |it| it.has_health_issue("storage", &["quarantine"]));
+    let kept = cli.run_json_lines(&["disk", "quarantine", disk]);
+    assert!(kept.iter().any(|it| text(it, "reason").contains("a destruction waits")), "{kept:?}");
+    server.set_legal_hold(&held, "OFF");
+    expired.expect_certificate(&id);
+    expired.cluster.wait_for("no notice", |it| !it.has_health_issue("storage", &["quarantine"]));
+    decommission().expect_exit(0);
+}
+
+#[test]
+fn i3_a_tiered_disk_does_not_serve_without_its_bucket() {
+    let Some(server) = Server::start(Make::Minio, Protection::None) else { return };
+    let mut expired =
+        Expired::new(&server, Setup { is_tiered: true, ..Setup::new(server.address) });
+    // The first disk is as release 0.1.0 has left it, and the node does not know the path of the second.
+    let [old, original, moved] = ["d0", "d1", "moved"].map(|name| expired.cluster.dir.join(name));
+    expired.cluster.node.terminate();
+    let removed = fs::remove_file(old.join("cold_location"));
+    fs::rename(&original, &moved).expect("moved");
+    let paths = [&old, &moved].map(|path| path.to_str().expect("UTF-8"));
+    let tiered = expired
+        .cluster
+        .configure_disks(|disks| disks[..2].clone_from_slice(&paths.map(Into::into)));
+    expired.dispose();
+    expired.expect_obstacle(&expired.ids[0], " yet: ");
+    removed.expect("the directory had a record of its bucket");
+    for (path, bucket) in paths.into_iter().zip(["s3://footage/d0", "s3://footage/d1"]) {
+        let texts = [bucket, "none is configured", "drain and decommission"];
+        expired.cluster.wait_for("the way out", |it| it.has_health_issue("storage", &texts));
+        let added = expired.cluster.cli.run(["disk", "add", "--node", "storage", path]);
+        assert_ne!(added.expect_message(&texts).exit_code, Some(0));
+    }
+
+    fs::rename(&moved, &original).expect("moved back");
+    expired.cluster.configure_disks(|disks| *disks = tiered);
+    expired.ids.iter().for_each(|id| expired.expect_certificate(id));
+}
+
+#[test]
 fn credentials_that_cannot_see_versions_destroy_only_without_versioning() {
     use RemovalReason::{Disposition, Moved};
     for server in Server::each(Protection::None).filter(|it| it.make != Make::Garage) {
@@ -149,6 +215,6 @@ fn credentials_that_cannot_see_versions_destroy_only_without_versioning() {
         server.set_versioning("Suspended");
         *relay.behaviour.lock() = Behaviour::Unchanged;
         remove(remains, Disposition).expect("destroyed");
-        assert_eq!(left(), 0);
+        assert_eq!(server.versions(&key(1).evidence_id.to_string()), [], "not even a probe");
     }
 }

@@ -47,7 +47,9 @@ fn archived_shards_are_named_and_raise_an_alarm_until_they_are_restored() {
     let mut cluster = Setup::new(relay.address).start(&server.scratch);
     let id = cluster.cli.put(&server.scratch.source_file("clip.bin", CONTENT)).evidence_id;
     *relay.behaviour.lock() = Behaviour::Archive;
-    cluster.cli.run(["get", &id]).expect_exit(6).expect_message(&["has archived the object"]);
+    let get = cluster.cli.run(["get", &id]);
+    get.expect_exit(6).expect_message(&["has archived the object", "likewise"]);
+    assert_eq!(get.stderr.matches("restore the archived objects").count(), 1, "{}", get.stderr);
     let has_alarm = |status: &ClusterStatus| {
         !status.healthy && status.has_health_issue("storage", &["restore the archived objects"])
     };

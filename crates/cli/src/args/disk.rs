@@ -77,7 +77,8 @@ Examples:
   custos disk quarantine 0a1b2c3d --json
 
 The store keeps data that it does not recognize, such as incomplete records or foreign
-files, and never changes it.
+files, and never changes it. A bucket also lists the destructions that a lock delays, and
+after a drain the first version of a shard that is left.
 
 JSON, one line per item: location, len (bytes), reason.";
 

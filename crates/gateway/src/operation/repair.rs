@@ -3,13 +3,15 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use custos_core::{
-    Actor, ClusterMap, DiskId, DiskState, NodeId, Rejection, RejectionCode, Rule, Timestamp,
+    Actor, ClusterMap, DiskId, DiskKind, DiskState, NodeId, Rejection, RejectionCode, Rule,
+    Timestamp,
     repair::{RepairAlarmKind, RepairStatus},
 };
 use custos_ledger::{
     Command, GetRepairCounts,
     repair::{DrainDisks, RemoveNode, RepairCommand, SetMaintenance},
 };
+use custos_ports::VERSION_LEFT;
 use custos_repair::{Controller, Observations, RepairDeps};
 use tokio::time::sleep;
 use tracing::warn;
@@ -163,9 +165,32 @@ impl Gateway {
                 "can have the last shards of unreadable evidence; bring it back, or run `custos \
                  {field} drain` to abandon it"
             )
+        } else if let Some(reason) = self.version_left(disks, &seen).await? {
+            format!(
+                "{reason}; later destructions would miss it, so keep the {field} until all versions \
+                 of its shards are deleted, for example by a lifecycle rule after the locks have ended"
+            )
         } else {
             return Ok(());
         };
         Err(Rejection::new(RejectionCode::ResourceInUse, Rule::I1, field, reason).into())
+    }
+
+    /// Describes a version of a shard that the bucket of one of these drained disks still has.
+    async fn version_left(
+        &self,
+        disks: &[DiskId],
+        seen: &Observations,
+    ) -> Result<Option<String>, GatewayError> {
+        for disk in disks {
+            let kind = seen.serving.get(disk).and_then(|report| report.kind);
+            if matches!(kind, Some(DiskKind::S3 | DiskKind::Tiered))
+                && let Some(first) = self.store(*disk).quarantine(1).await?.pop()
+                && first.reason.starts_with(VERSION_LEFT)
+            {
+                return Ok(Some(first.reason));
+            }
+        }
+        Ok(None)
     }
 }

@@ -3,6 +3,7 @@
 mod authorizer;
 mod backend;
 mod byte_budget;
+mod cold_location;
 mod health;
 #[cfg(test)]
 mod memory_disk;

@@ -8,7 +8,7 @@ use custos_objectstore::{OpenError as BucketError, OpenMode as BucketMode, S3Opt
 use custos_ports::{Clock, Entropy};
 use custos_shardstore::{LocalDisk, OpenError, OpenMode, Options};
 
-use super::{Backend, backend::with_source};
+use super::{Backend, backend::with_source, cold_location};
 use crate::tiered::TieredStore;
 use crate::{DiskLocation, DiskSpec, WhenAbsent};
 
@@ -118,7 +118,7 @@ impl Opener {
         };
         match &spec.location {
             DiskLocation::Folder(folder) => {
-                let disk = self.folder(folder, &spec.name, expected.disk_id, new_id).await?;
+                let disk = self.folder(folder, spec, expected, new_id).await?;
                 Ok(OpenDisk { backend: disk, tiered: None })
             }
             DiskLocation::Bucket(options) => {
@@ -126,9 +126,10 @@ impl Opener {
                 Ok(OpenDisk { backend: disk, tiered: None })
             }
             DiskLocation::Tiered { folder, bucket: options, cold_after_days } => {
-                let hot = self.folder(folder, &spec.name, expected.disk_id, new_id).await?;
+                let hot = self.folder(folder, spec, expected, new_id).await?;
                 match cold(options, spec, hot.id(), expected).await {
                     Ok(cold) => {
+                        cold_location::record(folder, &bucket_location(options)).await;
                         let clock = self.clock.clone();
                         let tiered = TieredStore::new(hot, cold, *cold_after_days, clock);
                         let tiered = Arc::new(tiered);
@@ -146,20 +147,33 @@ impl Opener {
     async fn folder(
         &self,
         folder: &Path,
-        name: &str,
-        expected: Option<DiskId>,
+        spec: &DiskSpec,
+        expected: &Expected,
         new_id: Option<DiskId>,
     ) -> Result<Arc<LocalDisk>, OpenFailure> {
         let mut options = self.local.clone();
         options.dir = folder.to_owned();
-        options.name = name.to_owned();
+        options.name.clone_from(&spec.name);
+        let (known, expected) = (expected.cold_location.as_deref(), expected.disk_id);
         let opening = tokio::task::spawn_blocking(move || open_folder(options, expected, new_id));
         let opened = opening.await.map_err(|error| OpenFailure {
             reason: format!("opening the disk failed: {error}"),
             kind: ErrorKind::Internal,
             problem: Problem::Unusable,
         })?;
-        opened.map(Arc::new).map_err(|error| folder_failure(&error, expected))
+        let disk = opened.map_err(|error| folder_failure(&error, expected))?;
+        let configured = spec.location.cold_text();
+        if let Err(reason) =
+            cold_location::check(folder, disk.id(), known, configured.as_deref()).await
+        {
+            disk.close().await;
+            return Err(OpenFailure {
+                reason,
+                kind: ErrorKind::Invalid,
+                problem: Problem::Unusable,
+            });
+        }
+        Ok(Arc::new(disk))
     }
 }
 
@@ -237,18 +251,7 @@ async fn cold(
     disk_id: DiskId,
     expected: &Expected,
 ) -> Result<Arc<dyn Backend>, OpenFailure> {
-    let location = bucket_location(options);
     let new_id = match (&expected.cold_location, spec.absent) {
-        (Some(before), _) if *before != location => {
-            return Err(OpenFailure {
-                reason: format!(
-                    "disk {disk_id} had its bucket at {before}, but {location} is configured: \
-                     configure the bucket with its shards"
-                ),
-                kind: ErrorKind::Invalid,
-                problem: Problem::Unusable,
-            });
-        }
         (None, WhenAbsent::Create) => Some(disk_id),
         _ => None,
     };

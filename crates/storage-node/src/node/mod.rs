@@ -248,13 +248,39 @@ impl Node {
                 },
             }
         });
+        let mut disks = futures::future::join_all(reports).await;
+        self.add_unconfigured_buckets(&mut disks).await;
         NodeReport {
             id: self.own.node_id,
             run: self.run,
             name: self.options.name.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             epoch: self.deps.cluster.map().epoch,
-            disks: futures::future::join_all(reports).await,
+            disks,
+        }
+    }
+
+    /// A disk that its node does not report can count as replaced, and is then decommissioned. That
+    /// must not happen to a disk with a bucket, which still has its shards.
+    async fn add_unconfigured_buckets(&self, disks: &mut Vec<ConfiguredDisk>) {
+        let map = self.deps.cluster.map();
+        for bucket in self.locations.lock().await.buckets() {
+            if let Some(disk) = map.disks_in_service().find(|it| it.disk_id == bucket.disk_id)
+                && disk.node_id == self.own.node_id
+                && disks.iter().all(|it| it.id != Some(disk.disk_id))
+            {
+                let reason = format!(
+                    "its bucket {} is no longer configured: configure it again, or delete all \
+                     versions there after a drain and run `custos disk decommission`",
+                    bucket.location
+                );
+                disks.push(ConfiguredDisk {
+                    id: Some(disk.disk_id),
+                    name: disk.name.clone(),
+                    report: DiskReport { offline: Some(reason), ..DiskReport::default() },
+                    ..ConfiguredDisk::default()
+                });
+            }
         }
     }
 

@@ -61,10 +61,13 @@ impl Locations {
 
     /// The bucket of a tiered disk.
     pub(crate) fn cold_location(&self, disk: DiskId, location: &str) -> Option<&str> {
-        let cold = |item: &&Location| {
-            item.disk_id == disk && item.location != location && item.location.starts_with("s3://")
-        };
-        self.items.iter().find(cold).map(|item| item.location.as_str())
+        let cold = |item: &&Location| item.disk_id == disk && item.location != location;
+        self.buckets().find(cold).map(|item| item.location.as_str())
+    }
+
+    /// The buckets that disks of this node have or had.
+    pub(crate) fn buckets(&self) -> impl Iterator<Item = &Location> {
+        self.items.iter().filter(|item| item.location.starts_with("s3://"))
     }
 
     /// Disks that were added at runtime.

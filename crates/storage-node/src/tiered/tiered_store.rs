@@ -208,9 +208,10 @@ impl ShardStore for TieredStore {
     }
 
     async fn quarantine(&self, limit: usize) -> Result<Vec<Quarantined>, ShardError> {
-        let mut items = self.hot.quarantine(limit).await?;
+        // The bucket comes first, because its first item decides about decommissioning.
+        let mut items = self.cold.quarantine(limit).await?;
         if items.len() < limit {
-            items.extend(self.cold.quarantine(limit - items.len()).await?);
+            items.extend(self.hot.quarantine(limit - items.len()).await?);
         }
         Ok(items)
     }
