@@ -194,7 +194,7 @@ impl Inspection {
                     (next, tail) = (record.end, None);
                 } else if record.start > next {
                     let Some(tail) = &mut tail else {
-                        return Err(tables.missing(next, record.start - 1, &files));
+                        return Err(tables.missing(next, record.start - 1));
                     };
                     tail.later_records += 1;
                 }
@@ -206,22 +206,30 @@ impl Inspection {
             }
         }
         match tail {
+            // RocksDB starts a new file before it deletes one.
+            _ if files.is_empty() && synced == 0 => Err(tables.ends_early("changes may be lost")),
             _ if next > synced => Ok(tail),
             Some(tail) => Err(tail.into_damage()),
-            None => Err(tables.missing(next, synced, &files)),
+            None => Err(tables.missing(next, synced)),
         }
     }
 
-    /// A file that was cut between two records looks intact, so this names all that can be the one.
-    fn missing(&self, first: u64, last: u64, logs: &[PathBuf]) -> InspectError {
-        let cause = match logs {
+    fn missing(&self, first: u64, last: u64) -> InspectError {
+        self.ends_early(&format!("changes {first} to {last} are lost"))
+    }
+
+    /// Reports a `loss`. A file that was cut between two records looks intact, so this names all
+    /// that can be the one.
+    pub fn ends_early(&self, loss: &str) -> InspectError {
+        let logs = numbered_files(&self.dir, ".log").unwrap_or_default();
+        let cause = match logs[..] {
             [] => "its write-ahead log (*.log) is missing".to_owned(),
             _ => format!(
                 "{} ends too early, or a write-ahead log (*.log) is missing",
                 names(logs.iter().chain([&self.manifest]))
             ),
         };
-        InspectError::damaged(&self.dir, format!("changes {first} to {last} are lost: {cause}"))
+        InspectError::damaged(&self.dir, format!("{loss}: {cause}"))
     }
 }
 

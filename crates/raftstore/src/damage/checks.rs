@@ -6,10 +6,10 @@ use custos_rocksdb::{InspectError, Inspection, Synced, Tail};
 
 use crate::{
     error::StoreError,
-    log::{LOG_DIR, read_purged},
+    log::{LOG_DIR, read_last_entry, read_purged},
     raft_types::LogId,
     rocks::RocksSetup,
-    state::{Manifest, STATE_DIR, active_generation, read_mark},
+    state::{Manifest, STATE_DIR, active_generation, read_installed, read_mark},
 };
 
 /// Checks that the log has every entry and vote that was synced. Returns its torn tail too.
@@ -25,7 +25,13 @@ pub(super) fn log(
     let unsynced_max = usize::from(synced.is_none());
     match tail {
         Some(tail) if tail.later_records > unsynced_max => Err(tail.into_damage()),
-        tail => Ok((Inspection::open(&dir, setup.options())?, tail)),
+        tail => match Inspection::open(&dir, setup.options()) {
+            // It has opened without its write-ahead log.
+            Err(InspectError::Damaged { reason, .. }) => {
+                Err(InspectError::damaged(dir.join("*.log"), reason))
+            }
+            opened => Ok((opened?, tail)),
+        },
     }
 }
 
@@ -47,6 +53,20 @@ pub(super) fn state(
         return Err(InspectError::damaged(state.manifest(), reason));
     }
     Ok(state)
+}
+
+/// Checks that the log has all entries that the state has applied. Without a sync mark, this shows
+/// that its `tail` was not torn by a crash. Both databases must be closed.
+pub(super) fn log_reaches_state(
+    (log, tail): (&Inspection, Option<&Tail>),
+    state: &Inspection,
+) -> Result<(), InspectError> {
+    let end = read_last_entry(log.db()).map_err(failed_read(log))?.max(purged(log)?);
+    let applied = read_mark(state.db()).map_err(failed_read(state))?.last_applied;
+    if end >= applied || applied == read_installed(state.db()).map_err(failed_read(state))? {
+        return Ok(());
+    }
+    Err(tail.cloned().map_or_else(|| log.ends_early("applied entries are lost"), Tail::into_damage))
 }
 
 /// Checks that a snapshot has the state that its file `SNAPSHOT` names.

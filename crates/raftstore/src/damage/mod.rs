@@ -49,7 +49,9 @@ pub(crate) fn check_closed(dir: &Path, setup: &RocksSetup) -> Result<Option<Tail
     let purged = checks::purged(&log)?;
     // A log that was never purged can rebuild the whole state.
     if purged.is_some() || dir.join(STATE_DIR).exists() {
-        checks::state(dir, setup, purged)?.read_tables(&mut budget())?;
+        let state = checks::state(dir, setup, purged)?;
+        state.read_tables(&mut budget())?;
+        checks::log_reaches_state((&log, tail.as_ref()), &state)?;
     }
     for path in finished_snapshots(&dir.join(SNAPSHOTS_DIR))? {
         match checks::snapshot(&path, setup).and_then(|it| it.read_tables(&mut budget())) {

@@ -8,7 +8,7 @@ mod worker;
 
 use std::path::{Path, PathBuf};
 
-pub(crate) use store::{LogStore, write_first_vote};
+pub(crate) use store::{LogStore, read_last_entry, write_first_vote};
 pub(crate) use worker::{LogDb, read_purged};
 
 pub(crate) const LOG_DIR: &str = "log";

@@ -6,7 +6,7 @@ use std::{
 };
 
 use custos_core::LedgerMemberId;
-use custos_rocksdb::{Direction, IteratorMode, ReadOptions, SyncMark, Synced, WriteBatch};
+use custos_rocksdb::{DB, Direction, IteratorMode, ReadOptions, SyncMark, Synced, WriteBatch};
 use openraft::{
     LogState, OptionalSend, RaftLogReader,
     storage::{LogFlushed, RaftLogStorage},
@@ -52,6 +52,13 @@ impl LogStore {
         fault: Fault,
     ) -> Result<Self, StoreError> {
         let (db, path) = (setup.open_log(dir)?, sync_mark_path(dir));
+        if db.latest_sequence_number() > 0 && Synced::read(&path).is_none() {
+            tracing::warn!(
+                file = %path.display(),
+                "replacing a damaged or missing file, without which a log that was cut short can \
+                 look complete; this is normal at the first start after release 0.1.0"
+            );
+        }
         // RocksDB has synced all that it has recovered.
         let synced = Synced { owner: node.0, sequence: db.latest_sequence_number() };
         let mark = SyncMark::create(path.clone(), synced).map_err(StoreError::io("write", path))?;
@@ -67,15 +74,7 @@ impl LogStore {
     /// Returns the last entry and the last purged entry.
     pub(crate) fn state(&self) -> Result<LogState<TypeConfig>, StoreError> {
         let last_purged_log_id = self.log.log_id(keys::PURGED)?;
-        let from = IteratorMode::From(&keys::entry(u64::MAX), Direction::Reverse);
-        let last = self.log.db.iterator(from).next().transpose();
-        let last_entry = match last.map_err(StoreError::rocks("read the raft log"))? {
-            Some((key, value)) => match keys::entry_index(&key) {
-                Some(index) => Some(records::decode_entry(index, &value)?.log_id),
-                None => None,
-            },
-            None => None,
-        };
+        let last_entry = read_last_entry(&self.log.db)?;
         // Entries that are still being written are only in the cache.
         let last_entry = self.log.tail.lock().last().or(last_entry);
         Ok(LogState { last_purged_log_id, last_log_id: last_entry.or(last_purged_log_id) })
@@ -112,6 +111,18 @@ impl LogStore {
         }
         Ok(entries)
     }
+}
+
+/// Reads the last entry of a log that is not purged.
+pub(crate) fn read_last_entry(db: &DB) -> Result<Option<LogId>, StoreError> {
+    let from = IteratorMode::From(&keys::entry(u64::MAX), Direction::Reverse);
+    let last = db.iterator(from).next().transpose();
+    let Some((key, value)) = last.map_err(StoreError::rocks("read the raft log"))? else {
+        return Ok(None);
+    };
+    keys::entry_index(&key)
+        .map(|index| Ok(records::decode_entry(index, &value)?.log_id))
+        .transpose()
 }
 
 fn read_entries(

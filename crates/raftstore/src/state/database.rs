@@ -68,8 +68,7 @@ impl StateDb {
 
     /// Returns the last entry of the snapshot that this state was installed from.
     pub(super) fn installed(&self) -> Result<Option<LogId>, StoreError> {
-        let bytes = self.db.get(keys::INSTALLED).map_err(StoreError::rocks("read the state"))?;
-        bytes.map(|bytes| records::decode("log ID", &bytes)).transpose()
+        read_installed(&self.db)
     }
 
     /// Records the last entry of the snapshot that this state is installed from.
@@ -178,6 +177,12 @@ impl StateDb {
         }
         Ok(())
     }
+}
+
+/// Reads the last entry of the snapshot that a state was installed from.
+pub(crate) fn read_installed(db: &DB) -> Result<Option<LogId>, StoreError> {
+    let bytes = db.get(keys::INSTALLED).map_err(StoreError::rocks("read the state"))?;
+    bytes.map(|bytes| records::decode("log ID", &bytes)).transpose()
 }
 
 /// Reads the mark of a state database or a snapshot.

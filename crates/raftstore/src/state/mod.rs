@@ -11,7 +11,7 @@ mod read_cache;
 mod snapshots;
 mod view;
 
-pub(crate) use database::{StateDb, read_mark};
+pub(crate) use database::{StateDb, read_installed, read_mark};
 pub(crate) use export::describe;
 pub(crate) use generations::{
     activate_first as activate_first_generation, active as active_generation,

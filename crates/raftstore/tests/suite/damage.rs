@@ -11,6 +11,7 @@ use custos_ports::{
     fakes::{FileDamage, Random, copy_files, files_below},
 };
 use custos_raftstore::{OpenError, Options, RaftStore, RaftStoreHandle};
+use custos_testkit::short_or_long;
 
 use crate::support::{self, has_upload, log_size, open_begun, open_upload};
 use tempfile::TempDir;
@@ -18,10 +19,6 @@ use tokio::time::{sleep, timeout};
 
 const UPLOADS: u64 = 30;
 const LIMIT: Duration = Duration::from_secs(60);
-
-fn short_or_long(short: usize, long: usize) -> usize {
-    if std::env::var_os("CUSTOS_TEST_LONG").is_some() { long } else { short }
-}
 
 fn copy_of(dir: &Path) -> TempDir {
     let copy = tempfile::tempdir().expect("temporary directory");
@@ -168,6 +165,26 @@ async fn i1_later_records_reveal_damage_if_the_sync_mark_is_old_or_missing() {
         }
     }
     store.shutdown().await;
+}
+
+#[tokio::test]
+async fn i1_a_short_log_without_a_sync_mark_is_found_before_anything_changes() {
+    let stopped = tempfile::tempdir().expect("temporary directory");
+    let store = filled(stopped.path(), LIMIT).await;
+    let killed = copy_of(stopped.path());
+    store.shutdown().await;
+    for (image, damage) in [
+        (&stopped, FileDamage::Truncate(0)),
+        (&stopped, FileDamage::Truncate(1000)),
+        (&killed, FileDamage::Delete),
+    ] {
+        let copy = copy_of(image.path());
+        // Release 0.1.0 has none.
+        fs::remove_file(copy.path().join("log-synced")).expect("removed");
+        damage.apply(&file(copy.path(), "log", ".log"));
+        let error = RaftStore::check(copy.path()).await.expect_err("damaged");
+        assert!(error.is_damage() && error.to_string().contains(".log"), "{damage:?}: {error}");
+    }
 }
 
 #[tokio::test]

@@ -149,7 +149,7 @@ async fn a_node_that_lost_its_log_does_not_start() {
     fs::remove_file(dir.path().join("log-synced")).expect("remove");
     drop(custos_rocksdb::DB::open_default(dir.path().join("log")).expect("created"));
     let error = open_error(options(dir.path())).await;
-    assert!(matches!(error, OpenError::LogShort { .. }), "{error}");
+    assert!(error.is_damage() && error.to_string().contains("applied entries are lost"), "{error}");
     fs::remove_dir_all(dir.path().join("state")).expect("remove");
     let error = open_error(options(dir.path())).await;
     assert!(matches!(error, OpenError::LogLost { .. }), "{error}");
