@@ -360,9 +360,20 @@ def lying_members():
     asked, servers = set(), []
     lie = ledger.LedgerResponse(shard_policy=dict(deletion=dict(reason="aborted-upload", ledger_index=7)))
 
+    def last_checkpoint():
+        """A node deletes nothing for a ledger that is behind, and real members would know what it has seen."""
+        try:
+            size, root = read(cluster["scratch"] + "/group/gateway/data/node/seen-checkpoint").decode().splitlines()[1:3]
+        except FileNotFoundError:
+            size, root = 1, "00" * 32
+        return ledger.LedgerResponse(checkpoint=dict(origin="log", size=int(size), root=bytes.fromhex(root)))
+
     def replace(member):
         def respond(request, context):
-            if not ledger.LedgerQuery.FromString(ledger_service.QueryRequest.FromString(request).query).shard_policy:
+            query = ledger.LedgerQuery.FromString(ledger_service.QueryRequest.FromString(request).query)
+            if query.HasField("checkpoint") and len(servers) > 1:
+                return ledger_service.QueryResponse(response=last_checkpoint().SerializeToString(), members=1).SerializeToString()
+            if not query.shard_policy:
                 context.abort(grpc.StatusCode.UNAVAILABLE, "")
             asked.add(member["listen"])
             return ledger_service.QueryResponse(response=lie.SerializeToString(), members=1).SerializeToString()
