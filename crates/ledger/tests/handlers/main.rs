@@ -1,6 +1,7 @@
 //! Tests of commands and queries on a ledger in memory.
 
 mod agency;
+mod approvals;
 mod cluster;
 mod cluster_world;
 mod custody_log;
@@ -8,6 +9,8 @@ mod damage;
 mod data_keys;
 mod dispositions;
 mod encoding;
+mod every_command;
+mod examples;
 mod generators;
 mod golden;
 mod history;
@@ -29,6 +32,7 @@ mod repeats;
 mod retention;
 mod sequences;
 mod sign_on;
+mod signing;
 mod stored_text;
 mod successor;
 mod tokens;

@@ -168,7 +168,7 @@ fn invalid_positions_and_sizes_are_rejected() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(custos_testkit::short_or_long(6, 24)))]
 
     #[test]
     fn proofs_of_larger_trees_verify(size in 1u64..5000, a in any::<u64>(), b in any::<u64>()) {

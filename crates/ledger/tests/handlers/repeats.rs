@@ -298,7 +298,7 @@ fn is_about(rejection: &Rejection, field: &str) -> bool {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(128))]
+    #![proptest_config(ProptestConfig::with_cases(custos_testkit::short_or_long(32, 128)))]
 
     #[test]
     fn i6_repeated_commands_have_no_further_effect(arrivals in arrivals()) {

@@ -278,7 +278,7 @@ fn check_step(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(custos_testkit::short_or_long(16, 64)))]
 
     #[test]
     fn i3_i4_the_log_only_grows_and_sealed_evidence_never_changes(batches in batches()) {
@@ -328,7 +328,7 @@ fn known_actors() -> impl Strategy<Value = Actor> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(custos_testkit::short_or_long(12, 48)))]
 
     /// The model checks valid commands and near misses; these have arbitrary values.
     #[test]

@@ -1,10 +1,14 @@
 //! Compares the ledger with an independent model: random sequences of commands by random actors
 //! must have the same results in both.
 //!
-//! `CUSTOS_MODEL_SEQUENCES` sets the number of sequences (default 10,000), `CUSTOS_MODEL_SEED` the
-//! first seed. To repeat a failed sequence, set `CUSTOS_MODEL_SEQUENCES=1` and `CUSTOS_MODEL_SEED`
-//! to the printed seed.
+//! `reference.rs` models the records of a development cluster, and `approvals/` the keys and
+//! approvals of a production cluster.
+//!
+//! `CUSTOS_MODEL_SEQUENCES` sets the number of sequences, `CUSTOS_MODEL_SEED` the first seed. To
+//! repeat a failed sequence, set `CUSTOS_MODEL_SEQUENCES=1` and `CUSTOS_MODEL_SEED` to the printed
+//! seed. Only `CUSTOS_TEST_LONG` runs enough sequences to check their coverage.
 
+mod approvals;
 mod coverage;
 mod generator;
 mod invariants;
@@ -13,16 +17,18 @@ mod request;
 mod rng;
 mod run;
 mod sequence;
+#[path = "../handlers/signing.rs"]
+mod signing;
 mod tally;
 mod world;
 
 use std::{collections::BTreeMap, env, fmt::Write as _, thread};
 
+use custos_testkit::short_or_long;
 use run::World;
 use sequence::Failed;
 use tally::Tally;
 
-const SEQUENCES_DEFAULT: u64 = 10_000;
 /// Minimum number of sequences that must cover all commands and rejections.
 const SEQUENCES_FOR_COVERAGE: u64 = 5_000;
 const THREADS: u64 = 2;
@@ -36,6 +42,10 @@ fn setting(name: &str, default: u64) -> u64 {
         Ok(value) => value.parse().unwrap_or_else(|error| panic!("{name}={value}: {error}")),
         Err(_) => default,
     }
+}
+
+fn sequences() -> u64 {
+    setting("CUSTOS_MODEL_SEQUENCES", short_or_long(400, 10_000))
 }
 
 fn run_some(base: &World, seeds: impl Iterator<Item = u64>) -> (Tally, BTreeMap<String, Failed>) {
@@ -72,7 +82,7 @@ fn report(failed: &Failed) -> String {
 
 #[test]
 fn the_ledger_and_the_model_agree_on_random_sequences() {
-    let sequences = setting("CUSTOS_MODEL_SEQUENCES", SEQUENCES_DEFAULT);
+    let sequences = sequences();
     let seed = setting("CUSTOS_MODEL_SEED", 1);
     let base = match World::begun() {
         Ok(base) => base,

@@ -110,7 +110,7 @@ impl Request {
 }
 
 /// The model has no commands of supervision. `handlers/rejections/supervision.rs` and `case_files.rs`
-/// test them.
+/// test them. `approvals/` models the commands on keys and changes.
 pub(crate) fn not_modelled() -> ! {
     unreachable!("the generator does not make this command")
 }

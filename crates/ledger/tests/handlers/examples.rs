@@ -1,0 +1,170 @@
+//! Fixed examples of commands. Values follow from the names of their fields, so that golden bytes
+//! show fields that were swapped. A new command on records gets its example from its declaration.
+
+use custos_core::{
+    Actor, Blake3Hash, ChunkSize, Descriptor, ErasureProfile, EvidenceId, EvidenceKind, LogIndex,
+    NodeIdentity, NodeRole, Period, PlacementGroupId, Role, Rule, SealedParts, Sha256Hash, Stage,
+    Timestamp, TokenId, UploadKey, UploadSession,
+    feed::Feed,
+    records::*,
+    statistics::{Dimension, Selector, StatisticsFilter},
+};
+use custos_ledger::{
+    Command, RecoverEvidence,
+    maintenance::MaintenanceCommand,
+    proofs::{ConfirmReadBack, Endorsement, Publication},
+    sign_on::{Provider, ProviderKey},
+    tokens::*,
+};
+
+use crate::world::{START_MS, complete, parts};
+
+trait Example {
+    fn example(field: &str) -> Self;
+}
+
+fn example<T: Example>(field: &str) -> T {
+    T::example(field)
+}
+
+impl<T: Example> Example for Option<T> {
+    fn example(field: &str) -> Self {
+        Some(example(field))
+    }
+}
+
+impl<T: Example> Example for Vec<T> {
+    fn example(field: &str) -> Self {
+        vec![example(field)]
+    }
+}
+
+impl<const N: usize> Example for [u8; N] {
+    fn example(field: &str) -> Self {
+        [example(field); N]
+    }
+}
+
+macro_rules! values {
+    ($field:ident: $($kind:ty => $value:expr,)+) => {$(
+        impl Example for $kind {
+            fn example($field: &str) -> Self {
+                let _ = $field;
+                $value
+            }
+        }
+    )+};
+}
+
+values!(
+    field:
+    String => field.to_owned(),
+    bool => true,
+    u8 => field.bytes().fold(0, u8::wrapping_add),
+    u32 => field.bytes().map(u32::from).sum(),
+    u64 => u32::example(field).into(),
+    Timestamp => Self::from_millis(START_MS + i64::from(u32::example(field))),
+    EvidenceId => Self::from_bytes(example(field)),
+    Blake3Hash => Self(example(field)),
+    Sha256Hash => Self(example(field)),
+    TokenId => Self(example(field)),
+    UploadKey => Self(example(field)),
+    LogIndex => Self(example(field)),
+    PlacementGroupId => Self(example(field)),
+    CaseType => Self::Penalty,
+    ChunkSize => Self::DEFAULT,
+    Classification => Self::Privacy,
+    Dimension => Self::OrgUnit,
+    ErasureProfile => Self::P4_2,
+    EvidenceKind => Self::Video,
+    GrantScope => Self::Copy,
+    HoldReason => Self::Litigation,
+    LegalOpinion => Self::Lawful,
+    NodeRole => Self::Storage,
+    RecordsPolicy => Self::standard(),
+    RelationKind => Self::DerivedFrom,
+    ReviewTag => Self::NoNotice,
+    Role => Self::Auditor,
+    Rule => Self::R29,
+    SampleGroup => Self::Officer,
+    Stage => Self::Investigation,
+    Descriptor => complete(),
+    SealedParts => parts(1000),
+);
+
+macro_rules! filled {
+    ($($name:ident)::+ { $($field:ident),+ $(,)? }) => {
+        $($name)::+ { $($field: example(stringify!($field))),+ }
+    };
+}
+
+macro_rules! structs {
+    ($($name:ident $fields:tt)+) => { values!(field: $($name => filled!($name $fields),)+); };
+}
+
+structs! {
+    Actor { name, role, fingerprint }
+    ByteRange { start, end }
+    Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges, layout_sha256 }
+    EvidenceFilter {
+        evidence, recording, case, stage, org_unit, recorder, officer, location, kind, from, until,
+    }
+    ExternalParty { name, contact, relationship }
+    LinkTarget { evidence_id, range, purpose, grant, session, code }
+    NodeIdentity { role, name }
+    OrgUnit { id, title, parent, active }
+    Party { name, role }
+    Period { since, until }
+    Person { id, title, role, org_unit, certificate_no, clearance, active }
+    ProviderKey { id, algorithm, public, exponent }
+    Recorder { id, model, org_unit, signing_key, issued_to, active }
+    Selector { dimension, values }
+    Station { id, org_unit, active }
+    StatisticsFilter { period, selectors }
+    UploadSession {
+        evidence_id, actor, descriptor, opened_at, profile, chunk_size, placement_group,
+        retain_until,
+    }
+}
+
+macro_rules! on_records {
+    ($($name:ident $permission:tt $fields:tt)+) => {
+        /// Every command on records, with the name of its method.
+        pub(crate) fn on_records() -> Vec<(&'static str, RecordsCommand)> {
+            vec![$((stringify!($name), filled!($name $fields).into())),+]
+        }
+    };
+}
+custos_core::with_commands!(on_records);
+
+/// The other commands that occur in no history of `golden.rs`.
+pub(crate) fn others() -> Vec<Command> {
+    let provider = filled!(Provider { issuer, authorization_endpoint, token_endpoint, keys });
+    let recovered = filled!(RecoverEvidence { upload_key, session, wrapped_key, parts, signature });
+    vec![
+        Command::AdvanceClock,
+        filled!(Command::RevokeNode { identity, reason }),
+        filled!(Command::RecordRejection { caller, call, evidence_id }),
+        Command::RecordWatch { feed: Feed::ALL[0], from: example("from") },
+        Command::ConfirmReadBack(filled!(ConfirmReadBack {
+            evidence_id,
+            gateway,
+            log_size,
+            chunks
+        })),
+        Command::RecoverEvidence(Box::new(recovered)),
+        Command::Publish(Publication::KeySet(example("note"))),
+        Command::Publish(Publication::Checkpoint(example("note"))),
+        Command::Publish(Publication::Endorsement(filled!(Endorsement { note, time_stamp }))),
+        MaintenanceCommand::PublishProvider(provider).into(),
+        filled!(CreateSignInLink { id, valid_seconds }).into(),
+        filled!(SignIn { link, session, key }).into(),
+        filled!(SignOn { id_token, session, key }).into(),
+        filled!(EndSignOn { logout_token }).into(),
+        filled!(RenewSession { session }).into(),
+        filled!(SignOut { session }).into(),
+        filled!(CreateLink { id, target, valid_seconds }).into(),
+        filled!(OpenLink { link, code }).into(),
+        filled!(RevokeLink { link }).into(),
+    ]
+}
