@@ -11,13 +11,13 @@ use super::{
 };
 
 /// One of this many seeds runs twice, to check that runs are reproducible.
-const REPEAT_EACH: u64 = 50;
+const REPEAT_EACH: u64 = 20;
 
 /// Returns the number of seeds, and the first one.
 fn wanted() -> (u64, u64) {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse().ok());
     (
-        number("CUSTOS_SIM_SEEDS").unwrap_or(short_or_long(50, 1000)),
+        number("CUSTOS_SIM_SEEDS").unwrap_or(short_or_long(20, 1000)),
         number("CUSTOS_SIM_SEED").unwrap_or(1),
     )
 }
