@@ -111,6 +111,13 @@ impl Inspection {
             let reason = format!("the manifest that it names, {:?}, is missing", name.trim_end());
             InspectError::damaged(current, reason)
         })?;
+        for file in numbered_files(dir, ".log")?.iter().chain([&manifest]) {
+            let bytes = fs::read(file).map_err(|error| InspectError::of_file(file, &error))?;
+            if let Some(at) = wal::endless_fragment(&bytes) {
+                let reason = format!("the record at byte {at} has an invalid type");
+                return Err(InspectError::damaged(file, reason));
+            }
+        }
         options.create_if_missing(false);
         // Open tables stay readable when a compaction deletes them.
         options.set_max_open_files(-1);

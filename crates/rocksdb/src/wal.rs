@@ -34,10 +34,7 @@ pub(crate) fn read(file: &[u8]) -> Contents {
     // The beginning of the record whose last fragment is still to come.
     let mut open: Option<Vec<u8>> = None;
     loop {
-        let left = BLOCK_BYTES - at % BLOCK_BYTES;
-        if left < HEADER_BYTES {
-            at += left;
-        }
+        at = after_padding(at);
         let Some((kind, payload)) = fragment(file, at) else { break };
         let mut head = match (kind, open.take()) {
             (WHOLE | FIRST, None) => Vec::new(),
@@ -62,6 +59,22 @@ pub(crate) fn read(file: &[u8]) -> Contents {
         at += found.map_or(1, |(_, payload)| HEADER_BYTES + payload.len());
     }
     contents
+}
+
+/// Returns the offset of the first invalid fragment, if it has one of the types of recycled logs.
+/// RocksDB reads such a fragment again and again for ever. A manifest has the same framing.
+pub(crate) fn endless_fragment(file: &[u8]) -> Option<usize> {
+    let mut at = 0;
+    while let Some((_, payload)) = fragment(file, at) {
+        at = after_padding(at + HEADER_BYTES + payload.len());
+    }
+    matches!(file.get(at + HEADER_BYTES - 1), Some(5..=8 | 11 | 131)).then_some(at)
+}
+
+/// Skips the end of a block if it has no room for a header.
+fn after_padding(at: usize) -> usize {
+    let left = BLOCK_BYTES - at % BLOCK_BYTES;
+    if left < HEADER_BYTES { at + left } else { at }
 }
 
 /// Returns type and payload of the fragment at this offset, if its checksum is right.

@@ -188,6 +188,21 @@ async fn i1_a_short_log_without_a_sync_mark_is_found_before_anything_changes() {
 }
 
 #[tokio::test]
+async fn a_record_type_that_rocksdb_would_read_for_ever_is_reported() {
+    let dir = tempfile::tempdir().expect("temporary directory");
+    filled(dir.path(), LIMIT).await.shutdown().await;
+    for (folder, part) in [("log", "MANIFEST"), ("log", ".log"), ("state", "MANIFEST")] {
+        let copy = copy_of(dir.path());
+        let path = file(copy.path(), folder, part);
+        let bytes = fs::read(&path).expect("read");
+        let second = 7 + usize::from(u16::from_le_bytes([bytes[4], bytes[5]]));
+        FileDamage::Flip((second + 6) * 8 + 2).apply(&path);
+        let error = RaftStore::check(copy.path()).await.expect_err("damaged");
+        assert!(error.is_damage() && error.to_string().contains(part), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn a_state_that_was_moved_aside_is_rebuilt_only_from_a_complete_log() {
     let [young, old] = [(); 2].map(|()| tempfile::tempdir().expect("temporary directory"));
     let store = open_begun(young.path()).await;
