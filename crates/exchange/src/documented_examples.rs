@@ -26,8 +26,12 @@ impl Store {
     fn new() -> Self {
         let mut store = Self { kv: MemoryKv::new(), commands: 0 };
         let policy = RecordsPolicy::standard();
-        let begin =
-            Command::InitCluster { origin: "custos.test/1".to_owned(), policy, production: false };
+        let begin = Command::InitCluster {
+            origin: "custos.test/1".to_owned(),
+            policy,
+            production: false,
+            protocol: custos_ledger::maintenance::PROTOCOL_NEWEST,
+        };
         assert_eq!(store.command(Actor::system(), begin), Outcome::Initialised);
         store
     }

@@ -85,6 +85,8 @@ pub enum Command {
         policy: RecordsPolicy,
         /// Otherwise the cluster is in development mode for ever.
         production: bool,
+        /// The first version of the protocols (ADR 31). Release 0.1.0 wrote 0, which means 1.
+        protocol: u32,
     },
     /// Opens an upload, or returns the upload that has this key.
     OpenUpload {

@@ -84,6 +84,7 @@ fn init() -> Envelope {
         origin: "custos.test/0123abcd".to_owned(),
         policy,
         production: false,
+        protocol: 0,
     };
     Envelope {
         signature: None,

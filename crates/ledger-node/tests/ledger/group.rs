@@ -53,7 +53,12 @@ impl Group {
         let endpoint = free_endpoint();
         self.open(1, &endpoint, Beginning::Founding, Vec::new()).await;
         let policy = RecordsPolicy::standard();
-        let begin = Command::InitCluster { origin: ORIGIN.to_owned(), policy, production: false };
+        let begin = Command::InitCluster {
+            origin: ORIGIN.to_owned(),
+            policy,
+            production: false,
+            protocol: 0,
+        };
         self.store(1).submit(command(200, begin)).await.expect("the cluster begins");
         let admit =
             Command::AdmitLedgerMember { token: [1; 16], name: "ledger-1".to_owned(), endpoint };

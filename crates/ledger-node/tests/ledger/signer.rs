@@ -43,7 +43,7 @@ fn group() -> ([TempDir; 3], [Signer; 3], MemoryKv, KeySet) {
     let (mut kv, policy) = (MemoryKv::new(), RecordsPolicy::standard());
     execute(
         &mut kv,
-        Command::InitCluster { origin: "log".to_owned(), policy, production: false },
+        Command::InitCluster { origin: "log".to_owned(), policy, production: false, protocol: 0 },
         1,
     );
     let keys = signers[0].next_key_set(&LogState::read(&kv), &voters(&NAMES)).expect("the first");

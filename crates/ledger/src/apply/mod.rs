@@ -120,8 +120,8 @@ fn execute<K: Kv>(
     approvals::check(kv, envelope, clock)?;
     restore::check_confirmed(kv, clock, &envelope.command)?;
     match &envelope.command {
-        Command::InitCluster { origin, policy, production } => {
-            founding::init_cluster(kv, envelope, now, origin, policy, *production)
+        Command::InitCluster { origin, policy, production, protocol } => {
+            founding::init_cluster(kv, envelope, now, origin, policy, *production, *protocol)
         }
         Command::OpenUpload {
             upload_key,

@@ -24,6 +24,7 @@ pub(crate) fn init_cluster(
     origin: &str,
     policy: &RecordsPolicy,
     production: bool,
+    protocol: u32,
 ) -> Result<Outcome, Rejection> {
     if let Some(current) = cluster::origin(kv) {
         if current != origin {
@@ -40,6 +41,9 @@ pub(crate) fn init_cluster(
     policy::check(policy, RETENTION_DAYS_MIN)?;
 
     cluster::save_origin(kv, origin);
+    if protocol > 1 {
+        cluster::save_protocol(kv, protocol);
+    }
     if production {
         cluster::begin_setup(kv);
     }

@@ -8,7 +8,11 @@ use custos_core::{
 use crate::{Command, sign_on::Provider};
 
 /// The versions of the protocols between servers that this build supports (ADR 31).
-pub const PROTOCOLS: std::ops::RangeInclusive<u32> = 1..=1;
+pub const PROTOCOLS: std::ops::RangeInclusive<u32> = 1..=PROTOCOL_NEWEST;
+/// The version with which this build founds a cluster.
+pub const PROTOCOL_NEWEST: u32 = PROTOCOL_2;
+/// The first version after that of release 0.1.0.
+pub const PROTOCOL_2: u32 = 2;
 /// An upload that has a quota is charged each time that it has grown by this much: 64 MiB.
 pub const CHARGE_BYTES: u64 = 64 << 20;
 /// Longest text of a [`UsedCertificate`].

@@ -30,11 +30,12 @@ pub(crate) fn envelope_of(stored: proto::Envelope) -> Result<Envelope, DecodeErr
 impl ProtoField<Stored> for Command {
     fn to_proto(&self) -> Stored {
         match self {
-            Self::InitCluster { origin, policy, production } => {
+            Self::InitCluster { origin, policy, production, protocol } => {
                 Stored::InitCluster(proto::InitCluster {
                     origin: origin.clone(),
                     policy: Some(policy.to_proto()),
                     production: *production,
+                    protocol: *protocol,
                 })
             }
             Self::OpenUpload {
@@ -185,6 +186,7 @@ impl ProtoField<Stored> for Command {
                 origin: it.origin,
                 policy: required("policy", it.policy)?,
                 production: it.production,
+                protocol: it.protocol,
             },
             Stored::OpenUpload(it) => {
                 let Layout { profile, chunk_size, placement_group } =

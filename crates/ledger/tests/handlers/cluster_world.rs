@@ -13,7 +13,7 @@ use custos_ledger::{
 use crate::world::{World, ask, developer, id, policy};
 
 pub(crate) fn init(origin: &str, policy: RecordsPolicy) -> Command {
-    Command::InitCluster { origin: origin.to_owned(), policy, production: false }
+    Command::InitCluster { origin: origin.to_owned(), policy, production: false, protocol: 0 }
 }
 
 /// A policy with these retention periods for audio-visual and for other evidence.

@@ -261,7 +261,7 @@ impl Generate for Command {
     fn generate(source: &Source) -> BoxedStrategy<Self> {
         let variants = variants! {
             source:
-            InitCluster { origin, policy, production }
+            InitCluster { origin, policy, production, protocol }
             OpenUpload {
                 upload_key, evidence_id, descriptor, profile, chunk_size, placement_group,
                 wrapped_key, gateway,

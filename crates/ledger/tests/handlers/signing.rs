@@ -45,7 +45,7 @@ impl Cluster {
     pub(crate) fn in_setup() -> Self {
         let mut cluster = Self { kv: MemoryKv::default(), now: 1 << 40, commands: 0 };
         let (origin, policy) = (ORIGIN.to_owned(), RecordsPolicy::standard());
-        cluster.by_system(Command::InitCluster { origin, policy, production: true });
+        cluster.by_system(Command::InitCluster { origin, policy, production: true, protocol: 0 });
         let first = Administrator::new("setup", 0);
         cluster.signed(&first, unit("city")).expect("added");
         let member = SigningKey::new(&[7; 32]);

@@ -60,10 +60,17 @@ impl World {
     }
 
     pub(crate) fn begun_under(policy: RecordsPolicy) -> Self {
+        Self::begun_with(policy, 0)
+    }
+
+    /// A new cluster with this version of the protocols. 0 is that of release 0.1.0.
+    pub(crate) fn begun_with(policy: RecordsPolicy, protocol: u32) -> Self {
         let mut world = Self::new();
         let origin = ORIGIN.to_owned();
-        let done = world
-            .execute(&Actor::system(), Command::InitCluster { origin, policy, production: false });
+        let done = world.execute(
+            &Actor::system(),
+            Command::InitCluster { origin, policy, production: false, protocol },
+        );
         assert_eq!(done, Ok(Outcome::Initialised));
         world
     }

@@ -93,6 +93,7 @@ impl World {
             origin: "custos.test/0123abcd".to_owned(),
             policy: crate::world::policy(),
             production: false,
+            protocol: 0,
         };
         let envelope = Envelope {
             signature: None,

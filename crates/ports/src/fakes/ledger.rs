@@ -29,6 +29,7 @@ impl MemoryLedger {
             origin: "custos.test/00000000".to_owned(),
             policy: RecordsPolicy::standard(),
             production: false,
+            protocol: custos_ledger::maintenance::PROTOCOL_NEWEST,
         });
         ledger
     }

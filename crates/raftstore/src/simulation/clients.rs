@@ -151,7 +151,7 @@ fn unique_id(client: u64, number: u64) -> [u8; 16] {
 
 pub(crate) fn init_cluster() -> Command {
     let policy = RecordsPolicy::standard();
-    Command::InitCluster { origin: ORIGIN.to_owned(), policy, production: false }
+    Command::InitCluster { origin: ORIGIN.to_owned(), policy, production: false, protocol: 0 }
 }
 
 fn some_command(random: &mut Random) -> Command {

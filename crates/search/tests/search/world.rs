@@ -73,6 +73,7 @@ impl World {
             origin: "custos.test/0".into(),
             policy: RecordsPolicy::standard(),
             production: false,
+            protocol: custos_ledger::maintenance::PROTOCOL_NEWEST,
         };
         world.submit(&Actor::system(), init).expect("initialized");
         for (id, parent) in UNITS {

@@ -45,6 +45,7 @@ pub(crate) async fn initialize(
             origin: origin.to_owned(),
             policy: policy.clone(),
             production: !development,
+            protocol: custos_ledger::maintenance::PROTOCOL_NEWEST,
         };
         ledger.submit(system_envelope(command, entropy)).await?;
         tracing::info!(%origin, "cluster initialized");

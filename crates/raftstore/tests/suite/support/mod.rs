@@ -59,7 +59,7 @@ fn envelope(number: u64, command: Command) -> Envelope {
 pub(crate) fn init() -> Envelope {
     let policy = RecordsPolicy::standard();
     let origin = "custos.test/0123abcd".to_owned();
-    envelope(u64::MAX, Command::InitCluster { origin, policy, production: false })
+    envelope(u64::MAX, Command::InitCluster { origin, policy, production: false, protocol: 0 })
 }
 
 pub(crate) fn evidence_id(number: u64) -> EvidenceId {
