@@ -4,4 +4,5 @@ mod alerts;
 mod bad_start;
 mod deployment;
 mod load_tester;
+mod released_types;
 mod upgrade;

@@ -1,0 +1,85 @@
+//! A program can build or match the exhaustive types of the libraries, so a new field or variant
+//! stops it from compiling. `tests/release/rust-types.txt` lists the released ones.
+
+use std::{collections::BTreeSet, env, fs, path::Path};
+
+/// `custos-client` and the crates that it re-exports.
+const CRATES: [&str; 4] = ["client", "core", "verify", "wire"];
+const RELEASED: &str = "release/rust-types.txt";
+
+/// Returns one line for each exhaustive public type of formatted source code: its name, its variants
+/// and all their fields.
+fn types_of(source: &str) -> Vec<String> {
+    let mut lines = source.lines().map(|line| line.split("//").next().unwrap_or_default());
+    let (mut types, mut can_grow, mut is_in_macro) = (Vec::new(), false, false);
+    while let Some(line) = lines.next() {
+        let text = line.trim();
+        can_grow |= ["#[non_exhaustive]", "#[doc(hidden)]"].contains(&text);
+        let head = text.strip_prefix("pub struct ").or(text.strip_prefix("pub enum "));
+        // Macros declare commands and enums with names, without a keyword.
+        if line.starts_with(|it| it != ' ') {
+            is_in_macro = line.ends_with("! {") || line.ends_with("!(");
+        }
+        let declared = line.strip_prefix("    ").filter(|it| it.starts_with(char::is_uppercase));
+        let head = head.or(declared.filter(|_| is_in_macro));
+        if let Some(head) = head.filter(|it| it.ends_with('{') && !it.starts_with('$')) {
+            let end = format!("{}}}", &line[..line.len() - line.trim_start().len()]);
+            let body = lines.by_ref().take_while(|it| !it.starts_with(&end)).map(str::trim);
+            let members: Vec<_> = body.filter(|it| is_member(it)).collect();
+            can_grow |=
+                text.starts_with("pub struct") && members.iter().any(|it| !it.starts_with("pub "));
+            if !can_grow {
+                let names: Vec<_> = members.into_iter().flat_map(names_of).collect();
+                types.push(format!("{}: {}", first_word(head), names.join(" ")));
+            }
+        }
+        can_grow &= text.starts_with('#');
+    }
+    types
+}
+
+fn is_member(line: &str) -> bool {
+    line.starts_with(char::is_alphabetic) && line.ends_with([',', '{'])
+}
+
+fn names_of(member: &str) -> impl Iterator<Item = &str> {
+    let mut words = member.trim_start_matches("pub ").split(' ');
+    words.next().into_iter().chain(words.filter(|it| it.ends_with(':'))).map(first_word)
+}
+
+fn first_word(text: &str) -> &str {
+    text.split(|it: char| !it.is_alphanumeric() && it != '_').next().unwrap_or_default()
+}
+
+fn types_below(path: &Path) -> Vec<String> {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flat_map(|it| types_below(&it.expect("listed").path())).collect(),
+        Err(_) => types_of(&String::from_utf8_lossy(&fs::read(path).expect("read"))),
+    }
+}
+
+#[test]
+fn released_rust_types_keep_their_fields_and_variants() {
+    let mut current = BTreeSet::new();
+    for name in CRATES {
+        let types = types_below(&Path::new("../crates").join(name).join("src"));
+        current.extend(types.iter().map(|it| format!("{name} {it}\n")));
+    }
+    let released = fs::read_to_string(RELEASED).expect("read");
+    let changed: String =
+        released.split_inclusive('\n').filter(|it| !current.contains(*it)).collect();
+    assert!(changed.is_empty(), "add a type or a method instead of changing these:\n{changed}");
+    if env::var_os("CUSTOS_RELEASE").is_some() {
+        fs::write(RELEASED, String::from_iter(current)).expect("written");
+    }
+}
+
+#[test]
+fn only_types_that_cannot_grow_are_listed() {
+    let source = "pub struct A {\n    /// Text,\n    pub a: u8,\n}\n\
+                  #[non_exhaustive]\npub struct B {\n    pub b: u8,\n}\n\
+                  pub struct C {\n    c: u8,\n}\n\
+                  pub enum D {\n    E { e: u8 },\n    F(u8),\n}\n\
+                  named! {\n    G {\n        H = \"h\",\n    }\n}\n";
+    assert_eq!(types_of(source), ["A: a", "D: E e F", "G: H"]);
+}
