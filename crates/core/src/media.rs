@@ -1,16 +1,21 @@
 //! What a media file says about itself, as opposed to what its uploader claims.
 
+mod properties;
+
 use std::{fmt, str::FromStr};
 
 use serde::Serialize;
 
+pub use self::properties::{
+    FileProperties, Format, Inspection, TimeSource, UtcOffset, Zone, ZoneSource, segments_of,
+};
 use crate::{ParseError, Timestamp, named::named_enum};
 
 /// Longest name of a codec.
 pub const CODEC_BYTES_MAX: usize = 32;
 
 named_enum!(
-    /// Format of a media file, recognized by its content.
+    /// The values of [`Format`] that every client knows.
     Container {
         /// Includes QuickTime (MOV) and 3GP.
         Mp4 = "mp4",
@@ -21,12 +26,12 @@ named_enum!(
     }
 );
 
-/// Properties that were read from the content at sealing. Absent ones are not stated in the file.
+/// The part of [`FileProperties`] that every client knows. Absent ones are not stated in the file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct MediaInfo {
     pub container: Container,
     pub duration_ms: Option<u64>,
-    /// Creation time. A time without a zone counts as UTC.
+    /// Start of the capture.
     pub captured_at: Option<Timestamp>,
     /// Codec of the first video track, such as `h264`.
     pub video_codec: Option<String>,
@@ -89,6 +94,7 @@ impl FromStr for Position {
     type Err = ParseError;
 
     fn from_str(text: &str) -> Result<Self, ParseError> {
+        let text = &crate::text::narrow(text);
         let number = |digits: &str| {
             let is_number = digits.bytes().all(|it| it.is_ascii_digit());
             digits.parse::<u32>().ok().filter(|_| is_number).map(u64::from)

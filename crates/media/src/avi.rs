@@ -1,7 +1,7 @@
 //! AVI, including the OpenDML extension for files over 1 GiB.
 
 use crate::Properties;
-use crate::fields::{array, duration_ms, le32, parse_time, text};
+use crate::fields::{array, duration_ms, le32, text};
 use crate::reader::{DEPTH_MAX, FIELD_BYTES_MAX, Reader, Span};
 use crate::{codec, gps};
 
@@ -29,7 +29,7 @@ pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     (avi.has_frames && !avi.stream_header.is_empty()).then_some(())
 }
 
-fn next_chunk(file: &mut Reader, rest: &mut Span) -> Option<([u8; 4], Span)> {
+pub(crate) fn next_chunk(file: &mut Reader, rest: &mut Span) -> Option<([u8; 4], Span)> {
     let header = file.read(rest, 8)?;
     let length = u64::from(le32(&header, 4)?);
     let body = file.take(rest, 8, length);
@@ -67,9 +67,7 @@ impl Avi {
                 },
                 b"strh" => self.stream_header = file.read(&body, FIELD_BYTES_MAX)?,
                 b"strf" => self.stream(info, &file.read(&body, FIELD_BYTES_MAX)?)?,
-                b"IDIT" | b"ICRD" if info.captured_at.is_none() => {
-                    info.captured_at = parse_time(text(&file.read(&body, FIELD_BYTES_MAX)?));
-                }
+                b"IDIT" | b"ICRD" => info.offer_tag(text(&file.read(&body, FIELD_BYTES_MAX)?)),
                 _ => {}
             }
         }

@@ -4,6 +4,8 @@ pub(crate) mod cutting;
 
 use std::collections::BTreeMap;
 
+use custos_core::media::TimeSource;
+
 use crate::Properties;
 use crate::fields::{array, be, duration_ms, parse_time, text, time};
 use crate::reader::{DEPTH_MAX, FIELD_BYTES_MAX, Reader, Span};
@@ -167,7 +169,7 @@ impl Segment {
     fn times(&mut self, file: &mut Reader, info: &mut Properties, body: &Span) -> Option<()> {
         self.tick_ns = number(file, body, TIMESTAMP_SCALE).unwrap_or(TICK_NS_DEFAULT);
         if let Some(ns @ 1..) = number::<u64>(file, body, DATE_UTC) {
-            info.captured_at = time(EPOCH_MS + ns.cast_signed() / 1_000_000);
+            info.offer_time(time(EPOCH_MS + ns.cast_signed() / 1_000_000), TimeSource::Header);
         }
         let bytes = value(file, body, DURATION)?;
         let single = f32::from_be_bytes(array(&bytes, 0)?);
@@ -185,9 +187,11 @@ impl Segment {
         let name = match text(&id) {
             "V_MS/VFW/FOURCC" => codec::name(value(file, body, CODEC_PRIVATE)?.get(16..20)?),
             "A_MS/ACM" => codec::wave_name(&value(file, body, CODEC_PRIVATE)?)?,
-            "A_PCM/INT/LIT" => {
+            id @ ("A_PCM/INT/LIT" | "A_PCM/INT/BIG" | "A_PCM/FLOAT/IEEE") => {
                 let audio = child(file, body, AUDIO)?;
-                codec::pcm_name(number(file, &audio, BIT_DEPTH).unwrap_or(16))
+                let kind = if id.ends_with("IEEE") { 'f' } else { 's' };
+                let order = if id.ends_with("BIG") { "be" } else { "le" };
+                codec::pcm_name(kind, number(file, &audio, BIT_DEPTH).unwrap_or(16), order)
             }
             _ => codec::name(id.get(2..)?),
         };
@@ -237,10 +241,19 @@ impl Segment {
 fn tag(file: &mut Reader, info: &mut Properties, body: &Span) -> Option<()> {
     let content = value(file, body, TAG_STRING)?;
     match text(&value(file, body, TAG_NAME)?.to_ascii_uppercase()) {
-        "LOCATION" => gps::iso_6709(info, &content)?,
-        "CREATION_TIME" | "DATE_RECORDED" => {
-            info.captured_at = info.captured_at.or(parse_time(text(&content)))
+        "LOCATION" | "COM.APPLE.QUICKTIME.LOCATION.ISO6709" => gps::iso_6709(info, &content)?,
+        // Converters copy the header of an MP4 file into this tag, and call it UTC.
+        "CREATION_TIME" => {
+            let (time, source) = parse_time(text(&content))?;
+            info.offer_time(
+                Some(time),
+                if text(&content).ends_with('Z') { TimeSource::Header } else { source },
+            );
         }
+        "DATE_RECORDED" | "DATE" | "COM.APPLE.QUICKTIME.CREATIONDATE" => {
+            info.offer_tag(text(&content))
+        }
+        "COM.ANDROID.VERSION" => info.is_android = true,
         _ => {}
     }
     Some(())

@@ -5,13 +5,15 @@
 
 pub(crate) mod cutting;
 mod fragments;
+pub(crate) mod heif;
 mod positions;
 mod samples;
 
+use custos_core::media::TimeSource;
 use mp4_atom::{Atom, Mdhd, Mvhd, Tkhd};
 
 use crate::Properties;
-use crate::fields::{array, be, duration_ms, parse_time, text, time};
+use crate::fields::{array, be, duration_ms, text, time};
 use crate::reader::{FIELD_BYTES_MAX, Reader, Span};
 use crate::{codec, gps};
 
@@ -38,6 +40,18 @@ pub(crate) fn matches(head: &[u8]) -> bool {
     }
 }
 
+/// Whether a QuickTime file follows boxes of padding.
+pub(crate) fn follows_padding(file: &mut Reader) -> bool {
+    const BOXES_MAX: usize = 8;
+    let mut rest = 0..file.size;
+    let mut kinds =
+        std::iter::from_fn(|| Some(next_box(file, &mut rest)?.0)).take(BOXES_MAX).enumerate();
+    let first = kinds.find(|(_, kind)| {
+        !matches!(kind, b"free" | b"skip" | b"wide" | b"junk" | b"pnot" | b"PICT")
+    });
+    first.is_some_and(|(padding, kind)| padding > 0 && matches!(&kind, b"ftyp" | b"moov" | b"mdat"))
+}
+
 pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     let mut rest = 0..file.size;
     let moov = seek(file, &mut rest, b"moov")?;
@@ -51,16 +65,8 @@ pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
                 let track = track(file, info, &body);
                 tracks.extend(file.require(track));
             }
-            b"udta" | b"meta" => {
-                // Vendors store arbitrary bytes here. A failed read fails again at the next box.
-                let incomplete = file.incomplete;
-                _ = if &kind == b"udta" {
-                    user_data(file, info, body)
-                } else {
-                    metadata(file, info, body)
-                };
-                file.incomplete = incomplete;
-            }
+            b"udta" => _ = file.leniently(|file| user_data(file, info, body)),
+            b"meta" => _ = file.leniently(|file| metadata(file, info, body)),
             b"mvex" => extends = Some(body),
             b"gps " => novatek = Some(body),
             _ => {}
@@ -70,7 +76,13 @@ pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
         file.incomplete |= fragments::parse(file, info, &mut tracks, extends, rest).is_none();
     } else {
         // Reveals truncation. The search ends here because cameras append trailers to the file.
-        file.incomplete |= child(file, &(0..file.size), b"mdat").is_none();
+        let data = child(file, &(0..file.size), b"mdat");
+        if let Some(data) = file.require(data)
+            && file.wants_positions
+            && novatek.is_none()
+        {
+            file.leniently(|file| positions::search(file, info, &tracks, &data));
+        }
     }
     positions::sample(file, info, &tracks, novatek)?;
     (!tracks.is_empty()).then_some(())
@@ -115,7 +127,7 @@ fn movie_header(file: &mut Reader, info: &mut Properties, body: &Span) -> Option
     // Some recorders count from 1970 instead of 1904.
     let seconds =
         header.creation_time.checked_sub(SECONDS_1904_TO_1970).unwrap_or(header.creation_time);
-    info.captured_at = info.captured_at.or(time(seconds.cast_signed().saturating_mul(1000)));
+    info.offer_time(time(seconds.cast_signed().saturating_mul(1000)), TimeSource::Header);
     Some(())
 }
 
@@ -143,10 +155,15 @@ fn track(file: &mut Reader, info: &mut Properties, body: &Span) -> Option<Track>
             info.width = Some(be(entry, 32, 2)? as u32);
             info.height = Some(be(entry, 34, 2)? as u32);
         }
-        (b"soun", _) => _ = info.audio_codec.get_or_insert_with(name),
+        (b"soun", _) => {
+            _ = info
+                .audio_codec
+                .get_or_insert_with(|| codec::quicktime_sound_name(entry).unwrap_or_else(name))
+        }
         (_, b"camm") => gps = Some(gps::camm),
         (_, b"gpmd") => gps = Some(gps::gpmf),
-        (b"text" | b"sbtl" | b"subt", _) => gps = Some(gps::nmea),
+        (b"text" | b"sbtl" | b"subt", _) => gps = Some(gps::subtitle),
+        (_, b"gps ") => gps = Some(gps::dashcam::free_box),
         _ => {}
     }
     let id = decode::<Tkhd>(&value(file, body, b"tkhd")?)?.track_id;
@@ -169,6 +186,9 @@ fn object_type_name(entry: &[u8]) -> Option<&'static str> {
         0x69 | 0x6b => Some("mp3"),
         0x6a => Some("mpeg1video"),
         0x6c => Some("mjpeg"),
+        0x6d => Some("png"),
+        0xdd => Some("vorbis"),
+        0xe1 => Some("qcelp"),
         _ => None,
     }
 }
@@ -177,6 +197,10 @@ fn user_data(file: &mut Reader, info: &mut Properties, mut rest: Span) -> Option
     while let Some((kind, body)) = next_box(file, &mut rest) {
         match &kind {
             b"\xa9xyz" => gps::iso_6709(info, file.read(&body, FIELD_BYTES_MAX)?.get(4..)?),
+            b"\xa9day" => {
+                file.read(&body, FIELD_BYTES_MAX)?.get(4..).map(|it| info.offer_tag(text(it)))
+            }
+            b"date" => file.read(&body, FIELD_BYTES_MAX).map(|it| info.offer_tag(text(&it))),
             b"loci" => gps::loci(info, &file.read(&body, FIELD_BYTES_MAX)?),
             b"meta" => metadata(file, info, body),
             _ => None,
@@ -199,6 +223,9 @@ fn metadata(file: &mut Reader, info: &mut Properties, mut body: Span) -> Option<
     if let Some(location) = item(file, b"\xa9xyz") {
         gps::iso_6709(info, &location);
     }
+    if let Some(date) = item(file, b"\xa9day") {
+        info.offer_tag(text(&date));
+    }
     let mut keys = child(file, &body, b"keys")?;
     keys.start += 8;
     for kind in (1..).map(u32::to_be_bytes) {
@@ -208,9 +235,10 @@ fn metadata(file: &mut Reader, info: &mut Properties, mut body: Span) -> Option<
                 _ = gps::iso_6709(info, &item(file, &kind)?)
             }
             // An export keeps this time but resets the one in the movie header.
-            "com.apple.quicktime.creationdate" => {
-                info.captured_at = parse_time(text(&item(file, &kind)?)).or(info.captured_at)
+            "com.apple.quicktime.creationdate" | "date" => {
+                info.offer_tag(text(&item(file, &kind)?))
             }
+            "com.android.version" => info.is_android = true,
             _ => {}
         }
     }

@@ -1,13 +1,15 @@
 //! MPEG transport streams (H.222.0) and M2TS, which puts 4 bytes before each packet.
 //!
-//! The head gives the streams of the first program and the resolution. The duration is the
-//! difference between the decoding times at the head and at the tail.
+//! The head gives the streams of the first program and the resolution. The [`timeline`] gives the
+//! duration.
 
 pub(crate) mod cutting;
+pub(crate) mod scanner;
+mod timeline;
 
 use std::collections::BTreeMap;
 
-use custos_core::media::MediaInfo;
+use custos_core::media::{Container, MediaInfo};
 use mpeg2ts_reader::descriptor::{Descriptor, DescriptorError};
 use mpeg2ts_reader::mpegts_crc;
 use mpeg2ts_reader::packet::Packet;
@@ -15,7 +17,7 @@ use mpeg2ts_reader::pes::{PesContents, PesHeader, PtsDts};
 use mpeg2ts_reader::psi::pmt::{PmtSection, StreamInfo};
 
 use crate::Properties;
-use crate::fields::{be, duration_ms};
+use crate::fields::be;
 use crate::reader::{BLOCK, READ_BYTES_MAX, Reader};
 use crate::{codec, gps};
 
@@ -48,11 +50,17 @@ fn packet(bytes: &[u8]) -> Option<Packet<'_>> {
     Packet::try_new(bytes).filter(|_| is_valid)
 }
 
-pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
+pub(crate) fn parse(
+    file: &mut Reader,
+    info: &mut Properties,
+    scanner: &scanner::Scanner,
+) -> Option<()> {
     let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
     file.incomplete |= !file.size.is_multiple_of(stride as u64);
+    let mut codecs = MediaInfo::of_container(Container::MpegTs);
     let mut program =
-        find_unit(file, stride, SEARCH_BLOCKS_MAX, |_, unit| program(unit, info, stride))?;
+        find_unit(file, stride, SEARCH_BLOCKS_MAX, |_, unit| program(unit, &mut codecs, stride))?;
+    (info.video_codec, info.audio_codec) = (codecs.video_codec, codecs.audio_codec);
     if let Some(name @ ("h264" | "hevc" | "mpeg1video" | "mpeg2video" | "mpeg4")) =
         info.video_codec.as_deref()
     {
@@ -82,6 +90,10 @@ pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
             gps::nmea(info, &data)
         });
     }
+    let first_time = find_unit(file, stride, 1, |pid, unit| {
+        pes(unit).filter(|_| Some(pid) == program.video).map(|it| it.0)
+    });
+    scanner.add_positions(file, info, first_time);
     Some(())
 }
 
@@ -202,12 +214,8 @@ fn find_audio(file: &mut Reader, stride: usize, program: &Program) -> Option<(u1
     pids.first()?;
     find_unit(file, stride, BLOCKS_MAX, |pid, unit| {
         let ([0, 0, 1, 0xc0..0xe0, ..], true) = (unit, pids.contains(&pid)) else { return None };
-        match be(pes(unit)?.1, 0, 2)? & 0xffe6 {
-            0xffe0 => Some((pid, "aac")),
-            0xffe2 => Some((pid, "mp3")),
-            0xffe4 => Some((pid, "mp2")),
-            _ => program.audio.is_none().then_some((pid, "unknown")),
-        }
+        let name = codec::audio_stream_name(pes(unit)?.1.get(..2)?);
+        Some((pid, name.or(program.audio.is_none().then_some("unknown"))?))
     })
 }
 
@@ -240,29 +248,5 @@ fn pes(unit: &[u8]) -> Option<(u64, &[u8])> {
 }
 
 fn duration(file: &mut Reader, stride: usize, pid: u16) -> Option<u64> {
-    let first = find_unit(file, stride, SEARCH_BLOCKS_MAX, |found, unit| {
-        (found == pid).then(|| Some(pes(unit)?.0))?
-    })?;
-    // Rounding up keeps each scan out of the preceding block.
-    let boundary = |index: u64| (index * BLOCK).next_multiple_of(stride as u64);
-    let mut latest_first = Vec::new();
-    for index in (0..file.size.div_ceil(BLOCK)).rev().take(SEARCH_BLOCKS_MAX as usize) {
-        let later = latest_first.len();
-        scan(file, stride, boundary(index), boundary(index + 1), |packet| {
-            if u16::from(packet.pid()) == pid && packet.payload_unit_start_indicator() {
-                latest_first.extend(packet.payload().and_then(pes).map(|(time, _)| time));
-            }
-        })?;
-        latest_first[later..].reverse();
-        if let [last, previous, ..] = latest_first[..] {
-            let ticks = last.wrapping_sub(first) % TICKS_WRAP;
-            if last < first && ticks > TICKS_WRAP / 2 {
-                // A restart of the clock is more likely than an overflow.
-                return None;
-            }
-            let frame = last.saturating_sub(previous).min(TICKS_PER_SECOND.into());
-            return duration_ms(ticks + frame, TICKS_PER_SECOND);
-        }
-    }
-    None
+    timeline::Timeline::read(file, stride, pid)?.duration_ms()
 }

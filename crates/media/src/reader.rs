@@ -23,9 +23,11 @@ pub(crate) const READ_BYTES_MAX: usize = 1 << 20;
 /// Longest part of a header or tag that is read.
 pub(crate) const FIELD_BYTES_MAX: usize = 512;
 
-const GPS_BLOCKS_MIN: u64 = 8;
+/// A block that is read back costs a gateway more than one that is uploaded, so the budget for
+/// positions is a small share of the file.
+const GPS_BLOCKS_MIN: u64 = 3;
 const GPS_BLOCKS_MAX: u64 = 192;
-const FILE_BYTES_PER_GPS_BLOCK: u64 = 4 << 20;
+const FILE_BYTES_PER_GPS_BLOCK: u64 = 8 << 20;
 const GPS_SAMPLES_MAX: usize = 256;
 const TRACK_SAMPLES_MAX: u64 = 512;
 /// Sampling stops this far from [`BLOCKS_MAX`], so that a long track does not count as damage.
@@ -42,6 +44,7 @@ pub(crate) struct Reader<'a> {
     pub(crate) incomplete: bool,
     /// Larger limits apply, and GPS positions are read in order.
     pub(crate) is_for_playback: bool,
+    pub(crate) wants_positions: bool,
     read_block: ReadBlock<'a>,
     blocks_left: usize,
     blocks: BTreeMap<u64, Vec<u8>>,
@@ -56,6 +59,7 @@ impl<'a> Reader<'a> {
             size,
             incomplete: false,
             is_for_playback: false,
+            wants_positions: true,
             read_block,
             blocks_left: BLOCKS_MAX,
             blocks: BTreeMap::new(),
@@ -120,6 +124,14 @@ impl<'a> Reader<'a> {
         Some(bytes)
     }
 
+    /// Reads a part in which vendors store arbitrary bytes, so that a wrong size is no damage.
+    pub(crate) fn leniently<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {
+        let incomplete = self.incomplete;
+        let result = read(self);
+        self.incomplete = incomplete || !self.is_readable();
+        result
+    }
+
     /// Records damage if `value` is absent.
     pub(crate) fn require<T>(&mut self, value: Option<T>) -> Option<T> {
         self.incomplete |= value.is_none();
@@ -162,7 +174,7 @@ impl<'a> Reader<'a> {
         tracks: usize,
         mut visit: impl FnMut(&mut Self, u64) -> Option<()>,
     ) {
-        let Some(last) = count.checked_sub(1) else { return };
+        let Some(last) = count.checked_sub(1).filter(|_| self.wants_positions) else { return };
         if self.is_for_playback {
             let samples = count.min(TRACK_SAMPLES_MAX);
             for number in 0..samples {

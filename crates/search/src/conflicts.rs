@@ -94,8 +94,13 @@ impl Conflict {
 /// Returns the keyword that recordings with equal content share. Documents are often equal.
 fn content_link(item: &Item) -> Option<String> {
     let (kind, parts) = (item.descriptor().kind, &item.record.parts);
-    let is_recording =
-        kind.is_audio_visual() || kind == EvidenceKind::Photo || parts.media.is_some();
+    let is_recording = kind.is_audio_visual()
+        || kind == EvidenceKind::Photo
+        || item
+            .inspection
+            .properties
+            .as_ref()
+            .is_some_and(|it| it.kind() != Some(EvidenceKind::Photo));
     (is_recording && parts.size > 0 && item.listed_case().is_some())
         .then(|| Tag::Content.of(&parts.blake3.to_string()[..16]))
 }
@@ -129,7 +134,7 @@ fn officer_links(item: &Item) -> Vec<String> {
 }
 
 pub(crate) fn area(item: &Item) -> Option<Area> {
-    item.record.parts.media.as_ref()?.area
+    item.inspection.properties.as_ref()?.area
 }
 
 /// Returns how long two captures overlap, unless the clocks of their recorders can explain it.

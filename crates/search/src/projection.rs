@@ -140,7 +140,11 @@ impl<K: KvRead> Batch<'_, K> {
         let found = self.recordings.entry(recording.clone()).or_insert_with(|| {
             let recording = Recording::load(self.kv, recording);
             let [before, after] = [self.from, self.end].map(|size| recording.check(self.kv, size));
-            self.affected.extend(before.keys().filter(|id| before.get(id) != after.get(id)));
+            // Both checks use the current properties, so they cannot show a change of those.
+            let is_reinspected = recording.is_reinspected(self.from);
+            self.affected.extend(
+                before.keys().filter(|id| is_reinspected || before.get(id) != after.get(id)),
+            );
             after
         });
         found.get(&item.record.evidence_id).cloned()

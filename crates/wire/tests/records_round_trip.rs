@@ -50,6 +50,9 @@ macro_rules! check_if_public {
     (CompleteDestruction) => {
         drop
     };
+    (RecordInspection) => {
+        drop
+    };
     (ExportRecords) => {
         drop
     };

@@ -10,7 +10,6 @@ use custos_exchange::{
     package::archive::{self, Archive},
     policy_file,
 };
-use custos_media::BLOCK_BYTES;
 use custos_verify::bag::Files;
 
 use crate::{hostile, path, read, select, selecting};
@@ -19,19 +18,12 @@ use crate::{hostile, path, read, select, selecting};
 pub(crate) fn container(input: &[u8]) -> bool {
     let Some((&first, file)) = input.split_first() else { return false };
     let size = if first < 0xe0 { file.len() as u64 } else { u64::MAX >> (first - 0xe0) };
-    let mut blocks = |index: u64| {
-        let start = index * BLOCK_BYTES as u64;
-        assert!(start < size, "block {index} is beyond the end");
-        let mut block = file.chunks(BLOCK_BYTES).nth(index as usize).unwrap_or_default().to_vec();
-        block.resize((size - start).min(BLOCK_BYTES as u64) as usize, 0);
-        Some(block)
-    };
+    let mut blocks = crate::media::blocks(file, size);
     let Some(info) = custos_media::probe(size, &mut blocks) else { return false };
     assert!(info.is_valid(), "{info:?}");
     if first < 0xe0 {
         let start_ms = u64::from(first) * 10;
-        if let Some(it) = custos_media::clip(&info, size, &(start_ms..start_ms + 500), &mut blocks)
-        {
+        if let Ok(it) = custos_media::clip(size, &(start_ms..start_ms + 500), &mut blocks) {
             assert!(
                 it.media.iter().chain(&it.index).all(|it| it.start <= it.end && it.end <= size)
             );
@@ -64,12 +56,14 @@ pub(crate) fn policy_seeds() -> Vec<Vec<u8>> {
 
 pub(crate) fn import(input: &[u8]) -> bool {
     let (kind, text) = select(ImportKind::ALL, input);
-    import::plan(*kind, &String::from_utf8_lossy(text)).faults.is_empty()
+    import::plan(*kind, text, None).is_ok_and(|plan| plan.faults.is_empty())
 }
 
 pub(crate) fn import_seeds() -> Vec<Vec<u8>> {
     let seed = |(at, kind)| selecting(at, &read(&format!("docs/examples/import/{kind}.csv")));
-    ImportKind::ALL.iter().enumerate().map(seed).collect()
+    let persons = ["gbk.csv", "utf16-tab.txt", "xlsx.xlsx"]
+        .map(|name| selecting(1, &read(&format!("tests/office/persons-{name}"))));
+    ImportKind::ALL.iter().enumerate().map(seed).chain(persons).collect()
 }
 
 pub(crate) fn archive(input: &[u8]) -> bool {

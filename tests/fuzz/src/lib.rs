@@ -4,6 +4,7 @@
 
 mod files;
 mod ledger;
+mod media;
 mod network;
 mod stored;
 
@@ -53,6 +54,14 @@ targets! {
     ledger::query, ledger::query_seeds;
     ledger::response, ledger::response_seeds;
     files::container, files::container_seeds;
+    media::asf, || media::seeds("recorder.asf");
+    media::amr, || media::seeds("memo.amr");
+    media::dav, || media::seeds("nvr_export.dav");
+    media::heif, || media::seeds("photo.heic");
+    media::jpeg, || media::seeds("photo.jpg");
+    media::mpeg_ps, || media::seeds("nvr_program_stream.mp4");
+    media::wav, || media::seeds("interview.wav");
+    media::positions, media::positions_seeds;
     files::policy, files::policy_seeds;
     files::import, files::import_seeds;
     files::archive, files::archive_seeds;

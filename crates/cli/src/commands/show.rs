@@ -1,7 +1,7 @@
 use custos_core::{
-    CustodyAction, Descriptor, EvidenceId, EvidenceSummary, SignatureCheck,
+    CustodyAction, Descriptor, EvidenceId, EvidenceKind, EvidenceSummary, SignatureCheck,
     continuity::{Finding, Length},
-    media::MediaInfo,
+    media::{FileProperties, Inspection, TimeSource},
     records::Classification,
     search::SearchFilter,
     text,
@@ -10,6 +10,7 @@ use custos_verify::entry::Leaf;
 use custos_wire::v1::ListEntriesRequest;
 use futures::TryStreamExt;
 use serde::Serialize;
+use serde_json::json;
 
 use super::{Session, find};
 use crate::{
@@ -25,6 +26,7 @@ struct ShownObject {
     evidence: EvidenceObject,
     findings: Option<Vec<Finding>>,
     read_back: Option<ReadBack>,
+    inspections: Option<Vec<Inspection>>,
 }
 
 #[derive(Clone, Copy, Serialize)]
@@ -40,7 +42,14 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
     let filter = SearchFilter { evidence: Some(evidence_id), ..SearchFilter::default() };
     let findings = find::findings(&session.client, &filter, 1).try_concat().await;
     let mut fields = fields(&evidence);
-    fields.extend(evidence.media.as_deref().map(|it| ("the file says", media(it))));
+    // A server of version 0.1.0 has only the properties in `evidence`.
+    let inspections = session.client.inspections(evidence_id).await.ok();
+    let mut earlier = inspections.clone().unwrap_or_default();
+    let current = earlier.pop().unwrap_or_else(|| Inspection::at_seal(&evidence));
+    fields.extend(current.properties.as_ref().map(|it| ("the file says", media(it))));
+    fields.extend(earlier.iter().rev().map(|it| {
+        ("read earlier as", format!("{}\ncustody entry {}", describe(it), it.log_index))
+    }));
     fields.push((
         "findings",
         match &findings {
@@ -48,6 +57,11 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
             Err(error) => format!("unknown: {error}"),
         },
     ));
+    let time_doubtful = session.is_doubtful(evidence.log_index).await;
+    if let Some((_, text)) = fields.iter_mut().find(|it| time_doubtful && it.0 == "sealed at") {
+        let time = super::session::marked(evidence.sealed_at, time_doubtful);
+        *text = format!("{time}, custody entry {}", evidence.log_index);
+    }
     let read_back = read_back(session, evidence_id).await;
     fields.extend(read_back.map(|it| {
         let text = match it {
@@ -56,7 +70,10 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
         };
         ("read-back", text.to_owned())
     }));
-    let object = ShownObject { evidence: evidence.into(), findings: findings.ok(), read_back };
+    let object =
+        ShownObject { evidence: evidence.into(), inspections, findings: findings.ok(), read_back };
+    let mut object = json!(object);
+    object["media"] = json!(current.properties);
     session.console.print(&object, table::fields(&fields))
 }
 
@@ -89,7 +106,28 @@ fn finding(Finding { kind, text, previous, .. }: &Finding) -> String {
     format!("{kind} ({}): {text}{other}", kind.rule())
 }
 
-fn media(media: &MediaInfo) -> String {
+/// Describes a reading of the content in a few lines.
+pub(super) fn describe(inspection: &Inspection) -> String {
+    inspection.properties.as_ref().map_or_else(|| "no known format".to_owned(), media)
+}
+
+fn time_source(media: &FileProperties) -> String {
+    let source = match (media.time_source, media.zone) {
+        (Some(TimeSource::Header), Some(zone)) => {
+            &format!("the header, taken as local time at {zone}")
+        }
+        (_, Some(zone)) => &format!("the camera's local time at {zone}"),
+        (Some(TimeSource::Gps), _) => "GPS",
+        (Some(TimeSource::ZonedTag), _) => "a tag with a zone",
+        (Some(TimeSource::HeaderEnd), _) => "the end time that Android writes, minus the duration",
+        (Some(TimeSource::Header), _) => "the header, taken as UTC",
+        _ => "an unrecorded source; see `custos evidence reinspect`",
+    };
+    format!("from {source}")
+}
+
+fn media(media: &FileProperties) -> String {
+    let is_photo = media.kind() == Some(EvidenceKind::Photo);
     let degrees = |e7| f64::from(e7) / 1e7;
     let tracks = [
         Some(media.container.to_string()),
@@ -100,11 +138,11 @@ fn media(media: &MediaInfo) -> String {
             .audio_codec
             .as_ref()
             .map(|it| format!("sound ({it})"))
-            .or_else(|| (!media.incomplete).then(|| "no sound".to_owned())),
+            .or_else(|| (!media.incomplete && !is_photo).then(|| "no sound".to_owned())),
     ];
     let lines = [
         Some(joined(tracks.into_iter().flatten(), ", ")),
-        media.captured_at.map(|it| format!("created at {it}")),
+        media.captured_at.map(|it| format!("created at {it}, {}", time_source(media))),
         media.area.map(|it| {
             let [south, north, west, east] =
                 [it.south_e7, it.north_e7, it.west_e7, it.east_e7].map(degrees);

@@ -7,6 +7,7 @@ mod custody_log;
 mod directory;
 mod evidence;
 mod grant;
+mod inspection;
 mod link;
 mod playback;
 mod retention;
@@ -40,7 +41,8 @@ use custos_wire::{
         custody_log_service_server::CustodyLogServiceServer,
         directory_service_server::DirectoryServiceServer,
         evidence_service_server::EvidenceServiceServer, grant_service_server::GrantServiceServer,
-        link_service_server::LinkServiceServer, playback_service_server::PlaybackServiceServer,
+        inspection_service_server::InspectionServiceServer, link_service_server::LinkServiceServer,
+        playback_service_server::PlaybackServiceServer,
         retention_service_server::RetentionServiceServer,
         review_service_server::ReviewServiceServer,
         statistics_service_server::StatisticsServiceServer,
@@ -90,6 +92,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         DirectoryServiceServer,
         EvidenceServiceServer,
         GrantServiceServer,
+        InspectionServiceServer,
         LinkServiceServer,
         PlaybackServiceServer,
         RetentionServiceServer,

@@ -1,9 +1,15 @@
 //! Reads what a media file says about itself. The few frames that the parser asks for are read back
-//! from the shards, so the result is the same for a resumed upload.
+//! from the shards, which also works for a resumed upload.
 
 use std::collections::BTreeMap;
 
-use custos_core::{ChunkIndex, media::MediaInfo, units::FRAME_BYTES};
+use custos_core::{
+    ChunkIndex,
+    media::{FileProperties, MediaInfo},
+    units::FRAME_BYTES,
+};
+use custos_ledger::maintenance::PROTOCOL_2;
+use custos_media::Scanner;
 
 use super::Upload;
 use crate::{
@@ -14,14 +20,18 @@ use crate::{
 
 /// The frames that parsers need most often, as far as this connection has received them.
 #[derive(Default)]
-pub(super) struct OuterFrames {
+pub(super) struct Inspector {
     first: Vec<u8>,
     /// The bytes after the last full frame.
     last: Vec<u8>,
+    scanner: Scanner,
+    /// The result, if the ledger understands it.
+    pub(super) properties: Option<FileProperties>,
 }
 
-impl OuterFrames {
+impl Inspector {
     pub(super) fn push(&mut self, offset: u64, data: &[u8]) {
+        self.scanner.push(data);
         if offset < FRAME_BYTES as u64 {
             self.first.extend_from_slice(&data[..data.len().min(FRAME_BYTES - self.first.len())]);
         }
@@ -39,27 +49,35 @@ impl Upload {
     /// # Errors
     /// A frame cannot be read back. The client can resume the upload. No content causes an error.
     pub(super) async fn read_media(&mut self) -> Result<Option<MediaInfo>, GatewayError> {
+        let properties = self.inspect().await?.filter(FileProperties::is_valid);
+        let media = properties.as_ref().and_then(FileProperties::media_info);
+        if properties.is_some() && self.gateway.protocol().await? >= PROTOCOL_2 {
+            self.inspector.properties = properties;
+        }
+        Ok(media)
+    }
+
+    async fn inspect(&mut self) -> Result<Option<FileProperties>, GatewayError> {
         let size = self.received;
-        let OuterFrames { mut first, last } = std::mem::take(&mut self.outer_frames);
+        let Inspector { mut first, last, scanner, .. } = std::mem::take(&mut self.inspector);
         if first.is_empty() && size > 0 {
             first = self.read_frame(0).await?;
-        }
-        if custos_media::sniff(&first).is_none() {
-            return Ok(None);
         }
         let mut kept = BTreeMap::from([(size / FRAME_BYTES as u64, last), (0, first)]);
         // A short recording needs no other frames, and parsing it costs less than waking a thread.
         let mut needs_more = false;
-        let info = custos_media::probe(size, &mut |number| {
+        let info = custos_media::inspect(size, &scanner, &mut |number| {
             needs_more = !kept.contains_key(&number);
             kept.get(&number).cloned()
         });
         if !needs_more {
-            return Ok(info.filter(MediaInfo::is_valid));
+            return Ok(info);
         }
         let memory = self.gateway.parser_memory.reserve(PARSER_BYTES).await?;
         let mut parser = Parser::spawn(memory, move |read| {
-            custos_media::probe(size, &mut |number| kept.remove(&number).or_else(|| read(number)))
+            custos_media::inspect(size, &scanner, &mut |number| {
+                kept.remove(&number).or_else(|| read(number))
+            })
         });
         while let Some((number, reply)) = parser.next_request().await {
             if number < size.div_ceil(FRAME_BYTES as u64) {
@@ -67,7 +85,7 @@ impl Upload {
                 let _ = reply.send(self.read_frame(number).await?);
             }
         }
-        Ok(parser.result().await.flatten().filter(MediaInfo::is_valid))
+        Ok(parser.result().await.flatten())
     }
 
     async fn read_frame(&self, number: u64) -> Result<Vec<u8>, GatewayError> {
@@ -95,7 +113,7 @@ mod tests {
     fn the_outer_frames_do_not_depend_on_the_size_of_messages() {
         let content: Vec<u8> = (0..251).cycle().take(3 * FRAME_BYTES + 500).collect();
         for len in [7, 4096, FRAME_BYTES, FRAME_BYTES + 1, content.len()] {
-            let mut frames = OuterFrames::default();
+            let mut frames = Inspector::default();
             content
                 .chunks(len)
                 .zip((0..).step_by(len))

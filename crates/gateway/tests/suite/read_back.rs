@@ -46,6 +46,7 @@ async fn seal(rig: &Rig, received: &[u8], stored: &[u8], spoils_parity: bool) ->
         placement_group,
         wrapped_key: [evidence_id.as_bytes().as_slice(), key.expose()].concat(),
         gateway: String::new(),
+        recognition: None,
     };
     submit(0xf1, open).await;
 
@@ -67,7 +68,8 @@ async fn seal(rig: &Rig, received: &[u8], stored: &[u8], spoils_parity: bool) ->
         media: None,
         recovery_bytes: 0,
     };
-    let mut written = Written { gateway: "gateway".to_owned(), holdings: Vec::new() };
+    let mut written =
+        Written { properties: None, gateway: "gateway".to_owned(), ..Written::default() };
     for ((store, payload), slot) in rig.stores.iter().zip(shards).zip((0..).map(ShardSlot)) {
         let shard = ShardWrite {
             key: ShardKey { placement_group, evidence_id, chunk, slot, salt },

@@ -1,14 +1,15 @@
 //! Commands, queries and responses on records. `custos-wire` converts the public messages in them.
 
 use custos_core::records::{
-    ClockQuery, CompleteDestruction, HistoryPage, ListPage, RecordName, RecordPage, RecordsCommand,
-    RecordsQuery, RecordsResponse, SigningQuery,
+    ClockQuery, CompleteDestruction, HistoryPage, ListPage, RecordInspection, RecordName,
+    RecordPage, RecordsCommand, RecordsQuery, RecordsResponse, SigningQuery,
 };
 use custos_wire::{proto_message, proto_oneof};
 
 use crate::proto::{self, internal};
 
 proto_message!(CompleteDestruction => proto::CompleteDestruction { disposition, evidence });
+proto_message!(RecordInspection => proto::RecordInspection { evidence, view, properties, reason });
 
 macro_rules! stored_commands {
     ($($name:ident $permission:tt $fields:tt)+) => {

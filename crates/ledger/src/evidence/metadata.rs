@@ -51,7 +51,7 @@ const POSITION_MS_END: u64 = 365 * 86_400_000;
 const NOTES_MAX: usize = 999;
 
 /// Returns evidence on which the actor has a permission, and for which the actor is cleared.
-fn permitted(
+pub(super) fn permitted(
     kv: &impl KvRead,
     context: &RecordsContext<'_>,
     id: EvidenceId,
@@ -169,12 +169,14 @@ pub(super) fn volume_of(
 
 /// Checks that a moment is within the recording.
 pub(crate) fn check_position(
+    kv: &impl KvRead,
     record: &EvidenceRecord,
     position_ms: Option<u64>,
 ) -> Result<(), Rejection> {
     // Players and the file can differ slightly about its end.
-    let duration =
-        record.parts.media.as_ref().and_then(|it| it.duration_ms.filter(|_| !it.incomplete));
+    let duration = super::inspections::current(kv, record)
+        .properties
+        .and_then(|it| it.duration_ms.filter(|_| !it.incomplete));
     if let Some((position, duration)) = position_ms.zip(duration)
         && position > duration.saturating_add(1000)
     {
@@ -194,7 +196,7 @@ fn create_note(
     request: &CreateNote,
 ) -> Result<Outcome, Rejection> {
     let (record, _) = permitted(kv, context, request.evidence)?;
-    check_position(&record, request.position_ms)?;
+    check_position(kv, &record, request.position_ms)?;
     if request.text.trim().is_empty() {
         return reject(RejectionCode::FieldRequired, Rule::R26, "text", "is empty");
     }

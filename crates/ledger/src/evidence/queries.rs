@@ -114,6 +114,7 @@ pub(crate) fn summary_of(
     // A station may read how its upload was assigned, but no later changes.
     let is_readable =
         metadata.log_index == record.seal_index || reader.is_none_or(Reader::reads_changes);
+    let record = super::inspections::with_current_media(kv, record);
     EvidenceSummary { metadata: Some(metadata).filter(|_| is_readable), ..record.into() }
 }
 

@@ -94,6 +94,6 @@ pub(crate) fn recover(
     // It is unknown where the shards are, so each disk checks its slot.
     let incomplete = (0..).map(ShardSlot).take(open.profile.total()).collect();
     let coverage = Coverage { incomplete, ..Coverage::default() };
-    let stored = seal::Stored { gateway: None, coverage };
+    let stored = seal::Stored { gateway: None, coverage, properties: None };
     Ok(seal::complete(kv, &of_uploader, clock, open, parts, stored))
 }

@@ -53,7 +53,8 @@ impl Access {
     /// Releases the data key. The custody log must have the view.
     pub(crate) fn session(self, kv: &impl KvRead, log_index: LogIndex) -> ViewSession {
         let wrapped_key = data_key::load(kv, self.record.evidence_id);
-        ViewSession { log_index, record: self.record, wrapped_key, is_limited: self.is_limited }
+        let record = super::inspections::with_current_media(kv, self.record);
+        ViewSession { log_index, record, wrapped_key, is_limited: self.is_limited }
     }
 
     /// Enters the view of a link in the custody log.

@@ -313,8 +313,10 @@ fn complete_destruction(
 fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &EvidenceMetadata) {
     let id = record.evidence_id;
     data_key::delete(kv, id);
+    crate::stored::inspections::delete(kv, id);
     group_items::remove_sealed(kv, record);
     listing::remove(kv, Listing::All, id);
+    crate::stored::duplicates::remove(kv, record);
     if let Some(case) = metadata.case.as_ref().or(record.descriptor.case.as_ref()) {
         listing::remove(kv, Listing::Case(case), id);
     }

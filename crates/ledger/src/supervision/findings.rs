@@ -106,7 +106,7 @@ pub(crate) fn new(
     finding.classification = classification;
     check_text(Rule::R16, "text", &request.text, REASON_BYTES_MAX)?;
     match (&record, request.position_ms) {
-        (Some(record), position) => check_position(record, position)?,
+        (Some(record), position) => check_position(kv, record, position)?,
         (None, Some(_)) => return Err(invalid("position_ms", "requires evidence")),
         (None, None) => {}
     }

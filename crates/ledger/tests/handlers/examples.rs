@@ -60,6 +60,9 @@ values!(
     field:
     String => field.to_owned(),
     bool => true,
+    i32 => 480,
+    RecordKind => Self::Recorder,
+    custos_core::media::FileProperties => Self::of_format(custos_core::media::Format::Dav),
     u8 => field.bytes().fold(0, u8::wrapping_add),
     u32 => field.bytes().map(u32::from).sum(),
     u64 => u32::example(field).into(),

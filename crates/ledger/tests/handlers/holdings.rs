@@ -55,7 +55,8 @@ fn genuine(disk: u8, slot: u8, runs: &[u32]) -> Holding {
 }
 
 pub(crate) fn seal_with(parts: SealedParts, holdings: Vec<Holding>) -> Command {
-    let written = Written { gateway: "first".to_owned(), holdings };
+    let written =
+        Written { properties: None, gateway: "first".to_owned(), holdings, ..Written::default() };
     Command::Seal { evidence_id: id(1), parts, written }
 }
 

@@ -126,6 +126,7 @@ fn track_fragment(
                 (durations.map(u64::from).sum(), samples.len())
             }
         };
+        let mut elapsed = ticks.end.saturating_sub(ticks.start);
         ticks.end = ticks.end.checked_add(run_ticks)?;
         let (Some(decoder), Some(offset)) = (track.gps, run.data_offset) else { continue };
         let mut start =
@@ -137,9 +138,11 @@ fn track_fragment(
             let end = start.checked_add(length)?;
             let is_position = &track.format != b"camm" || CAMM_POSITION_BYTES.contains(&length);
             if is_position && start < limit && file.has_reserve() {
+                info.route.set_offset(Some(elapsed), track.timescale);
                 decoder(info, &file.read(&(start..end), BLOCK_BYTES)?);
             }
             start = end;
+            elapsed = elapsed.saturating_add(sample.duration.unwrap_or(duration).into());
         }
     }
     // Writers pad text tracks beyond the end of the recording.

@@ -12,13 +12,13 @@ fn words(values: &[u32]) -> Vec<u8> {
     values.iter().flat_map(|value| value.to_be_bytes()).collect()
 }
 
-fn atom(kind: &[u8], parts: &[&[u8]]) -> Vec<u8> {
+pub(crate) fn atom(kind: &[u8], parts: &[&[u8]]) -> Vec<u8> {
     let body = parts.concat();
     [&words(&[body.len() as u32 + 8]), kind, &body].concat()
 }
 
 /// Everything before the samples of a file with one GPS track.
-fn gps_head(format: &[u8], sample_bytes: u32, offsets: &[u32]) -> Vec<u8> {
+pub(crate) fn gps_head(format: &[u8], sample_bytes: u32, offsets: &[u32]) -> Vec<u8> {
     let count = offsets.len() as u32;
     let table = atom(
         b"stbl",
@@ -98,7 +98,7 @@ fn only_valid_fixes_count() {
 
 #[test]
 fn long_tracks_are_sampled_within_the_budget() {
-    for (count, expected_blocks) in [(100, 1 + 8 + 25), (4000, 1 + 192)] {
+    for (count, expected_blocks) in [(100, 1 + 3 + 12), (4000, 1 + 192)] {
         let offsets: Vec<u32> = (1..=count).map(|n| n << 20).collect();
         let (head, end) = (gps_head(b"camm", 60, &offsets), u64::from(count) << 20);
         let (first, last) = (camm(48.5, -2.25, 3), camm(48.75, -2.0, 3));
@@ -117,7 +117,10 @@ fn a_moov_of_4_gib_takes_two_blocks() {
     let mut head = [before, &moov, b"\xff\xff\xff\xf0free"].concat();
     let body_start = before.len() as u64 + 4 * GIB;
     let size = body_start + body.len() as u64;
-    assert_eq!(check_sparse(size, &[(0, &head), (body_start, body)]), (check(&clip), 2));
+    assert_eq!(
+        check_sparse(size, &[(0, &head), (body_start, body)]),
+        (crate::properties(&clip), 2)
+    );
 
     head.resize(BLOCK_BYTES, 0);
     let mut calls = 0;

@@ -60,6 +60,15 @@ fn mutated_files_stay_within_the_limits() {
     println!("CUSTOS_TEST_SEED={seed}");
     let mut rng = Rng::with_seed(seed);
     let files = real::FILES.iter().map(|file| fixture(file.0)).chain(constructed::gps_files());
+    let others = [
+        "gopro_outlier.mp4",
+        "nmea_in_free_box.mp4",
+        "nvr_export.dav",
+        "nvr_program_stream.mp4",
+        "photo.heic",
+        "photo.jpg",
+    ];
+    let files = files.chain(others.map(|name| fixture(&format!("../cameras/{name}"))));
     let files: Vec<_> = files.map(|bytes| (headers(&bytes), bytes)).collect();
     let factor = custos_testkit::short_or_long(1, 100);
     for (headers, original) in files.iter().cycle().take(ROUNDS * factor) {

@@ -1,6 +1,8 @@
 //! Tests with real, constructed and mutated files.
 
+mod cameras;
 mod constructed;
+mod ffprobe;
 mod fuzz;
 mod playback;
 mod real;
@@ -9,8 +11,8 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::Once;
 
-use custos_core::media::{Area, MediaInfo};
-use custos_media::{BLOCK_BYTES, probe};
+use custos_core::media::{Area, FileProperties, MediaInfo};
+use custos_media::{BLOCK_BYTES, Scanner, inspect};
 
 const ROUTE: Area = Area {
     south_e7: 485_000_000,
@@ -26,7 +28,7 @@ fn fixture(name: &str) -> Vec<u8> {
 }
 
 /// Probes a virtual file, asserts the promises that hold for any input, and counts the blocks read.
-fn check_virtual(size: u64, fill: impl Fn(u64, &mut [u8])) -> (Option<MediaInfo>, usize) {
+fn check_virtual(size: u64, fill: impl Fn(u64, &mut [u8])) -> (Option<FileProperties>, usize) {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let report = std::panic::take_hook();
@@ -37,7 +39,7 @@ fn check_virtual(size: u64, fill: impl Fn(u64, &mut [u8])) -> (Option<MediaInfo>
     });
     let (mut info, mut blocks) = (None, BTreeSet::new());
     let memory = allocation_counter::measure(|| {
-        info = probe(size, &mut |index| {
+        info = inspect(size, &Scanner::default(), &mut |index| {
             let start = index * BLOCK_BYTES as u64;
             assert!(start < size && blocks.insert(index), "needless read of block {index}");
             let mut block = vec![0; BLOCK_BYTES.min((size - start) as usize)];
@@ -48,12 +50,12 @@ fn check_virtual(size: u64, fill: impl Fn(u64, &mut [u8])) -> (Option<MediaInfo>
     assert!(!PANICKED.get(), "a parser panicked");
     assert!(blocks.len() <= 256);
     assert!(memory.bytes_max < 32 << 20, "{memory:?}");
-    assert!(info.as_ref().is_none_or(MediaInfo::is_valid), "{info:?}");
+    assert!(info.as_ref().is_none_or(FileProperties::is_valid), "{info:?}");
     (info, blocks.len())
 }
 
 /// Checks a file of zeros with `parts` at the given offsets.
-fn check_sparse(size: u64, parts: &[(u64, &[u8])]) -> (Option<MediaInfo>, usize) {
+fn check_sparse(size: u64, parts: &[(u64, &[u8])]) -> (Option<FileProperties>, usize) {
     check_virtual(size, |start, block| {
         for (at, part) in parts {
             let from = part.get(start.saturating_sub(*at) as usize..).unwrap_or_default();
@@ -65,6 +67,10 @@ fn check_sparse(size: u64, parts: &[(u64, &[u8])]) -> (Option<MediaInfo>, usize)
 }
 
 fn check(bytes: &[u8]) -> Option<MediaInfo> {
+    properties(bytes)?.media_info()
+}
+
+fn properties(bytes: &[u8]) -> Option<FileProperties> {
     check_sparse(bytes.len() as u64, &[(0, bytes)]).0
 }
 

@@ -2,9 +2,8 @@
 
 use custos_core::media::Container::{self, Avi, Matroska, Mp4, MpegTs};
 use custos_core::media::{Area, MediaInfo};
-use custos_media::sniff;
 
-use crate::{ROUTE, check, fixture};
+use crate::{ROUTE, check, fixture, properties};
 
 const POINT: Area = Area { north_e7: ROUTE.south_e7, east_e7: ROUTE.west_e7, ..ROUTE };
 
@@ -34,7 +33,10 @@ fn healthy_files_give_all_properties() {
         let expected = MediaInfo {
             container,
             duration_ms: Some(duration_ms),
-            captured_at: "2026-03-01T08:00:00Z".parse().ok().filter(|_| container != MpegTs),
+            captured_at: "2026-03-01T08:00:00Z"
+                .parse()
+                .ok()
+                .filter(|_| container != MpegTs || area.is_some()),
             video_codec: words.next().map(str::to_owned),
             width: words.next().and_then(|word| word.parse().ok()),
             height: words.next().and_then(|word| word.parse().ok()),
@@ -70,17 +72,17 @@ fn a_transport_stream_can_start_within_a_packet() {
 fn other_content_is_not_recognized() {
     let others: [&[u8]; 6] = [
         b"",
-        b"\0\0\0\x14ftypheic\0\0\0\0mif1",
-        b"\0\0\0\x14ftypavif\0\0\0\0miaf",
-        b"RIFF\0\0\0\0WAVEfmt ",
+        b"\0\0\0\x14ftypcrx \0\0\0\0isom",
+        b"The free box holds nothing.\n",
+        b"RIFF\0\0\0\0WEBPVP8 ",
         b"The mdat box holds frames.\n",
         &[b'G'; 2000],
     ];
-    assert!(others.iter().all(|bytes| check(bytes).is_none()));
+    assert!(others.iter().all(|bytes| properties(bytes).is_none()));
     let mut noise = vec![0; 200_000];
     fastrand::Rng::with_seed(1).fill(&mut noise);
     // Each call tries all offsets within a packet.
-    assert!(noise.windows(1400).step_by(188).all(|head| sniff(head).is_none()));
+    assert!(noise.windows(1400).step_by(188).all(|head| properties(head).is_none()));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod commands;
 mod evidence;
+mod inspections;
 mod reads;
 mod records;
 mod search;

@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use custos_core::{
     Blake3Hash, CalendarUnit, Descriptor, EvidenceId, EvidenceKind, LogIndex, Period, Role, Rule,
     Sha256Hash, Stage, Timestamp,
+    media::{FileProperties, Format, TimeSource},
     records::*,
     statistics::{Dimension, Figure, Selector, StatisticsFilter},
 };
@@ -105,6 +106,12 @@ generate_values!(
     GrantState => one_of(GrantState::ALL),
     DispositionState => one_of(DispositionState::ALL),
     i32 => any::<i32>(),
+    RecordKind => one_of(RecordKind::ALL),
+    FileProperties => (one_of(Format::ALL), one_of(TimeSource::ALL), times()).prop_map(|(format, source, time)| {
+        let mut it = FileProperties::of_format(format);
+        (it.captured_at, it.time_source) = (Some(time), Some(source));
+        it
+    }),
     Sha256Hash => any::<[u8; 32]>().prop_map(Sha256Hash),
     Rule => one_of(Rule::ALL),
     CalendarUnit => one_of(CalendarUnit::ALL),

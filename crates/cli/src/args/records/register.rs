@@ -1,7 +1,7 @@
 use std::path::PathBuf;
 
 use clap::{ArgAction, Args, Subcommand};
-use custos_core::{Role, records::Classification};
+use custos_core::{Role, media::UtcOffset, records::Classification};
 
 use super::{RecordArgs, RecordLsArgs, help, named};
 
@@ -205,6 +205,18 @@ pub(crate) enum RecorderCommand {
     /// Return a recorder
     #[command(after_help = RECORDER_HELP)]
     Return(RecordArgs),
+    /// Show or set the zone of the clock of a recorder
+    #[command(after_help = RECORDER_HELP)]
+    Zone {
+        /// Serial number
+        #[arg(value_name = "SERIAL")]
+        id: String,
+        /// Offset from UTC, such as +08:00 or UTC-5
+        offset: Option<UtcOffset>,
+        /// Remove its own zone
+        #[arg(long, conflicts_with = "offset")]
+        clear: bool,
+    },
     /// List recorders
     #[command(after_help = RECORDER_HELP)]
     Ls(RecordLsArgs),
@@ -219,6 +231,7 @@ pub(crate) enum RecorderCommand {
 const STATION_HELP: &str = help!(
     "custos station add dock-1 --unit traffic --out /etc/custos/dock-1.toml",
     "custos station set dock-1 --active false",
+    "custos station zone dock-1 +06:00",
     "custos station ls --unit traffic",
 );
 
@@ -249,6 +262,18 @@ pub(crate) enum StationCommand {
         /// Whether it is active: true or false
         #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
         active: Option<bool>,
+    },
+    /// Show or set the zone of the cameras at a station
+    #[command(after_help = STATION_HELP)]
+    Zone {
+        /// Station ID
+        #[arg(value_name = "NAME")]
+        id: String,
+        /// Offset from UTC, such as +08:00 or UTC-5
+        offset: Option<UtcOffset>,
+        /// Remove its own zone
+        #[arg(long, conflicts_with = "offset")]
+        clear: bool,
     },
     /// List stations
     #[command(after_help = STATION_HELP)]

@@ -1,3 +1,5 @@
+mod reinspect;
+
 use custos_client::{RecordingReport, blake3_of_file};
 use custos_core::records::{
     AssignEvidence, ClassifyEvidence, CreateMediaCopy, CreateNote, CreateRelation, Record,
@@ -24,6 +26,9 @@ pub(super) async fn run(session: &Session<'_>, command: EvidenceCommand) -> Resu
         EvidenceCommand::Classify { evidence, classification, reason } => {
             session.execute(ClassifyEvidence { evidence, classification, reason }).await
         }
+        EvidenceCommand::Reinspect { evidence, case, reason, all: _ } => {
+            reinspect::run(session, evidence, case, reason).await
+        }
         EvidenceCommand::Relate { evidence, kind, related_evidence } => {
             session.execute(CreateRelation { evidence, kind, related_evidence }).await
         }
@@ -41,6 +46,7 @@ async fn update(session: &Session<'_>, args: EvidenceUpdateArgs) -> Result<()> {
         .without(&args.clear)
         .into_descriptor()?;
     descriptor.check()?;
+    session.warn_of_unknown(custos_core::reference::Reference::all_of(&descriptor)).await;
     let command = UpdateEvidence { evidence: args.evidence, descriptor, reason: args.reason };
     match &evidence.metadata {
         Some(metadata) => session.execute_on(metadata, command).await,

@@ -2,8 +2,9 @@ use std::path::Path;
 
 use custos_core::{
     Role,
+    media::UtcOffset,
     records::{
-        ClusterMode, OrgUnit, Person, Record, RecordKind, Recorder, Revision, Station,
+        ClusterMode, OrgUnit, Person, Record, RecordKind, Recorder, Revision, SetZone, Station,
         UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
 };
@@ -122,6 +123,10 @@ pub(super) async fn recorder(session: &Session<'_>, command: RecorderCommand) ->
             let change = |recorder| Recorder { issued_to: None, ..recorder };
             update_recorder(session, &args.id, change).await
         }
+        RecorderCommand::Zone { id, offset, clear } => {
+            zone(session, RecordKind::Recorder, id, (clear || offset.is_some()).then_some(offset))
+                .await
+        }
         RecorderCommand::Ls(args) => {
             let request = ListRecordersRequest {
                 org_unit: args.org_unit,
@@ -162,6 +167,10 @@ pub(super) async fn station(session: &Session<'_>, command: StationCommand) -> R
             station.active = active.unwrap_or(station.active);
             session.execute_on(&current, UpdateStation { station }).await
         }
+        StationCommand::Zone { id, offset, clear } => {
+            zone(session, RecordKind::Station, id, (clear || offset.is_some()).then_some(offset))
+                .await
+        }
         StationCommand::Ls(args) => {
             let request = ListStationsRequest {
                 org_unit: args.org_unit,
@@ -172,6 +181,24 @@ pub(super) async fn station(session: &Session<'_>, command: StationCommand) -> R
         }
         StationCommand::Show(args) => session.show::<GetStationRequest>(&args.id).await,
     }
+}
+
+/// Shows the zone of a device, after it was set or removed if there is a `change`.
+async fn zone(
+    session: &Session<'_>,
+    kind: RecordKind,
+    id: String,
+    change: Option<Option<UtcOffset>>,
+) -> Result<()> {
+    if let Some(offset) = change {
+        let command = SetZone { kind, id: id.clone(), utc_offset_minutes: offset.map(|it| it.0) };
+        session.submit(session.client.execute(command)).await?;
+        session.console.progress().note(
+            "sealed evidence keeps its times until `custos evidence reinspect` reads it again",
+        );
+    }
+    let zone = session.client.zone(kind, &id).await?;
+    session.console.print(&zone, [printable::line(&format!("{kind} {id}: {zone}"))])
 }
 
 /// Returns the new value of an optional field; an empty text removes it.
