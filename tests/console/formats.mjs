@@ -6,7 +6,7 @@ import fs from 'node:fs';
 
 import {
   custos, decodedFrames, driver, ffmpeg, isLong, launch, matchingFrame, newPage, origin, registerAgency,
-  repository, run, seek, shownFrame, startServer, until, upload, words,
+  repository, run, seek, shownFrame, startServer, until, upload, watch, words,
 } from './harness.mjs';
 
 const H264 = '-c:v libx264 -preset veryfast -b:v 400k -sc_threshold 0 -c:a aac';
@@ -89,7 +89,7 @@ async function inspect([name, file, options]) {
   }
 
   const application = words(`grant apply --scope view --evidence ${evidence} --clip 2.5-5.5 --purpose test --for Wei --relationship party`);
-  const grant = await custos('li.na', application).catch((error) => assert.match(error.message, /needs an intact MP4/));
+  const grant = await custos('li.na', application).catch((error) => assert.match(error.message, /the file is not MP4/));
   if (!grant) return row;
   await custos('wu.gang', words(`grant approve ${grant.id} --reason test`));
   const share = await custos('li.na', words(`link create ${evidence} --grant ${grant.id}`));
@@ -108,6 +108,21 @@ async function inspect([name, file, options]) {
   }
   return { ...row, clips: 'yes' };
 }
+
+// The player and a clip agree about the time after a restart of the clock.
+async function checkRestart(page) {
+  await ffmpeg(words(`-f lavfi -i testsrc2=s=320x240:r=25:d=8,hue=s=0 -g 50 ${H264} -f segment -segment_time 4 -reset_timestamps 1 run%d.ts`));
+  fs.writeFileSync('restart.ts', Buffer.concat(['run0.ts', 'run1.ts'].map((it) => fs.readFileSync(it))));
+  const [evidence, frames] = await Promise.all([upload('restart.ts'), decodedFrames('restart.ts')]);
+  await watch(page, evidence);
+  assert.equal(await outcome(page, frames, 6.5, 162), 'playlist');
+  const grant = await custos('li.na', words(`grant apply --scope view --evidence ${evidence} --clip 6.5-8 --purpose test`));
+  await custos('wu.gang', words(`grant approve ${grant.id} --reason test`));
+  const { url } = await custos('li.na', words(`link create ${evidence} --grant ${grant.id} --purpose test`));
+  assert.deepEqual(await decodedFrames(url), frames.slice(150));
+}
+
+await checkRestart(browsers.Chromium);
 
 const cells = (line) => line.split('|').slice(1, -1).map((it) => it.trim());
 const lines = fs.readFileSync(`${repository}/docs/footage.md`, 'utf8').split('\n');

@@ -21,7 +21,7 @@ export function canPlay(layout) {
 // Runs until `signal` is aborted or the video has an error. Calls `onStart` with the first
 // timestamp of the file.
 export async function feed(video, url, layout, signal, onStart) {
-  const { header, boundaries } = layout.playlist;
+  const { header, boundaries, restarts = [] } = layout.playlist;
   const seconds = (number) => (boundaries[number][1] - boundaries[0][1]) / 1000;
   const count = boundaries.length - 1;
   const source = new MediaSource();
@@ -69,7 +69,11 @@ export async function feed(video, url, layout, signal, onStart) {
         oldest = kept;
       }
       if (next < count && (first === null || seconds(next) < video.currentTime - first + AHEAD_SECONDS)) {
+        // Where the clock of the file has restarted, its times are moved behind the earlier ones.
+        const shift = (restarts.findLast(([offset]) => offset <= boundaries[next][0])?.[1] ?? 0) / 1000;
+        needsHeader ||= shift !== buffer.timestampOffset;
         if (needsHeader) buffer.abort();
+        if (needsHeader) buffer.timestampOffset = shift;
         if (needsHeader && header) await append(...header);
         needsHeader = !await append(boundaries[next][0], boundaries[next + 1][0]);
         if (!needsHeader) next += 1;

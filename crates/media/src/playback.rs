@@ -3,17 +3,33 @@
 //! As for [`probe`](crate::probe), the caller supplies the blocks. Here a block can be requested
 //! again, and up to 2 GiB are read.
 
+mod error;
+pub(crate) mod selection;
+
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use custos_core::limits::CLIP_RANGES_MAX;
-use custos_core::media::{Container, MediaInfo};
+use custos_core::media::Container;
+use custos_core::records::Clip;
 
+pub use self::error::ClipError;
 use crate::reader::{Reader, Span};
 use crate::{ReadBlock, matroska, mp4, mpeg_ts};
 
 /// Segments of a playlist are at least this long, except for the last one.
 const SEGMENT_MS_MIN: u64 = 2000;
+/// Most byte ranges that the layout of a clip in a package can have.
+pub(crate) const MEDIA_RANGES_MAX: usize = 256;
+/// Most frames that are stored before a frame and shown after it.
+pub(crate) const REORDER_FRAMES_MAX: usize = 16;
+
+/// Nanoseconds from the start of the recording.
+pub(crate) type Times = Range<i64>;
+pub(crate) const MILLISECOND: i64 = 1_000_000;
+pub(crate) const SECOND: i64 = 1000 * MILLISECOND;
+/// About nine years. Times and ticks are limited to it, so that sums of a few cannot overflow.
+pub(crate) const TIME_MAX: i64 = 1 << 58;
 
 /// A playable file with a time range of the evidence: a generated header, and then original bytes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,7 +40,7 @@ pub struct ClipFile {
     pub media: Vec<Range<u64>>,
     /// The bytes of the evidence that the header is made from.
     pub index: Vec<Range<u64>>,
-    /// The time that the media covers, from a key frame on.
+    /// The time of the recording that a player shows.
     pub covered_ms: Range<u64>,
 }
 
@@ -43,16 +59,26 @@ pub struct Playlist {
     pub header: Option<Range<u64>>,
     /// Offset and time in milliseconds of each segment, and of the end of the last one.
     pub boundaries: Vec<(u64, u64)>,
+    /// The offsets of the segments at which the clock of the file restarts, each with the
+    /// milliseconds that a player must add to the times from there on.
+    pub restarts: Vec<(u64, i64)>,
 }
 
 impl Playlist {
     pub(crate) fn new(header: Option<Span>) -> Self {
-        Self { header, boundaries: Vec::new() }
+        Self { header, boundaries: Vec::new(), restarts: Vec::new() }
     }
 
     pub(crate) fn add_key_frame(&mut self, offset: u64, ms: u64) {
         if self.boundaries.last().is_none_or(|last| ms.saturating_sub(last.1) >= SEGMENT_MS_MIN) {
             self.boundaries.push((offset, ms));
+        }
+    }
+
+    pub(crate) fn add_restart(&mut self, offset: u64, ms: u64, shift_ms: i64) {
+        if self.boundaries.last().is_none_or(|last| last.1 < ms) {
+            self.boundaries.push((offset, ms));
+            self.restarts.push((offset, shift_ms));
         }
     }
 
@@ -63,19 +89,43 @@ impl Playlist {
     }
 }
 
-/// Cuts a time range out of a file. Returns `None` for AVI, for a damaged index, and for a range
-/// after the end or of more than about an hour.
-pub fn clip(
-    info: &MediaInfo,
+/// Cuts the time that a player shows during `ms` out of a file.
+///
+/// A grant has the hash of the result. A version that changes the result must keep this one, as
+/// [`clip_v1`] does.
+///
+/// # Errors
+/// If no clip can show that time faithfully.
+pub fn clip(size: u64, ms: &Range<u64>, read_block: ReadBlock) -> Result<ClipFile, ClipError> {
+    let [start, end] = [ms.start, ms.end].map(|it| nanos(it.try_into().unwrap_or(i64::MAX), 1000));
+    let mut file = Reader::for_playback(size, read_block);
+    let cut = || match crate::recognize(&mut file).and_then(|it| it.container()) {
+        _ if start >= end => Err(ClipError::NoFrames),
+        Some(Container::Mp4) => mp4::cutting::clip(&mut file, &(start..end)),
+        Some(Container::Matroska) => matroska::cutting::clip(&mut file, &(start..end)),
+        Some(Container::MpegTs) => mpeg_ts::cutting::clip(&mut file, &(start..end)),
+        Some(Container::Avi) | None => Err(ClipError::Format),
+    };
+    match catch_unwind(AssertUnwindSafe(cut)).unwrap_or(Err(ClipError::Damaged)) {
+        _ if !file.is_readable() => Err(ClipError::Limit),
+        Ok(clip) if clip.media.len() > MEDIA_RANGES_MAX => Err(ClipError::Interleaving),
+        result => result,
+    }
+}
+
+/// Cuts the clip of a grant that Custos 0.1.0 has made, exactly as that version did.
+pub fn clip_v1(
+    container: Container,
     size: u64,
-    ms: &Range<u64>,
+    granted: &Clip,
     read_block: ReadBlock,
 ) -> Option<ClipFile> {
-    guarded(size, read_block, |file| match info.container {
+    let (ms, end_ms) = (&(granted.start_ms..granted.end_ms), granted.covered_end_ms);
+    guarded(size, read_block, |file| match container {
         _ if ms.is_empty() => None,
-        Container::Mp4 => mp4::cutting::clip(file, ms),
-        Container::Matroska => matroska::cutting::clip(file, ms, info.duration_ms?),
-        Container::MpegTs => mpeg_ts::cutting::clip(file, ms),
+        Container::Mp4 => mp4::cutting::v1::clip(file, ms),
+        Container::Matroska => matroska::cutting::v1::clip(file, ms, end_ms),
+        Container::MpegTs => mpeg_ts::cutting::v1::clip(file, ms, end_ms),
         Container::Avi => None,
     })
 }
@@ -104,6 +154,47 @@ fn guarded<T>(
     let mut file = Reader::for_playback(size, read_block);
     let result = catch_unwind(AssertUnwindSafe(|| parse(&mut file))).ok().flatten();
     result.filter(|_| file.is_readable())
+}
+
+pub(crate) fn nanos(ticks: i64, ticks_per_second: u32) -> i64 {
+    scaled(ticks, SECOND, ticks_per_second.into())
+}
+
+pub(crate) fn ticks(nanos: i64, ticks_per_second: u32) -> i64 {
+    scaled(nanos, ticks_per_second.into(), SECOND)
+}
+
+/// Rounds to the nearest number.
+fn scaled(value: i64, factor: i64, divisor: i64) -> i64 {
+    let product = i128::from(value) * i128::from(factor) + i128::from(divisor / 2);
+    product.div_euclid(divisor.into()).clamp((-TIME_MAX).into(), TIME_MAX.into()) as i64
+}
+
+pub(crate) fn millis(nanos: i64) -> u64 {
+    (nanos.max(0) / MILLISECOND).unsigned_abs()
+}
+
+pub(crate) fn covering_millis(times: &Times) -> Range<u64> {
+    millis(times.start)..millis(times.end + MILLISECOND - 1)
+}
+
+/// Returns how many frames a clip must have so that it has the first `needed`, and lacks none that
+/// is shown before its last one. `shown` has the times of the frames in the order of decoding.
+pub(crate) fn closed_length(shown: &[i64], needed: usize) -> usize {
+    let (mut length, mut end) = (needed, shown[..needed].iter().max());
+    let mut latest = end;
+    for (number, time) in shown.iter().enumerate().skip(needed) {
+        latest = latest.max(Some(time));
+        if Some(time) < end {
+            (length, end) = (number + 1, latest);
+        }
+    }
+    length
+}
+
+/// Returns how many bytes of `spans` precede an offset.
+pub(crate) fn bytes_before(spans: &[Span], offset: u64) -> u64 {
+    spans.iter().map(|it| offset.clamp(it.start, it.end) - it.start).sum()
 }
 
 /// Sorts and joins ranges. Closes the smallest gaps until at most `count_max` ranges remain.

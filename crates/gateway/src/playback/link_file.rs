@@ -5,14 +5,14 @@ use std::{collections::VecDeque, ops::Range, sync::Arc};
 use bytes::Bytes;
 use custos_core::{
     Actor, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule, Sha256Hash,
-    media::Position,
+    media::Container,
     records::{ByteRange, Clip, CreateGrant, GrantScope, Record, RecordKind},
 };
 use custos_ledger::{
     ViewRequest,
     tokens::{TokenAccess, TokenKind},
 };
-use custos_media::{ClipFile, Playlist, ReadBlock};
+use custos_media::{ClipError, ClipFile, Playlist, ReadBlock};
 use custos_verify::clip::{Layout, Piece};
 use custos_wire::WireError;
 use parking_lot::Mutex;
@@ -38,30 +38,30 @@ const CACHE_ITEMS_MAX: usize = 256;
 const CACHE_BYTES_MAX: usize = 32 << 20;
 
 /// The evidence, and the part of it that a link has.
-type FileKey = (EvidenceId, Range<u64>, Vec<Range<u64>>);
+type FileKey = (EvidenceId, Vec<Range<u64>>);
 
 /// Results of recent parsers. A player makes many requests for one file.
 #[derive(Default)]
 pub(crate) struct ParsedFiles {
-    clips: Recent<Arc<ClipFile>>,
-    playlists: Recent<Option<Arc<Playlist>>>,
+    clips: Recent<(EvidenceId, Clip), Arc<ClipFile>>,
+    playlists: Recent<FileKey, Option<Arc<Playlist>>>,
 }
 
 /// Values with their sizes, oldest first.
-struct Recent<T>(Mutex<VecDeque<(FileKey, usize, T)>>);
+struct Recent<K, T>(Mutex<VecDeque<(K, usize, T)>>);
 
-impl<T> Default for Recent<T> {
+impl<K, T> Default for Recent<K, T> {
     fn default() -> Self {
         Self(Mutex::default())
     }
 }
 
-impl<T: Clone> Recent<T> {
-    fn get(&self, key: &FileKey) -> Option<T> {
+impl<K: PartialEq, T: Clone> Recent<K, T> {
+    fn get(&self, key: &K) -> Option<T> {
         self.0.lock().iter().find(|it| it.0 == *key).map(|it| it.2.clone())
     }
 
-    fn put(&self, key: FileKey, bytes: usize, value: T) -> T {
+    fn put(&self, key: K, bytes: usize, value: T) -> T {
         let mut items = self.0.lock();
         items.push_back((key, bytes, value.clone()));
         while items.len() > CACHE_ITEMS_MAX
@@ -101,7 +101,7 @@ impl Gateway {
         else {
             return Ok(LinkFile::of_range(content, range));
         };
-        let layout = LinkFile::of_range(content.clone(), None).cut(granted).await?;
+        let layout = LinkFile::of_range(content.clone(), None).granted_clip(granted).await?;
         let is_granted =
             |range: &Range<u64>| granted.ranges.iter().any(|it| it.contains(range.clone().into()));
         if !layout.needed_ranges().iter().all(is_granted) {
@@ -129,9 +129,10 @@ impl Gateway {
         }
         // What the record shows must not cause a view.
         let media = self.evidence(actor, evidence_id).await?.media.filter(|it| !it.incomplete);
+        // The record of a transport stream can lack the time before a restart of its clock.
+        let media = media.filter(|it| it.container != Container::MpegTs);
         if let Some(end) = media.and_then(|it| it.duration_ms).filter(|it| *it <= clip.start_ms) {
-            let reason = format!("starts after the end of the recording, {}", Position(end));
-            return Err(WireError::invalid("clip", reason).into());
+            return Err(impossible(ClipError::AfterEnd(end)));
         }
         let purpose = Some(custos_wire::statement::CLIP_INDEX.to_owned());
         let scope = GrantScope::View;
@@ -140,11 +141,13 @@ impl Gateway {
         let request_id = Some(request_id.map(|byte| !byte));
         let request = StreamRequest { view, request_id, resume_offset: None };
         let content = self.for_client(actor).open_view(actor, request).await?.content.clone();
-        let layout = LinkFile::of_range(content, None).cut(clip).await?;
+        let layout = LinkFile::of_range(content, None).cut(clip).await?.map_err(impossible)?;
         clip.ranges = layout.needed_ranges().into_iter().map(ByteRange::from).collect();
         Range { start: clip.covered_start_ms, end: clip.covered_end_ms } =
             layout.covered_ms.clone();
-        clip.layout_sha256 = Some(Sha256Hash(package_layout(&layout).sha256()));
+        clip.layout_sha256 = Some(layout_hash(&layout));
+        let cache = &self.inner.parsed_files.clips;
+        cache.put((evidence_id, clip.clone()), layout.header.len(), Arc::new(layout));
         Ok(())
     }
 
@@ -171,14 +174,17 @@ impl Gateway {
         let view = ViewRequest { evidence_id, start, end, purpose, scope, grant: Some(grant) };
         let request = StreamRequest { view, request_id: Some(request_id), resume_offset: None };
         let content = self.for_client(actor).open_view(actor, request).await?.content.clone();
-        let layout = LinkFile::of_range(content.clone(), None).cut(clip).await?;
-        if clip.layout_sha256 != Some(Sha256Hash(package_layout(&layout).sha256())) {
-            let reason = "is for a clip that this version cuts in another way; apply for a new one";
-            let code = RejectionCode::GrantScopeExceeded;
-            return Err(Rejection::new(code, Rule::R18, "grant", reason).into());
-        }
+        let layout = LinkFile::of_range(content.clone(), None).granted_clip(clip).await?;
         Ok(LinkFile { content, layout })
     }
+}
+
+fn impossible(error: ClipError) -> GatewayError {
+    WireError::invalid("clip", error.to_string()).into()
+}
+
+fn layout_hash(clip: &ClipFile) -> Sha256Hash {
+    Sha256Hash(package_layout(clip).sha256())
 }
 
 fn package_layout(clip: &ClipFile) -> Layout {
@@ -286,7 +292,7 @@ impl LinkFile {
     pub async fn playlist(&self) -> Result<Option<Arc<Playlist>>, GatewayError> {
         let Some(media) = &self.record().parts.media else { return Ok(None) };
         let cache = &self.content.gateway.inner.parsed_files.playlists;
-        let key = (self.record().evidence_id, 0..0, self.layout.media.clone());
+        let key = (self.record().evidence_id, self.layout.media.clone());
         if let Some(found) = cache.get(&key) {
             return Ok(found);
         }
@@ -310,27 +316,30 @@ impl LinkFile {
         self.parse(move |read| custos_media::gps_track(size, read)).await
     }
 
-    async fn cut(&self, clip: &Clip) -> Result<Arc<ClipFile>, GatewayError> {
-        let (record, ms) = (self.record(), clip.start_ms..clip.end_ms);
+    async fn cut(&self, clip: &Clip) -> Result<Result<ClipFile, ClipError>, GatewayError> {
+        let (size, ms) = (self.size(), clip.start_ms..clip.end_ms);
+        self.parse(move |read| custos_media::clip(size, &ms, read)).await
+    }
+
+    /// Returns the clip whose hash a grant has, whichever version has cut it.
+    async fn granted_clip(&self, clip: &Clip) -> Result<Arc<ClipFile>, GatewayError> {
         let cache = &self.content.gateway.inner.parsed_files.clips;
-        let key = (record.evidence_id, ms.clone(), Vec::new());
+        let key = (self.record().evidence_id, clip.clone());
         if let Some(found) = cache.get(&key) {
             return Ok(found);
         }
-        let (media, size) = (record.parts.media.clone(), self.size());
-        let duration_ms = media.as_ref().and_then(|it| it.duration_ms);
-        let cut = self.parse(move |read| custos_media::clip(&*media?, size, &ms, read)).await?;
-        let cut = cut.ok_or_else(|| match duration_ms.filter(|it| *it <= clip.start_ms) {
-            Some(end) => {
-                let reason = format!("starts after the end of the recording at {}", Position(end));
-                WireError::invalid("clip", reason)
-            }
-            None => WireError::invalid(
-                "clip",
-                "needs an intact MP4, MOV, Matroska or MPEG-TS file, and must be at most an hour \
-                 long; apply for the whole evidence instead",
-            ),
-        })?;
+        let is_granted = |it: &ClipFile| clip.layout_sha256 == Some(layout_hash(it));
+        let mut cut = self.cut(clip).await?.ok().filter(is_granted);
+        if let (None, Some(media)) = (&cut, &self.record().parts.media) {
+            let (container, size, clip) = (media.container, self.size(), clip.clone());
+            let v1 = self.parse(move |read| custos_media::clip_v1(container, size, &clip, read));
+            cut = v1.await?.filter(is_granted);
+        }
+        let Some(cut) = cut else {
+            let reason = "is for a clip that this version cuts in another way; apply for a new one";
+            let code = RejectionCode::GrantScopeExceeded;
+            return Err(Rejection::new(code, Rule::R18, "grant", reason).into());
+        };
         Ok(cache.put(key, cut.header.len(), Arc::new(cut)))
     }
 

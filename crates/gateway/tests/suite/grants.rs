@@ -5,7 +5,7 @@ use custos_core::{
     Actor, Descriptor, ErasureProfile, ErrorKind, EvidenceId, EvidenceKind, LogIndex, Role, Rule,
     UploadKey,
     records::{
-        ApproveGrant, Classification, CreateGrant, GrantScope, OrgUnit, Person, Record,
+        ApproveGrant, Classification, Clip, CreateGrant, GrantScope, OrgUnit, Person, Record,
         RecordsCommand, RevokeGrant, Station, UpdateOrgUnit, UpdatePerson, UpdateStation,
     },
 };
@@ -269,4 +269,52 @@ async fn r5_the_check_of_a_recording_reports_missing_segments() {
     let station = Actor { name: "dock-9".to_owned(), role: Role::Station, fingerprint: [1; 32] };
     let error = check(station, "R-1").await.expect_err("not permitted");
     check_rejected(error, Rule::R23, "role");
+}
+
+/// Stores the application for a clip as another version has completed it, and copies the clip.
+async fn copy_clip(content: &[u8], clip: Clip) -> Result<std::ops::Range<u64>, GatewayError> {
+    let rig = Rig::new("2+1".parse().expect("a profile"));
+    let create = CreateGrant {
+        clip: Some(clip),
+        requested_until: None,
+        external_party: None,
+        scope: GrantScope::Copy,
+        evidence: vec![rig.put(1, content).await?.evidence_id],
+        case: None,
+        range: None,
+        purpose: "appeal".to_owned(),
+    };
+    let command = Command::Records { command: Box::new(create.into()), expected_revision: None };
+    let (request_id, entry_salt) = ([91; 16], [0; 16]);
+    let envelope = Envelope { signature: None, request_id, actor: officer(), entry_salt, command };
+    rig.ledger.submit(envelope).await.expect("applied");
+    let (grant, reason) = ("G1".to_owned(), "party to the case".to_owned());
+    let approve = ApproveGrant { grant: grant.clone(), reason, valid_until: None, max_uses: 1 };
+    execute(&rig, &approver(), 92, approve).await;
+    Ok(rig.gateway.copy_clip(&officer(), [93; 16], grant, None).await?.layout().covered_ms.clone())
+}
+
+#[tokio::test]
+async fn r18_a_grant_of_the_first_release_gives_the_clip_whose_hash_it_has() {
+    for line in include_str!("clips-0.1.0.txt").lines().skip(1) {
+        let fields: Vec<_> = line.split(' ').collect();
+        let range = |text: &str| {
+            let (start, end) = text.split_once('-').expect("a range");
+            start.parse::<u64>().expect("a number")..end.parse().expect("a number")
+        };
+        let (marked, covered) = (range(fields[2]), range(fields[3]));
+        let mut clip = Clip {
+            start_ms: marked.start,
+            end_ms: marked.end,
+            covered_start_ms: covered.start,
+            covered_end_ms: covered.end,
+            ranges: fields[4..].iter().map(|it| range(it).into()).collect(),
+            layout_sha256: Some(fields[1].parse().expect("a hash")),
+        };
+        let path = format!("{}/../media/tests/{}", env!("CARGO_MANIFEST_DIR"), fields[0]);
+        let content = std::fs::read(path).expect(line);
+        assert_eq!(copy_clip(&content, clip.clone()).await.expect(line), covered, "{line}");
+        clip.layout_sha256.as_mut().expect("a hash").0[0] ^= 1;
+        check_rejected(copy_clip(&content, clip).await.expect_err(line), Rule::R18, "grant");
+    }
 }

@@ -1,13 +1,18 @@
-//! Clips of Matroska: whole clusters with their original times, after a new header with cues.
+//! Clips of Matroska: blocks with their original times, after a new header with cues.
+//!
+//! The header also opens the first cluster, so a clip can start at any block. A later cluster that
+//! states its size stays whole.
 
-use std::ops::Range;
+mod clusters;
+pub(crate) mod v1;
 
+use self::clusters::{Cluster, Clusters};
 use super::{
-    BLOCK, BLOCK_GROUP, CLUSTER, DURATION, INFO, SEGMENT, SIMPLE_BLOCK, TICK_NS_DEFAULT, TIMESTAMP,
-    TIMESTAMP_SCALE, TRACK_ENTRY, TRACK_NUMBER, TRACK_TYPE, TRACKS, child, next_element, number,
-    value, varint,
+    CLUSTER, DURATION, INFO, SEGMENT, TICK_NS_DEFAULT, TIMESTAMP, TIMESTAMP_SCALE, TRACKS, child,
+    next_element, number,
 };
-use crate::playback::ClipFile;
+use crate::playback::selection::{Role, Selection, select};
+use crate::playback::{ClipError, ClipFile, MILLISECOND, Times, bytes_before, covering_millis};
 use crate::reader::{READ_BYTES_MAX, Reader, Span};
 
 const REFERENCE_BLOCK: u32 = 0xfb;
@@ -18,96 +23,114 @@ const CUE_TRACK_POSITIONS: u32 = 0xb7;
 const CUE_TRACK: u32 = 0xf7;
 const CUE_CLUSTER_POSITION: u32 = 0xf1;
 const CUES_MAX: usize = 16_384;
+const UNKNOWN_SIZE: u64 = (1 << 56) - 1;
+/// The sound frame at the border of two clusters is in only one of them. It does not justify
+/// disclosing the seconds that the other one has.
+const SOUND_SLACK: i64 = 30 * MILLISECOND;
 
-/// `duration_ms` is that of the file.
-pub(crate) fn clip(file: &mut Reader, ms: &Range<u64>, duration_ms: u64) -> Option<ClipFile> {
-    let mut rest = 0..file.size;
-    next_element(file, &mut rest)?;
-    let document_type = 0..rest.start;
-    let mut rest = child(file, &rest, SEGMENT)?;
-    let (info, tracks) = (child(file, &rest, INFO)?, child(file, &rest, TRACKS)?);
-    let tick_ns: u64 = number(file, &info, TIMESTAMP_SCALE).unwrap_or(TICK_NS_DEFAULT);
-    let track = main_track(file, tracks.clone())?;
+/// What precedes the clusters.
+struct Front {
+    document_type: Span,
+    /// Bodies of the elements.
+    segment: Span,
+    info: Span,
+    tracks: Span,
+    tick_ns: u64,
+}
 
-    // Time and offset of the clusters that start with a key frame.
-    let mut keys: Vec<(u64, u64)> = Vec::new();
-    let (mut end, mut end_ms, mut start_ms) = (0, duration_ms, 0);
-    loop {
-        let start = rest.start;
-        let Some((id, body)) = next_element(file, &mut rest) else { break };
-        if id != CLUSTER {
-            continue;
-        }
-        let ticks: u64 = number(file, &body, TIMESTAMP)?;
-        let time_ms = ticks.checked_mul(tick_ns)? / 1_000_000;
-        if time_ms >= ms.end {
-            end_ms = time_ms;
-            break;
-        }
-        if starts_with_key(file, body.clone(), track)? {
-            if time_ms <= ms.start || keys.is_empty() {
-                (keys, start_ms) = (Vec::new(), time_ms);
-            }
-            keys.push((ticks, start));
-        }
-        end = body.end;
+impl Front {
+    fn read(file: &mut Reader) -> Option<Self> {
+        let mut rest = 0..file.size;
+        next_element(file, &mut rest)?;
+        let segment = child(file, &rest, SEGMENT)?;
+        let (info, tracks) = (child(file, &segment, INFO)?, child(file, &segment, TRACKS)?);
+        let tick_ns = number(file, &info, TIMESTAMP_SCALE).unwrap_or(TICK_NS_DEFAULT);
+        Some(Self { document_type: 0..rest.start, segment, info, tracks, tick_ns })
     }
-    let start = keys.first()?.1;
-    (ms.start < end_ms && keys.len() <= CUES_MAX && file.is_readable()).then_some(())?;
 
-    let duration = element(DURATION, &(end_ms as f64 * 1e6 / tick_ns as f64).to_be_bytes());
-    let info_element = element(INFO, &[integer(TIMESTAMP_SCALE, tick_ns), duration].concat());
-    let mut front =
-        [info_element, element(TRACKS, &file.read_all(&tracks, READ_BYTES_MAX)?)].concat();
-    let cues = |first: u64| {
-        let point = |(ticks, offset): &(u64, u64)| {
-            let position = integer(CUE_CLUSTER_POSITION, first + offset - start);
-            let position =
-                element(CUE_TRACK_POSITIONS, &[integer(CUE_TRACK, track), position].concat());
-            element(CUE_POINT, &[integer(CUE_TIME, *ticks), position].concat())
+    /// Writes what a clip has in its segment before the clusters. `keys` has the ticks of key
+    /// frames of `track`, and the distances of their clusters from the first one.
+    fn write(
+        &self,
+        file: &mut Reader,
+        end_ms: u64,
+        track: u64,
+        keys: &[(u64, u64)],
+    ) -> Option<Vec<u8>> {
+        let duration =
+            element(DURATION, &(end_ms as f64 * 1e6 / self.tick_ns as f64).to_be_bytes());
+        let mut front = element(INFO, &[integer(TIMESTAMP_SCALE, self.tick_ns), duration].concat());
+        front.extend(element(TRACKS, &file.read_all(&self.tracks, READ_BYTES_MAX)?));
+        let cues = |first: u64| {
+            let point = |(ticks, distance): &(u64, u64)| {
+                let position = integer(CUE_CLUSTER_POSITION, first + distance);
+                let position =
+                    element(CUE_TRACK_POSITIONS, &[integer(CUE_TRACK, track), position].concat());
+                element(CUE_POINT, &[integer(CUE_TIME, *ticks), position].concat())
+            };
+            element(CUES, &keys.iter().flat_map(point).collect::<Vec<_>>())
         };
-        element(CUES, &keys.iter().flat_map(point).collect::<Vec<_>>())
+        // The length does not depend on the positions.
+        front.extend(cues((front.len() + cues(0).len()) as u64));
+        Some(front)
+    }
+
+    fn into_index(self) -> Vec<Span> {
+        vec![self.document_type, self.info, self.tracks]
+    }
+}
+
+pub(crate) fn clip(file: &mut Reader, marked: &Times) -> Result<ClipFile, ClipError> {
+    let front = Front::read(file).filter(|it| it.tick_ns > 0).ok_or(ClipError::Damaged)?;
+    let mut clusters = Clusters::new(file, &front).ok_or(ClipError::Damaged)?;
+    let selection = select(marked, SOUND_SLACK, |listing| clusters.list(file, listing));
+    let is_short = match &selection {
+        Ok(selection) => selection.covered.end < marked.end,
+        Err(error) => matches!(error, ClipError::AfterEnd(_) | ClipError::NoFrames),
     };
-    // The length does not depend on the positions.
-    front.extend(cues((front.len() + cues(0).len()) as u64));
-    let segment = element_header(SEGMENT, front.len() as u64 + end - start);
-    let header = [file.read_all(&document_type, READ_BYTES_MAX)?, segment, front].concat();
-    let (index, media) = (vec![document_type, info, tracks], Vec::from_iter(Some(start..end)));
-    Some(ClipFile { header, index, media, covered_ms: start_ms..end_ms })
+    if let Some(obstacle) = clusters.obstacle.filter(|_| is_short) {
+        return Err(obstacle);
+    }
+    write(file, front, &clusters, &selection?).ok_or(ClipError::Damaged)
 }
 
-/// Returns the number of the first video track, or else of the first audio track.
-fn main_track(file: &mut Reader, mut tracks: Span) -> Option<u64> {
-    let mut best: Option<(u8, u64)> = None;
-    while let Some((id, entry)) = next_element(file, &mut tracks) {
-        if id == TRACK_ENTRY {
-            let track = (number(file, &entry, TRACK_TYPE)?, number(file, &entry, TRACK_NUMBER)?);
-            best = Some(best.map_or(track, |best| best.min(track)));
-        }
-    }
-    Some(best?.1)
-}
+fn write(
+    file: &mut Reader,
+    front: Front,
+    clusters: &Clusters,
+    selection: &Selection,
+) -> Option<ClipFile> {
+    let number_of = |offset| clusters.found.partition_point(|it| it.body.end <= offset);
+    let kept = || selection.units.iter().filter(|it| it.1).map(|it| &it.0);
+    let mut numbers: Vec<_> = kept().map(|it| number_of(it.offset())).collect();
+    numbers.dedup();
+    let (first, later) = clusters.found.get(*numbers.first()?..=*numbers.last()?)?.split_first()?;
+    let framing = |it: &Cluster| it.start..if it.has_size { it.body.end } else { it.blocks_start };
+    let framing = numbers[1..].iter().map(|it| (framing(&clusters.found[*it]), true));
+    let media = selection.media(framing.collect());
 
-/// Returns `None` for a cluster without a size, which would include the rest of the file.
-fn starts_with_key(file: &mut Reader, mut cluster: Span, track: u64) -> Option<bool> {
-    if cluster.end == file.size && child(file, &cluster, CLUSTER).is_some() {
-        return None;
+    let time = integer(TIMESTAMP, first.ticks);
+    let first_bytes = time.len() as u64 + bytes_before(&media, first.body.end);
+    let opening = [element_header(CLUSTER, first_bytes), time].concat();
+    let distance = |offset| opening.len() as u64 + bytes_before(&media, offset);
+    let ticks = |time: i64| time.max(0).unsigned_abs() / front.tick_ns;
+    let key = kept().find(|it| it.role == Role::Main)?;
+    let last = kept().rfind(|it| it.role == Role::Main)?;
+    let mut keys = vec![(ticks(key.shown.start), 0)];
+    for cluster in later.iter().filter(|it| (key.offset()..last.offset()).contains(&it.start)) {
+        keys.extend(cluster.key_time.map(|it| (ticks(it), distance(cluster.start))));
     }
-    while let Some((id, span)) = next_element(file, &mut cluster) {
-        let block = match id {
-            SIMPLE_BLOCK => file.read(&span, 12)?,
-            BLOCK_GROUP => value(file, &span, BLOCK)?,
-            _ => continue,
-        };
-        let (found, length) = varint(&block)?;
-        if found == track {
-            return Some(match id {
-                SIMPLE_BLOCK => block.get(length + 2)? & 0x80 != 0,
-                _ => child(file, &span, REFERENCE_BLOCK).is_none(),
-            });
-        }
-    }
-    Some(false)
+    let keys: Vec<_> = keys.iter().copied().step_by(keys.len().div_ceil(CUES_MAX)).collect();
+
+    let covered_ms = covering_millis(&selection.covered);
+    let elements = front.write(file, covered_ms.end, key.track, &keys)?;
+    let size = match later.iter().all(|it| it.has_size) {
+        true => elements.len() as u64 + distance(u64::MAX),
+        false => UNKNOWN_SIZE,
+    };
+    let document_type = file.read_all(&front.document_type, READ_BYTES_MAX)?;
+    let header = [document_type, element_header(SEGMENT, size), elements, opening].concat();
+    Some(ClipFile { header, index: front.into_index(), media, covered_ms })
 }
 
 fn element_header(id: u32, length: u64) -> Vec<u8> {

@@ -1,177 +1,161 @@
 //! Clips and playlists of MP4. A clip is a new `moov` with only its samples, in front of their
-//! original bytes. It has the first video and the first audio track, and no other metadata.
+//! original bytes. It has the first video and the first audio track, and no other metadata. Its
+//! edit list hides the samples that only a decoder needs.
 
-use std::ops::{ControlFlow, Range};
+mod boxes;
+mod edits;
+mod parts;
+pub(crate) mod v1;
 
-use super::child;
+use std::cmp::Reverse;
+use std::ops::ControlFlow;
+
+use self::boxes::{ClipTrack, PAUSE};
+use self::edits::Edit;
+use self::parts::Part;
 use super::samples::{Movie, Sample, Track};
-use crate::playback::{ClipFile, Playlist, merged};
-use crate::reader::{READ_BYTES_MAX, Reader, Span};
+use super::{child, value};
+use crate::playback::{
+    ClipError, ClipFile, MEDIA_RANGES_MAX, Playlist, Times, covering_millis, merged, millis, ticks,
+};
+use crate::reader::{Reader, Span};
 
 /// Most samples of one track of a clip: an hour at 50 frames a second.
 const SAMPLES_MAX: usize = 180_000;
-const MEDIA_RANGES_MAX: usize = 32;
+/// A clip has more byte ranges only to leave out picture and sound of other times.
+const MEDIA_RANGES: usize = 32;
+/// Fine enough for edits to name single samples of sound.
+const TIMESCALE: u32 = 1_000_000;
 
-/// The samples of one track in a clip.
-struct Part<'a> {
-    track: &'a Track,
-    samples: Vec<Sample>,
-    /// The shown times, in the ticks of the track.
-    shown: Range<i64>,
+pub(crate) fn clip(file: &mut Reader, marked: &Times) -> Result<ClipFile, ClipError> {
+    child(file, &(0..file.size), b"moov").ok_or(ClipError::NoIndex)?;
+    let movie = Movie::read(file).ok_or(ClipError::Damaged)?;
+    let edits = edits::read(file, &movie).filter(|it| !it.is_empty()).ok_or(ClipError::Damaged)?;
+    let sound = movie.tracks.iter().position(Track::is_sound).filter(|it| *it > 0);
+
+    let (mut chosen, mut covered) = (Vec::new(), None::<Times>);
+    let hull = |a: Times, b: Times| a.start.min(b.start)..a.end.max(b.end);
+    for number in [0].into_iter().chain(sound) {
+        check_support(file, &movie.tracks[number])?;
+        let times = covered.iter().cloned().fold(marked.clone(), hull);
+        let parts = parts::select(file, &movie, number, &edits[number], &times)?;
+        covered = parts.iter().map(|it| it.shown.clone()).chain(covered).reduce(hull);
+        if parts.is_empty() {
+            break;
+        }
+        chosen.push((&movie.tracks[number], parts));
+    }
+    let Some(covered) = covered else {
+        let end = end(file, &movie, &edits).filter(|it| millis(*it) <= millis(marked.start));
+        return Err(end.map_or(ClipError::NoFrames, |it| ClipError::AfterEnd(millis(it))));
+    };
+    let tracks = chosen.into_iter().map(|(track, parts)| join(track, parts, covered.start));
+    let tracks: Vec<_> = tracks.collect::<Option<_>>().ok_or(ClipError::Damaged)?;
+    let media = media(file, &movie, &edits, &tracks, &covered)?;
+    let length = (ticks(covered.end - covered.start, TIMESCALE).unsigned_abs(), TIMESCALE);
+    let header = boxes::header(file, &movie, &tracks, &media, length).ok_or(ClipError::Damaged)?;
+    let (index, covered_ms) = (vec![movie.moov.clone()], covering_millis(&covered));
+    Ok(ClipFile { header, index, media, covered_ms })
 }
 
-fn ticks(track: &Track, us: i64) -> Option<i64> {
-    let ticks = i128::from(us) * i128::from(track.timescale) / 1_000_000;
-    i64::try_from(ticks).ok()?.checked_add(track.origin)
+fn check_support(file: &mut Reader, track: &Track) -> Result<(), ClipError> {
+    let descriptions = value(file, &track.stbl, b"stsd").ok_or(ClipError::Damaged)?;
+    if matches!(descriptions.get(12..16), Some(b"encv" | b"enca")) {
+        Err(ClipError::Unsupported("encrypted frames"))
+    } else if child(file, &track.stbl, b"stz2").is_some() {
+        Err(ClipError::Unsupported("a compact table of sample sizes"))
+    } else if track.has_oversized_tables() {
+        Err(ClipError::Limit)
+    } else {
+        Ok(())
+    }
 }
 
-fn micros(track: &Track, ticks: i64) -> Option<i64> {
-    let ticks = i128::from(ticks) - i128::from(track.origin);
-    (ticks * 1_000_000 / i128::from(track.timescale)).try_into().ok()
-}
-
-impl<'a> Part<'a> {
-    /// Selects the samples from the last key frame that is not shown after `us.start`.
-    fn select(file: &mut Reader, movie: &'a Movie, number: usize, us: &Range<i64>) -> Option<Self> {
-        let track = &movie.tracks[number];
-        let (start, end) = (ticks(track, us.start)?, ticks(track, us.end)?);
-        let (mut samples, mut needed) = (Vec::new(), 0);
+/// Returns the end of the recording.
+fn end(file: &mut Reader, movie: &Movie, edits: &[Vec<Edit>]) -> Option<i64> {
+    let mut end = None;
+    for (number, edits) in edits.iter().enumerate() {
+        let mut last = 0;
         movie.samples(file, number, |sample| {
-            if sample.is_key && sample.shown_at() <= start {
-                samples.clear();
-                needed = 0;
+            last = sample.shown_until().max(last);
+            ControlFlow::Continue(())
+        })?;
+        end = end.max(edits.last().map(|it| it.times(&(0..last)).end));
+    }
+    end
+}
+
+/// Puts parts one after the other, in a clip that starts at the time `start` of the recording.
+fn join(track: &Track, parts: Vec<Part>, start: i64) -> Option<ClipTrack<'_>> {
+    let in_clip = |time: i64| ticks(time - start, TIMESCALE).unsigned_abs();
+    // Players disagree about frames that are shown before they are decoded.
+    let shift = parts.iter().flat_map(|it| &it.samples).map(|it| it.delay).min()?.min(0);
+    let (mut samples, mut edits, mut decoded, mut end) = (Vec::new(), Vec::new(), 0i64, 0);
+    for mut part in parts {
+        let shown = in_clip(part.shown.start)..in_clip(part.shown.end);
+        if shown.start > end {
+            edits.push([shown.start - end, PAUSE]);
+        }
+        let skipped = part.ticks.start - part.samples.first()?.decoded_at;
+        let first = decoded.checked_add(skipped)?.checked_sub(shift.into())?;
+        edits.push([shown.end.checked_sub(shown.start)?, first.try_into().ok()?]);
+        for sample in &mut part.samples {
+            sample.delay = sample.delay.checked_sub(shift)?;
+            decoded = decoded.checked_add(sample.ticks())?;
+        }
+        samples.append(&mut part.samples);
+        end = shown.end;
+    }
+    Some(ClipTrack { track, samples, edits })
+}
+
+/// Returns the bytes of the samples. To limit the number of ranges, they include the smaller gaps,
+/// but none with picture or sound that is shown outside of `covered` or not at all.
+fn media(
+    file: &mut Reader,
+    movie: &Movie,
+    edits: &[Vec<Edit>],
+    tracks: &[ClipTrack],
+    covered: &Times,
+) -> Result<Vec<Span>, ClipError> {
+    let spans = tracks.iter().flat_map(|it| &it.samples).map(Sample::span);
+    let spans = merged(spans.collect(), usize::MAX);
+    let end = spans.last().ok_or(ClipError::NoFrames)?.end;
+    if end > file.size {
+        return Err(ClipError::CutOff);
+    }
+    // For the gap in front of each span, and the rest of the file.
+    let mut is_open = vec![false; spans.len() + 1];
+    for (number, edits) in edits.iter().enumerate() {
+        let shown = edits.iter().map(|it| it.ticks(covered)).filter(|it| !it.is_empty());
+        let mut shown: Vec<_> = shown.collect();
+        shown.sort_unstable_by_key(|it| it.start);
+        // If a table is damaged, no player can find the samples after the damage.
+        movie.samples(file, number, |sample| {
+            let earlier = &shown[..shown.partition_point(|it| it.start <= sample.shown_at())];
+            if sample.bytes > 0 && earlier.last().is_none_or(|it| it.end < sample.shown_until()) {
+                let span = sample.span();
+                let first = spans.partition_point(|it| it.start <= span.start);
+                let last = spans.partition_point(|it| it.end < span.end);
+                is_open.get_mut(first..=last).unwrap_or_default().fill(true);
             }
-            if sample.is_key || !samples.is_empty() {
-                samples.push(sample);
-            }
-            if sample.shown_at() < end {
-                needed = samples.len();
-            }
-            let is_past = sample.decoded_at.min(sample.shown_at()) >= end;
-            match is_past || samples.len() > SAMPLES_MAX {
+            match movie.is_fragmented && sample.offset >= end {
                 true => ControlFlow::Break(()),
                 false => ControlFlow::Continue(()),
             }
-        })?;
-        (samples.len() <= SAMPLES_MAX).then_some(())?;
-        samples.truncate(needed);
-        let end_of = |it: &Sample| it.shown_at().saturating_add(it.ticks());
-        let shown = samples.first()?.shown_at()..samples.iter().map(end_of).max()?;
-        (shown.end > start).then_some(Self { track, samples, shown })
+        });
     }
-
-    /// Writes the `trak` box. `position` maps an offset in the evidence to one in the clip.
-    fn write(
-        &self,
-        file: &mut Reader,
-        movie: &Movie,
-        position: impl Fn(u64) -> u64,
-    ) -> Option<Vec<u8>> {
-        let Self { track, samples, shown } = self;
-        let common_size = Some(track.common_size(file)?).filter(|_| !movie.is_fragmented);
-        let common_size = common_size.unwrap_or(0);
-        let mut copy = |parent: &Span, kind| {
-            child(file, parent, kind).and_then(|body| file.read_all(&body, READ_BYTES_MAX))
-        };
-        let length =
-            u32::try_from(micros(track, shown.end)? / 1000 - micros(track, shown.start)? / 1000)
-                .ok()?;
-        let first = samples.first()?.decoded_at;
-        let total = samples.iter().map(Sample::ticks).fold(0, i64::saturating_add);
-        // Layer, volume, rotation and size are the last 52 bytes in both versions.
-        let header = copy(&track.trak, b"tkhd")?;
-        let header = [&words([3, 0, 0, track.id, 0, length, 0, 0])[..], header.last_chunk::<52>()?];
-        let skipped = u32::try_from(shown.start.checked_sub(first)?.max(0)).ok()?;
-
-        let numbered = || (1u32..).zip(samples);
-        let mut chunk_runs: Vec<_> = numbered().map(|(chunk, it)| [chunk, it.count, 1]).collect();
-        chunk_runs.dedup_by_key(|run| run[1]);
-        let count = samples.iter().try_fold(0u32, |sum, it| sum.checked_add(it.count))?;
-        let sizes = samples.iter().filter(|_| common_size == 0).map(|it| it.bytes);
-        let offset = |it: &Sample| position(it.offset);
-        let offsets = samples.iter().map(offset).map(|it| [(it >> 32) as u32, it as u32]);
-        let mut tables = vec![
-            boxed(b"stsd", &[&copy(&track.stbl, b"stsd")?]),
-            table(b"stts", 0, runs(samples, |it| it.duration)),
-            table(b"stsc", 0, chunk_runs),
-            boxed(b"stsz", &[&words([0, common_size, count]), &words(sizes)]),
-            table(b"co64", 0, offsets.collect()),
-        ];
-        if samples.iter().any(|it| it.delay != 0) {
-            let version = samples.iter().any(|it| it.delay < 0).into();
-            tables.push(table(b"ctts", version, runs(samples, |it| it.delay.cast_unsigned())));
+    let mut gaps: Vec<_> = (1..spans.len()).collect();
+    gaps.sort_by_key(|&it| Reverse((is_open[it], spans[it].start - spans[it - 1].end)));
+    gaps.iter().take(MEDIA_RANGES - 1).for_each(|it| is_open[*it] = true);
+    let mut media = Vec::<Span>::new();
+    for (span, is_open) in spans.into_iter().zip(is_open) {
+        match media.last_mut().filter(|_| !is_open) {
+            Some(last) => last.end = span.end,
+            None => media.push(span),
         }
-        if samples.iter().any(|it| !it.is_key) {
-            let keys = numbered().filter(|(_, it)| it.is_key).map(|(number, _)| [number]);
-            tables.push(table(b"stss", 0, keys.collect()));
-        }
-        let kind_header = match &track.handler {
-            b"vide" => boxed(b"vmhd", &[&words([1, 0, 0])]),
-            _ => boxed(b"smhd", &[&words([0, 0])]),
-        };
-        let same_file = boxed(b"dref", &[&words([0, 1]), &boxed(b"url ", &[&words([1])])]);
-        let information = [
-            &kind_header[..],
-            &boxed(b"dinf", &[&same_file]),
-            &boxed(b"stbl", &[&tables.concat()]),
-        ];
-        const UNDETERMINED_LANGUAGE: u32 = 0x55c4_0000;
-        let times = [0, 0, 0, track.timescale, total.try_into().ok()?, UNDETERMINED_LANGUAGE];
-        let media = [
-            &boxed(b"mdhd", &[&words(times)])[..],
-            &boxed(b"hdlr", &[&copy(&track.mdia, b"hdlr")?]),
-            &boxed(b"minf", &information),
-        ];
-        let edits = table(b"elst", 0, vec![[length, skipped, 1 << 16]]);
-        Some(boxed(
-            b"trak",
-            &[&boxed(b"tkhd", &header), &boxed(b"edts", &[&edits]), &boxed(b"mdia", &media)],
-        ))
     }
-}
-
-pub(crate) fn clip(file: &mut Reader, ms: &Range<u64>) -> Option<ClipFile> {
-    let movie = Movie::read(file)?;
-    let main = movie.tracks.first().filter(|it| matches!(&it.handler, b"vide" | b"soun"))?;
-    let us = |ms: u64| i64::try_from(ms).ok()?.checked_mul(1000);
-    let mut parts = vec![Part::select(file, &movie, 0, &(us(ms.start)?..us(ms.end)?))?];
-    let covered = micros(main, parts[0].shown.start)?..micros(main, parts[0].shown.end)?;
-    if let Some(audio @ 1..) = movie.tracks.iter().position(|it| &it.handler == b"soun")
-        && let Some(mut part) = Part::select(file, &movie, audio, &covered)
-    {
-        part.shown = ticks(part.track, covered.start)?..ticks(part.track, covered.end)?;
-        parts.push(part);
-    }
-
-    let samples = parts.iter().flat_map(|it| &it.samples);
-    let spans = samples.map(|it| it.offset..it.offset.saturating_add(it.bytes.into()));
-    let media = merged(spans.collect(), MEDIA_RANGES_MAX);
-    (file.is_readable() && media.last()?.end <= file.size).then_some(())?;
-    let bytes_before = |offset: u64| -> u64 {
-        media.iter().map(|it| offset.clamp(it.start, it.end) - it.start).sum()
-    };
-    let brands = child(file, &(0..movie.moov.start), b"ftyp").and_then(|it| file.read(&it, 4));
-    // The sample descriptions of QuickTime have another layout.
-    let brands: &[u8] = match brands.as_deref() {
-        None | Some(b"qt  ") => b"qt  \0\0\0\0qt  ",
-        Some(_) => b"isom\0\0\0\0isommp42",
-    };
-    let covered_ms =
-        covered.start.max(0).unsigned_abs() / 1000..covered.end.unsigned_abs().div_ceil(1000);
-    let length = u32::try_from((covered.end - covered.start) / 1000).ok()?;
-    let mut write = |header_bytes: u64| {
-        let mut moov = boxed(b"mvhd", &[&movie_header(length)]);
-        for part in &parts {
-            moov.extend(part.write(file, &movie, |it| header_bytes + bytes_before(it))?);
-        }
-        let mdat =
-            [&words([1])[..], b"mdat", &(16 + bytes_before(u64::MAX)).to_be_bytes()].concat();
-        Some([boxed(b"ftyp", &[brands]), boxed(b"moov", &[&moov]), mdat].concat())
-    };
-    // The length does not depend on the offsets.
-    let header_bytes = write(0)?.len() as u64;
-    let header = write(header_bytes)?;
-    Some(ClipFile { header, index: vec![movie.moov.clone()], media, covered_ms })
+    if media.len() > MEDIA_RANGES_MAX { Err(ClipError::Interleaving) } else { Ok(media) }
 }
 
 /// Returns a playlist if all samples are in fragments that play on their own.
@@ -195,32 +179,4 @@ pub(crate) fn playlist(file: &mut Reader) -> Option<Playlist> {
         end = child(file, &rest, b"mdat")?.end;
     }
     file.is_readable().then(|| playlist.finish(end, ms(times[0])?))?
-}
-
-fn words(values: impl IntoIterator<Item = u32>) -> Vec<u8> {
-    values.into_iter().flat_map(u32::to_be_bytes).collect()
-}
-
-fn boxed(kind: &[u8; 4], parts: &[&[u8]]) -> Vec<u8> {
-    let body = parts.concat();
-    [&words([8 + body.len() as u32])[..], kind, &body].concat()
-}
-
-fn table<const N: usize>(kind: &[u8; 4], version: u32, entries: Vec<[u32; N]>) -> Vec<u8> {
-    let header = words([version << 24, entries.len() as u32]);
-    boxed(kind, &[&header, &words(entries.into_iter().flatten())])
-}
-
-/// Returns count and value of consecutive samples with the same value.
-fn runs(samples: &[Sample], value: impl Fn(&Sample) -> u32) -> Vec<[u32; 2]> {
-    let count = |run: &[Sample]| run.iter().map(|it| it.count).sum();
-    samples.chunk_by(|a, b| value(a) == value(b)).map(|run| [count(run), value(&run[0])]).collect()
-}
-
-/// A movie of `length` milliseconds, with the neutral rate, volume and matrix.
-fn movie_header(length: u32) -> Vec<u8> {
-    const ONE: u32 = 1 << 16;
-    let matrix = [ONE, 0, 0, 0, ONE, 0, 0, 0, 1 << 30];
-    let start = [0, 0, 0, 1000, length, ONE, 1 << 24, 0, 0];
-    words(start.into_iter().chain(matrix).chain([0; 6]).chain([u32::MAX]))
 }

@@ -1,7 +1,7 @@
 //! Lists the samples of a track, from its tables and from fragments.
 
 use std::iter::{repeat, repeat_n};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use mp4_atom::{Mdhd, Mvhd, Tfdt, Tfhd, Tkhd, Trex, Trun};
 
@@ -14,11 +14,13 @@ use crate::reader::{FIELD_BYTES_MAX, Reader, Span};
 const TABLES_BYTES_MAX: usize = 24 << 20;
 /// Most samples that are listed for one track.
 const SAMPLES_MAX: usize = 8 << 20;
+const SAMPLES_PER_STEP: usize = 4;
 const NOT_KEY: u32 = 1 << 16;
 
 pub(super) struct Movie {
     /// The whole box.
     pub(super) moov: Span,
+    pub(super) timescale: u32,
     pub(super) is_fragmented: bool,
     /// The first video track comes first.
     pub(super) tracks: Vec<Track>,
@@ -28,8 +30,10 @@ pub(super) struct Track {
     pub(super) id: u32,
     pub(super) handler: [u8; 4],
     pub(super) timescale: u32,
-    /// The time of the track that is shown at the start of the movie.
-    pub(super) origin: i64,
+    /// Present for sound whose samples all have the same size and duration.
+    pub(super) packet: Option<Packet>,
+    /// Whether the table `stps`, which has the starts of open groups of pictures, gives key frames.
+    pub(super) uses_open_keys: bool,
     /// Bodies of its boxes.
     pub(super) trak: Span,
     pub(super) mdia: Span,
@@ -37,7 +41,14 @@ pub(super) struct Track {
     defaults: Trex,
 }
 
-/// Adjacent samples of equal size and duration. Only uncompressed audio has more than one.
+/// The smallest piece of sound that can be decoded. The tables of ADPCM count its samples singly.
+#[derive(Clone, Copy)]
+pub(super) struct Packet {
+    pub(super) samples: u32,
+    pub(super) bytes: u32,
+}
+
+/// Adjacent samples of equal duration. Only a track with a [`Packet`] has more than one.
 #[derive(Clone, Copy)]
 pub(super) struct Sample {
     pub(super) offset: u64,
@@ -50,11 +61,41 @@ pub(super) struct Sample {
     /// Time from decoding to presentation.
     pub(super) delay: i32,
     pub(super) is_key: bool,
+    /// The number of its entry in `stsd`.
+    pub(super) description: u32,
 }
 
 impl Sample {
     pub(super) fn shown_at(&self) -> i64 {
         self.decoded_at.saturating_add(self.delay.into())
+    }
+
+    pub(super) fn shown_until(&self) -> i64 {
+        self.shown_at().saturating_add(self.ticks().max(1))
+    }
+
+    pub(super) fn span(&self) -> Span {
+        self.offset..self.offset.saturating_add(self.bytes.into())
+    }
+
+    /// Returns the packets that overlap `ticks`.
+    pub(super) fn during(&self, ticks: &Range<i64>, packet: Packet) -> Self {
+        let packet_ticks = (u64::from(packet.samples) * u64::from(self.duration)).max(1);
+        let [start, end] = [ticks.start, ticks.end]
+            .map(|it| it.saturating_sub(self.shown_at()).max(0).unsigned_abs());
+        let packets = [start / packet_ticks, end.div_ceil(packet_ticks)];
+        let scaled = |each: u32, all: u32| {
+            packets.map(|it| it.saturating_mul(each.into()).min(all.into()) as u32)
+        };
+        let (samples, bytes) =
+            (scaled(packet.samples, self.count), scaled(packet.bytes, self.bytes));
+        Self {
+            offset: self.offset + u64::from(bytes[0]),
+            bytes: bytes[1] - bytes[0],
+            count: samples[1] - samples[0],
+            decoded_at: self.decoded_at + Self { count: samples[0], ..*self }.ticks(),
+            ..*self
+        }
     }
 
     pub(super) fn ticks(&self) -> i64 {
@@ -86,7 +127,7 @@ impl Movie {
         while let Some(trak) = seek(file, &mut children, b"trak")
             && tracks.len() < TRACKS_MAX
         {
-            tracks.extend(Track::read(file, trak, timescale));
+            tracks.extend(Track::read(file, trak));
         }
         tracks.sort_by_key(|it| (&it.handler != b"vide", &it.handler != b"soun"));
         let extends = child(file, &body, b"mvex");
@@ -97,7 +138,10 @@ impl Movie {
                 track.defaults = trex;
             }
         }
-        Some(Self { moov: start..body.end, is_fragmented: extends.is_some(), tracks })
+        for track in tracks.iter_mut().filter(|it| it.is_sound() && extends.is_none()) {
+            track.packet = track.read_packet(file);
+        }
+        Some(Self { moov: start..body.end, timescale, is_fragmented: extends.is_some(), tracks })
     }
 
     /// Visits the samples of a track in the order of decoding.
@@ -115,20 +159,14 @@ impl Movie {
         };
         let mut flow = self.tracks[track].table_samples(file, &mut times[track], &mut visit)?;
         let mut rest = if self.is_fragmented { self.moov.end..file.size } else { 0..0 };
-        // Fragments count from the first one, whatever time it states.
-        let mut first = (times[track] > 0).then_some(0);
         while flow.is_continue()
             && let Some(fragment) = self.next_fragment(file, &mut rest, &mut times)
         {
-            if first.is_none() {
-                first = fragment.samples.iter().find(|it| it.0 == track).map(|it| it.1.decoded_at);
-            }
-            flow =
-                fragment.samples.into_iter().filter(|it| it.0 == track).try_for_each(|(_, it)| {
-                    visit(Sample { decoded_at: it.decoded_at - first.unwrap_or(0), ..it })
-                });
+            let mut samples = fragment.samples.into_iter().filter(|it| it.0 == track);
+            flow = samples.try_for_each(|it| visit(it.1));
         }
-        (count <= SAMPLES_MAX && file.is_readable()).then_some(())
+        // A track that is too long exhausts the limit.
+        file.spend(if count > SAMPLES_MAX { usize::MAX } else { count / SAMPLES_PER_STEP })
     }
 
     /// Advances `rest` past the next `moof`. `times` has the end of each track so far.
@@ -151,6 +189,7 @@ impl Movie {
             if let Some(stated) = stated {
                 times[number] = stated.base_media_decode_time.try_into().ok()?;
             }
+            let description = header.sample_description_index;
             let relative = if header.default_base_is_moof { start } else { offset };
             let base = header.base_data_offset.unwrap_or(relative);
             offset = base;
@@ -173,6 +212,9 @@ impl Movie {
                         duration: duration.unwrap_or(defaults.default_sample_duration),
                         delay: entry.cts.unwrap_or(0).try_into().ok()?,
                         is_key: flags & NOT_KEY == 0,
+                        description: description
+                            .unwrap_or(defaults.default_sample_description_index)
+                            .max(1),
                     };
                     offset = offset.checked_add(sample.bytes.into())?;
                     times[number] = times[number].checked_add(sample.ticks())?;
@@ -185,20 +227,65 @@ impl Movie {
 }
 
 impl Track {
-    fn read(file: &mut Reader, trak: Span, movie_timescale: u32) -> Option<Self> {
+    fn read(file: &mut Reader, trak: Span) -> Option<Self> {
         let mdia = child(file, &trak, b"mdia")?;
         let timescale = decode::<Mdhd>(&value(file, &mdia, b"mdhd")?)?.timescale;
-        let edits = child(file, &trak, b"edts").and_then(|edts| value(file, &edts, b"elst"));
-        let origin = edits.and_then(|edits| origin(&edits, timescale, movie_timescale));
         Some(Self {
             id: decode::<Tkhd>(&value(file, &trak, b"tkhd")?)?.track_id,
             handler: array(&value(file, &mdia, b"hdlr")?, 8)?,
             timescale: Some(timescale).filter(|it| *it > 0)?,
-            origin: origin.unwrap_or(0),
+            packet: None,
+            uses_open_keys: true,
             stbl: child(file, &mdia, b"minf").and_then(|minf| child(file, &minf, b"stbl"))?,
             defaults: Trex::default(),
             trak,
             mdia,
+        })
+    }
+
+    pub(super) fn is_video(&self) -> bool {
+        &self.handler == b"vide"
+    }
+
+    pub(super) fn is_sound(&self) -> bool {
+        &self.handler == b"soun"
+    }
+
+    pub(super) fn has_oversized_tables(&self) -> bool {
+        self.stbl.end - self.stbl.start > TABLES_BYTES_MAX as u64
+    }
+
+    fn read_packet(&self, file: &mut Reader) -> Option<Packet> {
+        let common = self.common_size(file).filter(|it| *it > 0)?;
+        let durations = child(file, &self.stbl, b"stts")?;
+        let durations = file.read_all(&(durations.start + 8..durations.end), TABLES_BYTES_MAX)?;
+        let duration = be(&durations, 4, 4)?;
+        durations.chunks_exact(8).all(|it| be(it, 4, 4) == Some(duration)).then_some(())?;
+        // QuickTime states a size of 1 in the table, and the true one in the description.
+        let entry = value(file, &self.stbl, b"stsd")?;
+        let field = |at, length| be(&entry, at, length).unwrap_or(0) as u32;
+        let (channels, bits) = (field(32, 2), field(34, 2));
+        // Version 1 of the table itself has entries without the fields of QuickTime.
+        let version = if field(0, 1) == 0 { field(24, 2) } else { 0 };
+        let (samples, bytes) = match (version, entry.get(12..16)?) {
+            (1, _) if field(44, 4) > 0 && field(52, 4) > 0 => (field(44, 4), field(52, 4)),
+            (2, _) => (field(76, 4), field(72, 4)),
+            (_, b"ima4") => (64, 34 * channels),
+            (_, b"agsm") => (160, 33),
+            (_, b"MAC3") => (6, 2 * channels),
+            (_, b"MAC6") => (6, channels),
+            (_, b"ulaw" | b"alaw") => (1, channels),
+            (_, b"in24") => (1, 3 * channels),
+            (_, b"in32" | b"fl32") => (1, 4 * channels),
+            (_, b"fl64") => (1, 8 * channels),
+            _ => (1, channels * bits / 8),
+        };
+        let is_described =
+            samples > 0 && bytes > 0 && (common == 1 || (duration == 1 && samples > 1));
+        Some(if is_described {
+            Packet { samples, bytes }
+        } else {
+            Packet { samples: 1, bytes: common }
         })
     }
 
@@ -223,15 +310,10 @@ impl Track {
         };
         let [durations, delays, keys, runs, sizes, short, long] =
             [b"stts", b"ctts", b"stss", b"stsc", b"stsz", b"stco", b"co64"].map(&mut table);
+        let open_keys = if self.uses_open_keys { table(b"stps")? } else { Vec::new() };
         let (durations, delays, keys, runs) = (durations?, delays?, keys?, runs?);
         let (sizes, short, long) = (sizes?, short?, long?);
-        let mut common = self.common_size(file)?;
-        let is_uncompressed = common > 0 && &self.handler == b"soun" && durations.len() == 8;
-        if is_uncompressed && common == 1 {
-            // Old QuickTime files state channels and bits instead.
-            let entry = value(file, &self.stbl, b"stsd")?;
-            common = (be(&entry, 32, 2)? * be(&entry, 34, 2)? / 8).max(1) as u32;
-        }
+        let (common, is_uniform) = (self.common_size(file)?, self.packet.is_some());
 
         let word = |bytes: &[u8], at| be(bytes, at, 4).unwrap_or(0) as u32;
         let expand = |entry: &[u8]| repeat_n(word(entry, 4), word(entry, 0) as usize);
@@ -240,28 +322,34 @@ impl Track {
         let mut delays = delays.chunks_exact(8).flat_map(expand).chain(repeat(0));
         let mut sizes = sizes.chunks_exact(4).skip(1).map(|it| word(it, 0));
         let are_all_keys = keys.is_empty();
-        let mut keys = keys.chunks_exact(4).map(|it| word(it, 0)).peekable();
+        let mut keys =
+            [&keys, &open_keys].map(|it| it.chunks_exact(4).map(|it| word(it, 0)).peekable());
         let mut runs = runs.chunks_exact(12).peekable();
         let offsets = short.chunks_exact(4).chain(long.chunks_exact(8));
-        let (mut number, mut per_chunk) = (0u32, 0);
+        let (mut number, mut per_chunk, mut description) = (0u32, 0, 1);
         for (chunk, offset) in (1..).zip(offsets) {
             while let Some(run) = runs.next_if(|run| word(run, 0) <= chunk) {
-                // A clip has only the first sample description.
-                per_chunk = Some(word(run, 4)).filter(|_| word(run, 8) == 1)?;
+                (per_chunk, description) = (word(run, 4), word(run, 8));
             }
             let mut offset = be(offset, 0, offset.len())?;
-            let (groups, count) = if is_uncompressed { (1, per_chunk) } else { (per_chunk, 1) };
+            let (groups, count) = if is_uniform { (1, per_chunk) } else { (per_chunk, 1) };
             for _ in 0..groups {
                 number = number.checked_add(1)?;
-                let duration = if is_uncompressed { first_duration } else { durations.next()? };
+                let duration = if is_uniform { first_duration } else { durations.next()? };
                 let sample = Sample {
                     offset,
-                    bytes: if common > 0 { common.checked_mul(count)? } else { sizes.next()? },
+                    bytes: match self.packet {
+                        Some(it) => it.bytes.checked_mul(count.div_ceil(it.samples))?,
+                        None if common > 0 => common,
+                        None => sizes.next()?,
+                    },
                     count,
                     decoded_at: *time,
                     duration,
                     delay: delays.next()?.cast_signed(),
-                    is_key: are_all_keys || keys.next_if_eq(&number).is_some(),
+                    is_key: are_all_keys
+                        || keys.iter_mut().filter_map(|it| it.next_if_eq(&number)).count() > 0,
+                    description,
                 };
                 offset = offset.checked_add(sample.bytes.into())?;
                 *time = time.checked_add(sample.ticks())?;
@@ -272,18 +360,4 @@ impl Track {
         }
         Some(ControlFlow::Continue(()))
     }
-}
-
-/// Reads an edit list: an optional pause, and then the time at which the track starts.
-fn origin(edits: &[u8], timescale: u32, movie_timescale: u32) -> Option<i64> {
-    let width = if *edits.first()? == 1 { 8 } else { 4 };
-    let mut pause = 0;
-    for edit in edits.get(8..)?.chunks_exact(2 * width + 4) {
-        if edit[width] < 0x80 {
-            return (be(edit, width, width)? as i64).checked_sub(pause);
-        }
-        let ticks = be(edit, 0, width)?.checked_mul(timescale.into())?;
-        pause = ticks.checked_div(movie_timescale.into())?.try_into().ok()?;
-    }
-    None
 }

@@ -1,190 +1,249 @@
-//! Clips and playlists of transport streams. They have no index, so key frames are found by
-//! scanning from estimated positions.
+//! Clips and playlists of transport streams. They have no index, so frames are found by scanning
+//! from estimated positions. A clip is the program's tables, followed by whole PES packets.
 
-use std::ops::Range;
+pub(crate) mod v1;
+mod video;
+
+use std::collections::BTreeMap;
 
 use custos_core::media::{Container, MediaInfo};
 use mpeg2ts_reader::packet::Packet;
 
+use self::video::{TICKS_PER_MS, Video};
+use super::timeline::{Stamp, Timeline, find_in};
 use super::{
-    M2TS_BYTES, SEARCH_BLOCKS_MAX, SYNC_PACKETS, TICKS_WRAP, duration, find_unit, packet, pes,
-    program, starts_in_sync, stride,
+    M2TS_BYTES, SEARCH_BLOCKS_MAX, SYNC_PACKETS, TICKS_PER_SECOND, find_unit, program, stride,
 };
-use crate::BLOCK_BYTES;
-use crate::playback::{ClipFile, Playlist};
+use crate::playback::selection::{Listing, Role, Unit, select};
+use crate::playback::{
+    ClipError, ClipFile, Playlist, Times, covering_millis, millis, nanos, ticks,
+};
 use crate::reader::{BLOCK, Reader, Span};
 
-/// Longest distance between two key frames.
-const KEY_DISTANCE_MAX: u64 = 64 << 20;
 /// A playlist has about this many segments, because each costs a scan to the next key frame.
 const SEGMENTS_MAX: u64 = 128;
-const TICKS_PER_MS: u64 = 90;
+/// The start of a frame that is searched for its parameters and its type.
+const FRAME_HEAD_BYTES: usize = 4096;
+/// A stream of data whose time is farther than this from the picture has a clock of its own.
+const DATA_TICKS_MAX: i64 = 5 * TICKS_PER_SECOND as i64;
 
-/// The video of a transport stream.
-struct Video {
+/// The first program of a transport stream.
+struct Stream {
     stride: usize,
-    pid: u16,
-    codec: String,
-    first_ticks: u64,
+    main: u16,
+    audio: Option<u16>,
+    video_codec: Option<String>,
+    timeline: Timeline,
 }
 
-#[derive(Clone, Copy)]
-struct Frame {
-    /// Includes the tables that directly precede the frame.
-    offset: u64,
-    has_tables: bool,
-    ms: u64,
-    is_key: bool,
-}
-
-impl Video {
-    fn find(file: &mut Reader) -> Option<Self> {
+impl Stream {
+    fn read(file: &mut Reader) -> Option<Self> {
         let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
         let mut info = MediaInfo::of_container(Container::MpegTs);
         let program = |_, unit: &[u8]| program(unit, &mut info, stride);
-        let pid = find_unit(file, stride, SEARCH_BLOCKS_MAX, program)?.video?;
-        let ticks = |found, unit: &[u8]| (found == pid).then(|| Some(pes(unit)?.0))?;
-        let first_ticks = find_unit(file, stride, SEARCH_BLOCKS_MAX, ticks)?;
-        Some(Self { stride, pid, codec: info.video_codec?, first_ticks })
+        let program = find_unit(file, stride, SEARCH_BLOCKS_MAX, program)?;
+        let main = program.video.or(program.audio)?;
+        let timeline = Timeline::read(file, stride, main)?;
+        Some(Self { stride, main, audio: program.audio, video_codec: info.video_codec, timeline })
     }
 
-    /// Passes the packets in `span` with their offsets to `accept` until it returns a value.
-    fn find_packet<T>(
-        &self,
-        file: &mut Reader,
-        mut span: Span,
-        mut accept: impl FnMut(u64, Packet) -> Option<T>,
-    ) -> Option<T> {
-        let lookahead = SYNC_PACKETS * self.stride;
-        let mut is_in_sync = false;
-        while span.start < span.end.min(file.size) {
-            let bytes = file.read(&(span.start..file.size), BLOCK_BYTES + lookahead)?;
-            let mut at = 0;
-            while at < BLOCK_BYTES {
-                is_in_sync = is_in_sync || starts_in_sync(bytes.get(at..)?, self.stride);
-                match packet(bytes.get(at..at + self.stride)?).filter(|_| is_in_sync) {
-                    Some(packet) => match accept(span.start + at as u64, packet) {
-                        Some(found) => return Some(found),
-                        None => at += self.stride,
-                    },
-                    None => (at, is_in_sync) = (at + 1, false),
-                }
-            }
-            span.start += at as u64;
-        }
-        None
-    }
-
-    fn find_frame(
-        &self,
-        file: &mut Reader,
-        from: u64,
-        mut accept: impl FnMut(Frame) -> bool,
-    ) -> Option<Frame> {
-        let mut tables = None;
-        self.find_packet(file, from..from + KEY_DISTANCE_MAX, |offset, packet| {
-            let pid = u16::from(packet.pid());
-            if pid != self.pid {
-                tables = tables.or((pid == 0).then_some(offset));
-                return None;
-            }
-            let tables = tables.take();
-            let payload = packet.payload().filter(|_| packet.payload_unit_start_indicator());
-            let (ticks, data) = pes(payload?)?;
-            let is_marked =
-                packet.adaptation_field().is_some_and(|it| it.random_access_indicator());
-            let frame = Frame {
-                offset: tables.unwrap_or(offset),
-                has_tables: tables.is_some(),
-                ms: ticks.wrapping_sub(self.first_ticks) % TICKS_WRAP / TICKS_PER_MS,
-                is_key: is_marked || self.starts_key_frame(data),
-            };
-            accept(frame).then_some(frame)
-        })
-    }
-
-    /// Looks for an IDR picture, or for the parameters that precede one.
-    fn starts_key_frame(&self, data: &[u8]) -> bool {
-        let mut codes =
-            memchr::memmem::find_iter(data, &[0, 0, 1]).filter_map(|at| data.get(at + 3));
-        codes.any(|code| match self.codec.as_str() {
-            "h264" => matches!(code & 0x1f, 5 | 7),
-            "hevc" => matches!(code >> 1, 19..=21 | 32 | 33),
-            _ => matches!(code, 0xb0 | 0xb3),
-        })
-    }
-
-    /// Returns an offset shortly before the first frame that is later than `ms`.
-    fn bisect(&self, file: &mut Reader, ms: u64) -> u64 {
-        let mut span = 0..file.size;
+    /// Returns the offset of a frame shortly before `time`, or the start of the file.
+    fn bisect(&self, file: &mut Reader, time: i64) -> u64 {
+        let ticks = ticks(time, TICKS_PER_SECOND);
+        let mut span = self.timeline.surroundings(ticks);
         while span.end - span.start > BLOCK {
             let middle = span.start.midpoint(span.end);
-            match self.find_frame(file, middle, |_| true) {
-                Some(frame) if frame.ms <= ms => span.start = middle,
+            let frame = find_in(file, self.stride, middle..span.end, |offset, packet| {
+                let stamp = Stamp::of(&packet).filter(|_| u16::from(packet.pid()) == self.main)?;
+                Some((offset, self.timeline.decoded_at(offset, stamp.decoded)))
+            });
+            match frame {
+                Some((offset, found)) if found < ticks => span.start = offset,
                 _ => span.end = middle,
             }
         }
         span.start
     }
 
-    /// Returns the packets of the first program association table and program map table.
-    fn tables(&self, file: &mut Reader) -> Option<[Span; 2]> {
-        let [association, map] = [0, 2].map(|table_id| {
-            self.find_packet(file, 0..SEARCH_BLOCKS_MAX * BLOCK, |offset, packet| {
-                let payload = packet.payload().filter(|_| packet.payload_unit_start_indicator())?;
-                let is_match = (u16::from(packet.pid()) == 0) == (table_id == 0)
-                    && payload.get(1 + usize::from(*payload.first()?)) == Some(&table_id);
-                is_match.then(|| offset..offset + self.stride as u64)
-            })
+    fn list(&self, file: &mut Reader, listing: &mut Listing) -> Result<(), ClipError> {
+        // The margin gives a listing after the end of the recording its last frames.
+        let start = self.bisect(file, listing.from).saturating_sub(BLOCK);
+        let (open, head) = Default::default();
+        let mut lister = Lister { stream: self, listing, open, head, decoded_at: None };
+        lister.decoded_at = (start == 0).then_some(0);
+        let outcome = find_in(file, self.stride, start..file.size, |offset, packet| {
+            let result = lister.add(offset, &packet);
+            (result.is_err() || lister.listing.is_complete()).then_some(result)
         });
-        Some([association?, map?])
+        lister.finish_frame();
+        listing.has_file_end = outcome.is_none();
+        outcome.unwrap_or(Ok(()))
     }
 }
 
-pub(crate) fn clip(file: &mut Reader, ms: &Range<u64>) -> Option<ClipFile> {
-    let video = Video::find(file)?;
-    let (mut from, mut distance, mut key) = (video.bisect(file, ms.start), BLOCK, None);
-    let start = loop {
-        video.find_frame(file, from, |frame| {
-            if frame.is_key && (frame.ms <= ms.start || (from == 0 && key.is_none())) {
-                key = Some(frame);
+/// Turns packets into the units of a listing.
+struct Lister<'a> {
+    stream: &'a Stream,
+    listing: &'a mut Listing,
+    /// The number of the latest unit of each packet ID.
+    open: BTreeMap<u16, usize>,
+    /// The first bytes of the latest frame, and its ticks.
+    head: Vec<u8>,
+    decoded_at: Option<i64>,
+}
+
+impl Lister<'_> {
+    fn add(&mut self, offset: u64, packet: &Packet) -> Result<(), ClipError> {
+        let (pid, span) = (u16::from(packet.pid()), offset..offset + self.stream.stride as u64);
+        let open = self.open.get(&pid).copied();
+        let start = match Stamp::of(packet) {
+            Some(stamp) if pid == self.stream.main => Some(self.frame_start(offset, stamp)?),
+            Some(stamp) => self.other_start(offset, stamp, packet),
+            None => None,
+        };
+        // Some recorders divide a frame into several PES packets with the same time.
+        let time = open.map(|it| self.listing.units[it].shown.start);
+        if let Some((role, time)) = start.filter(|it| Some(it.1) != time) {
+            if role == Role::Main {
+                self.finish_frame();
             }
-            frame.ms > ms.start && (from > 0 || key.is_some())
-        });
-        if key.is_some() || from == 0 || distance > KEY_DISTANCE_MAX {
-            break key?;
+            self.open.insert(pid, self.listing.units.len());
+            let is_key = packet.adaptation_field().is_some_and(|it| it.random_access_indicator());
+            let (spans, track) = (vec![span], pid.into());
+            self.listing.push(Unit {
+                spans,
+                track,
+                role,
+                shown: time..time,
+                is_key,
+                group: None,
+            })?;
+        } else if let Some(number) = open {
+            self.listing.extend(number, span)?;
         }
-        (from, distance) = (from.saturating_sub(distance), distance * 2);
-    };
-    let from = video.bisect(file, ms.end - 1).max(start.offset);
-    let (end, end_ms) = match video.find_frame(file, from, |it| it.ms >= ms.end) {
-        Some(frame) => (frame.offset, frame.ms),
-        None if file.size - from > KEY_DISTANCE_MAX => return None,
-        None => (file.size, duration(file, video.stride, video.pid)?),
-    };
-    (start.offset < end && ms.start < end_ms).then_some(())?;
-    let index = video.tables(file)?.to_vec();
-    let mut header = Vec::new();
-    for table in &index {
-        header.extend(file.read(table, M2TS_BYTES)?);
+        if pid == self.stream.main && self.head.len() < FRAME_HEAD_BYTES {
+            self.head.extend_from_slice(packet.payload().unwrap_or_default());
+        }
+        Ok(())
     }
-    let media = Vec::from_iter(Some(start.offset..end));
-    Some(ClipFile { header, index, media, covered_ms: start.ms..end_ms })
+
+    fn frame_start(&mut self, offset: u64, stamp: Stamp) -> Result<(Role, i64), ClipError> {
+        let timeline = &self.stream.timeline;
+        let ticks = timeline.decoded_at(offset, stamp.decoded);
+        match self.decoded_at.replace(ticks) {
+            // The timeline lacks this restart.
+            Some(previous) if timeline.is_jump(ticks - previous) => {
+                Err(ClipError::ClockJump(millis(nanos(previous, TICKS_PER_SECOND))))
+            }
+            _ => Ok((Role::Main, nanos(timeline.shown_at(offset, stamp.shown), TICKS_PER_SECOND))),
+        }
+    }
+
+    fn other_start(&self, offset: u64, stamp: Stamp, packet: &Packet) -> Option<(Role, i64)> {
+        let near = self.decoded_at?;
+        let ticks = self.stream.timeline.shown_near(offset, stamp.shown, near);
+        let is_near = (ticks - near).abs() <= DATA_TICKS_MAX;
+        let (role, ticks) = match packet.payload()?.get(3)? {
+            _ if Some(packet.pid().into()) == self.stream.audio => (Role::Sound, ticks),
+            0xc0..0xe0 if is_near => (Role::Sound, ticks),
+            _ => (Role::Other, if is_near { ticks } else { near }),
+        };
+        Some((role, nanos(ticks, TICKS_PER_SECOND)))
+    }
+
+    fn finish_frame(&mut self) {
+        if let Some(&number) = self.open.get(&self.stream.main) {
+            let (unit, codec) = (&mut self.listing.units[number], &self.stream.video_codec);
+            unit.is_key = starts_decoding(codec.as_deref(), &self.head).unwrap_or(unit.is_key);
+        }
+        self.head.clear();
+    }
+}
+
+/// Whether a frame has the parameters of its stream and needs no other frame. Returns `None` if
+/// only the mark in its first packet can tell.
+fn starts_decoding(video_codec: Option<&str>, head: &[u8]) -> Option<bool> {
+    let Some(codec) = video_codec else { return Some(true) };
+    let mut has_parameters = false;
+    for at in memchr::memmem::find_iter(head, &[0, 0, 1]) {
+        let Some(&[code, next]) = head.get(at + 3..at + 5) else { break };
+        match codec {
+            // The header of a PES packet.
+            _ if code >= 0xe0 => {}
+            "h264" => match code & 0x1f {
+                7 => has_parameters = true,
+                // These bits start the first slice of an intra-coded picture.
+                1 => return Some(has_parameters && matches!(next, 0x88 | 0xb0..0xc0)),
+                5 => break,
+                _ => {}
+            },
+            "hevc" => match code >> 1 {
+                33 => has_parameters = true,
+                ..16 => return Some(false),
+                16..=31 => break,
+                _ => {}
+            },
+            "mpeg1video" | "mpeg2video" => has_parameters |= code == 0xb3,
+            "mpeg4" if matches!(code, 0xb0 | 0xb3) => return Some(true),
+            _ => {}
+        }
+    }
+    matches!(codec, "h264" | "hevc" | "mpeg1video" | "mpeg2video").then_some(has_parameters)
+}
+
+/// Returns the packets of the first program association table and program map table.
+fn tables(file: &mut Reader, stride: usize) -> Option<[Span; 2]> {
+    let [association, map] = [0, 2].map(|table_id| {
+        find_in(file, stride, 0..SEARCH_BLOCKS_MAX * BLOCK, |offset, packet| {
+            let payload = packet.payload().filter(|_| packet.payload_unit_start_indicator())?;
+            let is_match = (u16::from(packet.pid()) == 0) == (table_id == 0)
+                && payload.get(1 + usize::from(*payload.first()?)) == Some(&table_id);
+            is_match.then(|| offset..offset + stride as u64)
+        })
+    });
+    Some([association?, map?])
+}
+
+/// Returns the header of a clip, and the bytes that it is a copy of.
+fn header(file: &mut Reader, stride: usize) -> Option<(Vec<u8>, Vec<Span>)> {
+    let [association, map] = tables(file, stride)?;
+    let header = [file.read(&association, stride)?, file.read(&map, stride)?].concat();
+    Some((header, vec![association, map]))
+}
+
+pub(crate) fn clip(file: &mut Reader, marked: &Times) -> Result<ClipFile, ClipError> {
+    let unreadable = "no stream of picture or sound whose clock can be followed to its end";
+    let stream = Stream::read(file).ok_or(ClipError::Unsupported(unreadable))?;
+    let selection = select(marked, 0, |listing| stream.list(file, listing))?;
+    let (header, index) = header(file, stream.stride).ok_or(ClipError::Damaged)?;
+    let (media, covered_ms) = (selection.media(Vec::new()), covering_millis(&selection.covered));
+    Ok(ClipFile { header, index, media, covered_ms })
 }
 
 pub(crate) fn playlist(file: &mut Reader) -> Option<Playlist> {
     let video = Video::find(file).filter(|it| it.stride == Packet::SIZE)?;
-    let [association, map] = video.tables(file)?;
+    let timeline = Timeline::read(file, video.stride, video.pid)?;
+    let [association, map] = tables(file, video.stride)?;
     let mut playlist = Playlist::new(None);
     let step = (file.size / SEGMENTS_MAX).max(BLOCK);
-    let mut from = 0;
-    while let Some(key) = video.find_frame(file, from, |it| it.is_key) {
-        if !key.has_tables && association.start < map.start {
+    let (mut from, mut restarts) = (0, timeline.restarts().peekable());
+    while let Some(frame) =
+        video.find_frame(file, from, |it| it.is_key || restarts.peek() == Some(&it.packet))
+    {
+        if !frame.has_tables && association.start < map.start {
             playlist.header = Some(association.start..map.end);
         }
-        playlist.add_key_frame(key.offset, key.ms);
-        from = key.offset + step;
+        let ms =
+            timeline.decoded_at(frame.packet, frame.clock).max(0).unsigned_abs() / TICKS_PER_MS;
+        match restarts.next_if(|it| *it <= frame.packet) {
+            Some(at) => playlist.add_restart(frame.offset, ms, timeline.shift_ms(at)),
+            None => playlist.add_key_frame(frame.offset, ms),
+        }
+        // The tables of a new run precede its first frame.
+        let margin = (SYNC_PACKETS * Packet::SIZE) as u64;
+        let restart = restarts.peek().map_or(u64::MAX, |it| it.saturating_sub(margin));
+        from = (frame.offset + step).min(restart).max(frame.packet + Packet::SIZE as u64);
     }
     let end = file.size - (file.size - association.start) % Packet::SIZE as u64;
-    playlist.finish(end, duration(file, video.stride, video.pid)?)
+    playlist.finish(end, timeline.duration_ms()?)
 }

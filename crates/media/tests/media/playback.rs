@@ -1,21 +1,31 @@
 //! Clips, playlists and tracks. `tests/console/formats.mjs` plays them in real players.
 
+mod cameras;
+mod generated;
+mod player;
+
 use std::ops::Range;
 
 use custos_core::media::{Container, MediaInfo};
-use custos_media::{ClipFile, clip, gps_track, playlist};
+use custos_media::{ClipError, ClipFile, clip, gps_track, playlist};
 
 use crate::{PANICKED, ROUTE, blocks, check, fixture};
 
-fn cut(bytes: &[u8], ms: Range<u64>) -> Option<ClipFile> {
-    clip(&check(bytes)?, bytes.len() as u64, &ms, &mut blocks(bytes))
+fn cut(bytes: &[u8], ms: Range<u64>) -> Result<ClipFile, ClipError> {
+    clip(bytes.len() as u64, &ms, &mut blocks(bytes))
+}
+
+/// Returns the file that a link delivers.
+fn assembled(clip: &ClipFile, bytes: &[u8]) -> Vec<u8> {
+    let media = clip.media.iter().flat_map(|it| &bytes[it.start as usize..it.end as usize]);
+    clip.header.iter().chain(media).copied().collect()
 }
 
 /// Asserts what holds for any input.
 pub(crate) fn check_any(bytes: &[u8], info: &MediaInfo, start_ms: u64) {
     let size = bytes.len() as u64;
     let memory = allocation_counter::measure(|| {
-        if let Some(clip) = clip(info, size, &(start_ms..start_ms + 500), &mut blocks(bytes)) {
+        if let Ok(clip) = clip(size, &(start_ms..start_ms + 500), &mut blocks(bytes)) {
             assert!(
                 clip.media.iter().chain(&clip.index).all(|it| it.start <= it.end && it.end <= size)
             );
@@ -34,11 +44,11 @@ fn a_clip_starts_at_the_preceding_key_frame_and_lacks_the_earlier_media() {
     for name in ["clip.mp4", "clip.mov", "fragments.mp4", "route-fragments.mp4", "clip.ts"] {
         let bytes = fixture(name);
         let [first, second] = [0..500, 1300..1700].map(|ms| cut(&bytes, ms).expect(name));
-        assert_eq!((first.covered_ms, second.covered_ms.clone()), (0..600, 1000..1800), "{name}");
+        // The sound of a stream is in packets of several frames.
+        let end = if name == "clip.ts" { 800 } else { 600 };
+        assert_eq!((first.covered_ms, second.covered_ms.clone()), (0..end, 1000..1800), "{name}");
         assert!(first.media[0].end <= second.media[0].start, "{name}");
-        let media = second.media.iter().flat_map(|it| &bytes[it.start as usize..it.end as usize]);
-        let file: Vec<u8> = second.header.iter().chain(media).copied().collect();
-        let info = check(&file).expect(name);
+        let info = check(&assembled(&second, &bytes)).expect(name);
         assert_eq!(
             (info.duration_ms, info.width, info.incomplete),
             (Some(800), Some(64), false),
@@ -51,11 +61,12 @@ fn a_clip_starts_at_the_preceding_key_frame_and_lacks_the_earlier_media() {
 #[test]
 fn no_clip_is_made_after_the_end_or_without_an_index() {
     for name in ["clip.mp4", "fragments.mp4", "clip.ts", "clip.mkv"] {
-        assert!(cut(&fixture(name), 1900..u64::MAX / 2000).is_some(), "{name}");
-        assert_eq!(cut(&fixture(name), 2200..3000), None, "{name}");
+        assert!(cut(&fixture(name), 1900..u64::MAX / 2000).is_ok(), "{name}");
+        let late = cut(&fixture(name), 2200..3000);
+        assert!(matches!(late, Err(ClipError::AfterEnd(2000..2200))), "{name}: {late:?}");
     }
-    assert_eq!(cut(&fixture("clip.avi"), 0..1000), None);
-    assert_eq!(cut(&fixture("clip.mp4")[..3000], 0..1000), None);
+    assert_eq!(cut(&fixture("clip.avi"), 0..1000), Err(ClipError::Format));
+    assert_eq!(cut(&fixture("clip.mp4")[..3000], 0..1000), Err(ClipError::NoIndex));
 }
 
 #[test]
