@@ -7,7 +7,7 @@ use axum::{
 };
 use bytes::Bytes;
 use custos_core::{
-    Calendar, Timestamp,
+    Actor, Calendar, Timestamp,
     media::Position,
     records::{
         ApproveGrant, AssignEvidence, AssignVolume, Clip, CloseFinding, CreateFinding, CreateGrant,
@@ -15,6 +15,8 @@ use custos_core::{
         EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, RecordsCommand,
         ReleaseHold, ReplyToFinding, RevokeGrant,
     },
+    search::{Search, SearchFilter},
+    when::Direction,
 };
 use custos_ledger::tokens::{LinkTarget, RevokeLink, SignOut};
 use custos_wire::{CommandParts, WireError, parse_request_id, statement};
@@ -76,12 +78,8 @@ pub(crate) async fn perform(
             json!({})
         }
         _ => {
-            let command = match name.as_str() {
-                "draw" => {
-                    sample(&form, console.policy(&actor).await?.supervision.calendar(), page.now)?
-                }
-                _ => command(&name, &form, page.now)?,
-            };
+            let calendar = console.policy(&actor).await?.supervision.calendar();
+            let command = command(&name, &form, calendar, page.now)?;
             if let Some(statement) =
                 statement::of_request(&command, None).filter(|_| form.has("sign"))
             {
@@ -90,10 +88,32 @@ pub(crate) async fn perform(
             let request_id = parse_request_id(&form.text("request_id"))?;
             let parts = CommandParts { request_id, expected_revision: None, command };
             let (_, revision) = gateway.execute(&actor, parts).await?;
-            json!({ "message": revision.map(|it| confirmation(&page, &it.record)) })
+            let mut message = revision.as_ref().map(|it| confirmation(&page, &it.record));
+            if let ("hold", Some(message), Some(hold)) = (name.as_str(), &mut message, &revision) {
+                *message += &coverage(&console, &page, &actor, hold.record.id()).await;
+            }
+            json!({ "message": message })
         }
     };
     Ok(to_json(&result))
+}
+
+/// Says how many items a new hold covers.
+async fn coverage(console: &Console, page: &Page, actor: &Actor, hold: &str) -> String {
+    let filter = SearchFilter { hold: Some(hold.to_owned()), ..SearchFilter::default() };
+    let found =
+        console.gateway.read_as(actor, Search { filter, limit: 1, ..Search::default() }).await;
+    let count = found.ok().and_then(|it| it.total_size);
+    let text = match count {
+        None => page.t(" Its items cannot be counted now.", "暂时无法统计其涵盖的证据。"),
+        Some(0) => page.t(
+            " Warning: so far it covers no evidence that you may read.",
+            "注意：目前未涵盖任何您有权查看的证据。",
+        ),
+        Some(1) => page.t(" It covers 1 item.", "涵盖 1 份证据。"),
+        Some(_) => page.t(" It covers {} items.", "涵盖 {} 份证据。"),
+    };
+    text.replace("{}", &count.unwrap_or_default().to_string())
 }
 
 fn sample(form: &Form, calendar: Calendar, now: Timestamp) -> Result<RecordsCommand, Failure> {
@@ -111,13 +131,22 @@ fn sample(form: &Form, calendar: Calendar, now: Timestamp) -> Result<RecordsComm
     Ok(sample.into())
 }
 
-fn command(name: &str, form: &Form, now: Timestamp) -> Result<RecordsCommand, Failure> {
+fn command(
+    name: &str,
+    form: &Form,
+    calendar: Calendar,
+    now: Timestamp,
+) -> Result<RecordsCommand, Failure> {
     let (grant, reason) = (form.text("grant"), form.text("reason"));
     let position = |name| Ok::<_, Failure>(form.parse::<Position>(name)?.map(|it| it.0));
     // From the start of a minute, so that a prompt retry is the same request.
     let minute = Timestamp::from_millis(now.as_millis() / 60_000 * 60_000);
     let due = form.parse("days")?.map(|days| minute.plus_days(days));
+    let expiry = |name| {
+        Ok::<_, Failure>(form.time(name, calendar, minute, Direction::Future)?.map(|it| it.until))
+    };
     Ok(match name {
+        "draw" => sample(form, calendar, now)?,
         "note" => CreateNote {
             evidence: form.required("evidence")?,
             text: form.text("text"),
@@ -164,12 +193,12 @@ fn command(name: &str, form: &Form, now: Timestamp) -> Result<RecordsCommand, Fa
                 false => None,
             },
             purpose: form.text("purpose"),
-            requested_until: form.parse("requested_until")?,
+            requested_until: expiry("requested_until")?,
         }
         .into(),
         "approve" => {
             let max_uses = form.parse("max_uses")?.unwrap_or(0);
-            ApproveGrant { grant, reason, valid_until: form.parse("valid_until")?, max_uses }.into()
+            ApproveGrant { grant, reason, valid_until: expiry("valid_until")?, max_uses }.into()
         }
         "volume" => AssignVolume {
             evidence: form.required("evidence")?,

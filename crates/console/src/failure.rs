@@ -134,6 +134,9 @@ impl Failure {
                     "The search index is being rebuilt. Try again in a few minutes.",
                     "检索索引正在重建，请几分钟后重试。",
                 ),
+                (Some(Code::FieldTooLong), _) => {
+                    ("The text is too long. Shorten it.", "内容过长，请删减。一个汉字占 3 个字节。")
+                }
                 (_, Kind::Invalid) => ("A value is not valid.", "输入的内容无效。"),
                 (_, Kind::PermissionDenied) => {
                     ("You do not have the permission.", "您没有相应权限。")
@@ -170,12 +173,13 @@ impl Failure {
             Self::Error(error) => (error.message.as_str(), error.field.as_deref()),
             _ => ("", None),
         };
+        let detail = &*custos_core::text::printable::line(detail);
         if response.status() == StatusCode::INTERNAL_SERVER_ERROR {
             tracing::warn!(error = detail, "a request of the console has failed");
         }
         let (media_type, body) = if accept.contains("text/html") {
-            let html = FailurePage { page, code, message, detail }.render();
-            ("text/html; charset=utf-8", html.expect("writing to a string succeeds"))
+            let html = crate::page::html(&FailurePage { page, code, message, detail });
+            ("text/html; charset=utf-8", html)
         } else if accept.contains("application/json") {
             let object =
                 json!({ "code": code, "message": message, "detail": detail, "field": field });

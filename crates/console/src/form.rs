@@ -3,6 +3,7 @@
 use std::{convert::Infallible, fmt::Display, str::FromStr};
 
 use axum::{extract::FromRequestParts, http::request::Parts};
+use custos_core::{Calendar, Period, Timestamp, when::Direction};
 use custos_wire::WireError;
 
 use crate::failure::Failure;
@@ -40,6 +41,18 @@ impl Form {
 
     pub(crate) fn required<T: FromStr<Err: Display>>(&self, name: &str) -> Result<T, Failure> {
         self.parse(name)?.ok_or_else(|| WireError::invalid(name, "is required").into())
+    }
+
+    /// Parses a time. Pages send it with an offset; without one, it is in the zone of `calendar`.
+    pub(crate) fn time(
+        &self,
+        name: &str,
+        calendar: Calendar,
+        now: Timestamp,
+        direction: Direction,
+    ) -> Result<Option<Period>, Failure> {
+        let time = self.optional(name).map(|it| calendar.parse_time(&it, now, direction));
+        Ok(time.transpose().map_err(|error| WireError::invalid(name, error))?)
     }
 
     /// Returns the query with another value of one field.

@@ -27,13 +27,13 @@ use std::{
 use axum::{
     Router,
     extract::{DefaultBodyLimit, Request, State},
-    http::{HeaderName, HeaderValue, header},
+    http::{HeaderName, HeaderValue, StatusCode, header},
     middleware::{Next, from_fn_with_state},
     response::{Redirect, Response},
     routing::{get, post},
 };
 use custos_core::{
-    Actor,
+    Actor, Rejection, RejectionCode, Rule,
     records::{Record, RecordKind, RecordsPolicy},
 };
 use custos_gateway::Gateway;
@@ -151,6 +151,12 @@ async fn frame(State(console): State<Console>, mut request: Request, next: Next)
     let accept = request.headers().get(header::ACCEPT).cloned();
     request.extensions_mut().insert(page.clone());
     let mut response = next.run(request).await;
+    if response.status() == StatusCode::PAYLOAD_TOO_LARGE {
+        let reason = format!("has more than {BODY_BYTES_MAX} bytes; a note can have at most 4096");
+        let rejection = Rejection::new(RejectionCode::FieldTooLong, Rule::I10, "form", reason);
+        response.headers_mut().remove(header::CONTENT_LENGTH);
+        response.extensions_mut().insert(Failure::Error(rejection.into()));
+    }
     if let Some(failure) = response.extensions_mut().remove::<Failure>() {
         let page = response.extensions_mut().remove().unwrap_or(page);
         failure.describe(page, accept.as_ref(), &mut response);

@@ -7,7 +7,11 @@ use jiff::{
 };
 use serde::Serialize;
 
-use crate::{ParseError, Timestamp, named::named_enum};
+use crate::{
+    ParseError, Timestamp,
+    named::named_enum,
+    when::{self, Direction},
+};
 
 named_enum!(
     /// Length of a period of the calendar.
@@ -20,7 +24,7 @@ named_enum!(
 );
 
 impl CalendarUnit {
-    fn length(self) -> Span {
+    pub(crate) fn length(self) -> Span {
         match self {
             Self::Day => 1.day(),
             Self::Month => 1.month(),
@@ -29,7 +33,7 @@ impl CalendarUnit {
         }
     }
 
-    fn start(self, date: Date) -> Date {
+    pub(crate) fn start(self, date: Date) -> Date {
         match self {
             Self::Day => date,
             Self::Month => date.first_of_month(),
@@ -83,12 +87,14 @@ impl Calendar {
     }
 
     /// Parses `2026`, `2026-Q1`, `2026-03`, `2026-03-17`, `today`, `yesterday`, `this-month`,
-    /// `last-quarter` and so on, or the first and last of several: `2026-03..2026-05`.
+    /// `last-quarter` and so on, or the first and last of several: `2026-03..2026-05`. Each has
+    /// the spellings of [`when::parse`].
     ///
     /// # Errors
     /// If the text is none of these.
     pub fn parse(self, text: &str, now: Timestamp) -> Result<Period, ParseError> {
-        let (first, last) = text.split_once("..").unwrap_or((text, text));
+        let plain = when::normalize(text).replace(['~', '至', '到'], "..");
+        let (first, last) = plain.split_once("..").unwrap_or((&plain, &plain));
         let ends = self.single(first, now).zip(self.single(last, now));
         let period = ends.map(|(first, last)| Period { since: first.since, until: last.until });
         period.filter(|it| it.since < it.until).ok_or_else(|| {
@@ -99,28 +105,25 @@ impl Calendar {
     }
 
     fn single(self, text: &str, now: Timestamp) -> Option<Period> {
-        let text = match text.trim() {
-            "today" => "this-day".to_owned(),
-            "yesterday" => "last-day".to_owned(),
-            other => other.to_ascii_lowercase(),
-        };
-        let (unit, date) = match text.split('-').collect::<Vec<_>>()[..] {
-            ["this", unit] => return Some(self.around(unit.parse().ok()?, now)),
-            ["last", unit] => return Some(self.previous(self.around(unit.parse().ok()?, now))),
-            [year] => (CalendarUnit::Year, (year, 1, 1)),
-            [year, part] => match part.strip_prefix('q') {
-                Some(it @ ("1" | "2" | "3" | "4")) => {
-                    (CalendarUnit::Quarter, (year, it.parse::<i8>().ok()? * 3, 1))
-                }
-                _ => (CalendarUnit::Month, (year, part.parse().ok()?, 1)),
-            },
-            [year, month, day] => {
-                (CalendarUnit::Day, (year, month.parse().ok()?, day.parse().ok()?))
-            }
-            _ => return None,
-        };
-        let year = date.0.parse().ok().filter(|it| (1970..9000).contains(it))?;
-        Some(self.around(unit, self.time(Date::new(year, date.1, date.2).ok()?)))
+        let (unit, first, rest) = when::leading_date(text.trim(), self.date(now), Direction::Past)?;
+        let is_valid = rest.is_empty() && (1970..9000).contains(&first.year());
+        is_valid.then(|| self.around(unit, self.time(first)))
+    }
+
+    /// Parses a time in this zone, as [`when::parse`] does.
+    ///
+    /// # Errors
+    /// If the text is not a time.
+    pub fn parse_time(
+        self,
+        text: &str,
+        now: Timestamp,
+        direction: Direction,
+    ) -> Result<Period, ParseError> {
+        let offset =
+            Offset::from_seconds(self.utc_offset_minutes.saturating_mul(60)).unwrap_or(Offset::UTC);
+        let now = jiff::Timestamp::from_millisecond(now.as_millis()).unwrap_or_default();
+        when::parse(text, &now.to_zoned(offset.to_time_zone()), direction)
     }
 
     /// Returns the text that [`parse`](Self::parse) reads as the days of a period.
@@ -184,6 +187,9 @@ mod tests {
             ("last-month", "2026-03", "2026-02"),
             ("last-quarter", "2026-Q1", "2025-Q4"),
             ("yesterday", "2026-03-31", "2026-03-30"),
+            ("2026年4月", "2026-04", "2026-03"),
+            ("２０２６／４", "2026-04", "2026-03"),
+            ("2026.4.1至2026.6.30", "2026-Q2", "2026-Q1"),
             ("2026-q3", "2026-Q3", "2026-Q2"),
             ("2026-01..2026-12", "2026", "2025"),
             ("2026-02..2026-03", "2026-02-01..2026-03-31", "2025-12-01..2026-01-31"),

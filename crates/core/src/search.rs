@@ -8,6 +8,8 @@ use crate::{
     continuity::{Finding, FindingKind},
     limits::{DESCRIPTOR_NAME_BYTES_MAX, DESCRIPTOR_NOTE_BYTES_MAX},
     records::{CaseType, Classification},
+    reference::{Reference, ReferenceKind},
+    text::narrow,
 };
 
 /// Most phrases of a search.
@@ -37,7 +39,46 @@ pub struct SearchFilter {
     pub evidence: Option<EvidenceId>,
 }
 
+/// Separates words at the punctuation that Chinese has in place of spaces.
+pub fn words(text: &str) -> impl Iterator<Item = &str> {
+    let mut previous = ' ';
+    // `1,200` and `Ring road, km 12` stay together.
+    text.split(move |c| {
+        let follows_ascii = std::mem::replace(&mut previous, c).is_ascii();
+        "，、；。".contains(c) || ",;".contains(c) && !follows_ascii
+    })
+}
+
 impl SearchFilter {
+    /// Returns the IDs and certificate numbers that it names.
+    #[must_use]
+    pub fn references(&self) -> Vec<Reference> {
+        [
+            Reference::some(ReferenceKind::Case, &self.case),
+            Reference::some(ReferenceKind::Officer, &self.officer),
+            Reference::some(ReferenceKind::Recorder, &self.recorder),
+            Reference::some(ReferenceKind::Station, &self.station),
+            Reference::some(ReferenceKind::OrgUnit, &self.org_unit),
+        ]
+        .concat()
+    }
+
+    /// Returns a word that looks like the start of an evidence ID.
+    #[must_use]
+    pub fn incomplete_id(&self) -> Option<&str> {
+        self.text.iter().map(String::as_str).find(|word| {
+            let word = narrow(word.trim_end_matches(['.', '…']));
+            let fits = |(at, c): (usize, char)| match at {
+                8 | 13 | 18 | 23 => c == '-',
+                _ => c.is_ascii_hexdigit(),
+            };
+            // An ID starts with the time of its upload. These digits last until the year 2074.
+            (word.starts_with("01") || word.starts_with("02"))
+                && (4..36).contains(&word.len())
+                && word.char_indices().all(fits)
+        })
+    }
+
     /// Checks lengths, counts and ranges.
     ///
     /// # Errors

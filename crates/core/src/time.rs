@@ -44,9 +44,12 @@ impl FromStr for Timestamp {
     type Err = ParseError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        text.parse::<jiff::Timestamp>()
-            .map(|time| Self(time.as_millisecond()))
-            .map_err(|_| ParseError::new("an RFC 3339 time such as 2026-03-01T08:00:00Z", text))
+        text.parse::<jiff::Timestamp>().map(|time| Self(time.as_millisecond())).map_err(|_| {
+            ParseError::new(
+                "an RFC 3339 time such as 2026-03-01T08:00:00Z, with Z or an offset such as +08:00",
+                text,
+            )
+        })
     }
 }
 

@@ -19,7 +19,9 @@ mod evidence;
 mod kv;
 mod proto;
 mod query;
+pub mod references;
 mod retention;
+mod stamp;
 mod stored;
 mod supervision;
 
@@ -39,7 +41,9 @@ pub use custody::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subj
 pub use custos_verify::merkle;
 pub use decode_error::DecodeError;
 pub use envelope::CommandBatch;
+pub use evidence::duplicates::{MergeScope, Recognition};
 pub use evidence::holdings;
+pub use evidence::inspections;
 pub use kv::{Kv, KvRead, MemoryKv};
 pub use query::types::{
     ClusterInfo, ConsistencyProof, DamagePage, DamageRecord, EntryPage, EvidencePage,
@@ -48,5 +52,6 @@ pub use query::types::{
     GroupPage, LedgerQuery, ListChanges, ListDamage, ListEntries, ListEvidence, ListGroupItems,
     ListLedgerMembers, ProveConsistency, ProveInclusion, Query, QueryResponse, ReadAs, ShardPolicy,
 };
-pub use query::{catalogue, feed, query};
+pub use query::{catalogue, feed, preview, query};
+pub use stamp::{ClockReading, Stamp};
 pub use stored::successor::{NotASuccessor, check_successor};

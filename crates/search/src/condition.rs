@@ -5,11 +5,13 @@ use std::{cell::OnceCell, collections::BTreeMap, ops::Range};
 use custos_core::{
     Actor, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{Classification, EvidenceFilter, Hold},
+    reference::ReferenceKind,
     search::{SearchFilter, TimeOfDay},
 };
 use custos_ledger::{
     KvRead,
     catalogue::{ReadScope, Reader, agency_of},
+    references::{Comparison, registered},
 };
 use rustc_hash::FxHashSet;
 
@@ -88,19 +90,22 @@ pub(crate) fn of_search(
     } = filter;
     // Own evidence can belong to a case that the reader may not read.
     let in_readable_case = |condition| in_case(All(vec![condition, in_units(&scope)]));
-    let station =
-        station.clone().map(|name| Actor { name, role: Role::Station, ..Actor::system() });
-    let exact = [
-        evidence.map(|it| Tag::Evidence.of(it)),
-        recording.as_ref().map(|it| Tag::Recording.of(it)),
-        case.as_ref().map(|it| Tag::Case.of(it)),
-        officer.as_ref().map(|it| Tag::Officer.of(it)),
-        recorder.as_ref().map(|it| Tag::Recorder.of(it)),
-        station.as_ref().map(uploader),
-        org_unit.as_ref().map(|it| Tag::Unit.of(it)),
-        kind.map(|it| Tag::Kind.of(it)),
+    let station = station.as_ref().map(|it| Actor {
+        name: spelled(kv, ReferenceKind::Station, it),
+        role: Role::Station,
+        ..Actor::system()
+    });
+    let fields = [
+        evidence.map(|it| vec![Tag::Evidence.of(it)]),
+        recording.as_ref().map(|it| Tag::Recording.alike(it)),
+        case.as_ref().map(|it| naming(kv, ReferenceKind::Case, Tag::Case, it)),
+        officer.as_ref().map(|it| naming(kv, ReferenceKind::Officer, Tag::Officer, it)),
+        recorder.as_ref().map(|it| naming(kv, ReferenceKind::Recorder, Tag::Recorder, it)),
+        station.as_ref().map(|it| vec![uploader(it)]),
+        org_unit.as_ref().map(|it| vec![Tag::Unit.of(spelled(kv, ReferenceKind::OrgUnit, it))]),
+        kind.map(|it| vec![Tag::Kind.of(it)]),
     ];
-    let mut all: Vec<_> = exact.into_iter().flatten().map(|it| keywords([it])).collect();
+    let mut all: Vec<_> = fields.into_iter().flatten().map(keywords).collect();
     if !findings.is_empty() {
         all.push(keywords(findings.iter().map(|it| Tag::Finding.of(it))));
     }
@@ -131,6 +136,18 @@ pub(crate) fn of_search(
     let higher = Classification::ALL.iter().filter(|it| **it > highest);
     all.push(not(item_or_case(higher.map(|it| Tag::Classification.of(it)))));
     Ok(All(all))
+}
+
+/// Returns the keywords of every spelling of a reference, unless it is one of several registered twins.
+fn naming(kv: &impl KvRead, kind: ReferenceKind, tag: Tag, text: &String) -> Vec<String> {
+    let twins = registered(kv, kind, text);
+    if twins.len() > 1 && twins.contains(text) { vec![tag.of(text)] } else { tag.alike(text) }
+}
+
+/// Returns the only registered spelling of a reference, or else the text.
+fn spelled(kv: &impl KvRead, kind: ReferenceKind, text: &str) -> String {
+    <[String; 1]>::try_from(registered(kv, kind, text))
+        .map_or_else(|_| text.to_owned(), |[only]| only)
 }
 
 /// The evidence or case is in the units of the reader, and within the clearance.
@@ -184,12 +201,16 @@ fn held_by(kv: &impl KvRead, holds: impl IntoIterator<Item = Hold>) -> Condition
     }
     let of_agency = |(agency, targets): (Option<String>, _)| {
         let agency = agency.map(|it| ever([Tag::Unit.of(it), Tag::Unit.of("")]));
-        All([any_target(targets)].into_iter().chain(agency).collect())
+        All([any_target(Comparison::current(kv), targets)].into_iter().chain(agency).collect())
     };
     Any(by_agency.into_iter().map(of_agency).collect())
 }
 
-fn any_target(targets: Vec<EvidenceFilter>) -> Condition {
+fn any_target(comparison: Comparison, targets: Vec<EvidenceFilter>) -> Condition {
+    let compared = |tag: Tag, text: &str| match comparison {
+        Comparison::Exact => vec![tag.of(text)],
+        Comparison::Alike => tag.alike(text),
+    };
     // Most holds name one case or item. Together they are one condition.
     let (mut single, mut any) = (Vec::new(), Vec::new());
     for target in targets {
@@ -206,23 +227,23 @@ fn any_target(targets: Vec<EvidenceFilter>) -> Condition {
             from,
             until,
         } = target;
-        let exact = [
-            evidence.map(|it| Tag::Evidence.of(it)),
-            recording.map(|it| Tag::Recording.of(it)),
-            case.map(|it| Tag::Case.of(it)),
-            recorder.map(|it| Tag::Recorder.of(it)),
-            officer.map(|it| Tag::Officer.of(it)),
-            location.map(|it| Tag::Location.of(it)),
-            org_unit.map(|it| Tag::Unit.of(it)),
-            stage.map(|it| Tag::Stage.of(it)),
-            kind.map(|it| Tag::Kind.of(it)),
+        let fields = [
+            evidence.map(|it| vec![Tag::Evidence.of(it)]),
+            recording.map(|it| compared(Tag::Recording, &it)),
+            case.map(|it| compared(Tag::Case, &it)),
+            recorder.map(|it| compared(Tag::Recorder, &it)),
+            officer.map(|it| compared(Tag::Officer, &it)),
+            location.map(|it| compared(Tag::Location, &it)),
+            org_unit.map(|it| vec![Tag::Unit.of(it)]),
+            stage.map(|it| vec![Tag::Stage.of(it)]),
+            kind.map(|it| vec![Tag::Kind.of(it)]),
         ];
-        let exact: Vec<_> = exact.into_iter().flatten().collect();
+        let fields: Vec<_> = fields.into_iter().flatten().collect();
         let period = from.map_or(i64::MIN, Timestamp::as_millis)
             ..until.map_or(i64::MAX, Timestamp::as_millis);
         match from.or(until).map(|_| Condition::HoldTime(period)) {
-            None if exact.len() == 1 => single.extend(exact),
-            time => any.push(All(exact.into_iter().map(|it| ever([it])).chain(time).collect())),
+            None if fields.len() == 1 => single.extend(fields.concat()),
+            time => any.push(All(fields.into_iter().map(ever).chain(time).collect())),
         }
     }
     any.push(ever(single));

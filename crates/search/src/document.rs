@@ -6,6 +6,7 @@ use custos_core::{
     Actor, Descriptor, EvidenceId, Role, Timestamp,
     continuity::{Finding, FindingKind},
     records::{Case, EvidenceMetadata},
+    reference::fold,
     statistics::{Dimension, Figure, Selector},
 };
 use custos_ledger::{
@@ -56,11 +57,30 @@ pub(crate) enum Tag {
     CaseType,
     /// The value of a dimension of the statistics; see [`counted`].
     Counted,
+    /// The value is the folded form of a keyword, if that differs.
+    Folded,
 }
 
 impl Tag {
     pub(crate) fn of(self, value: impl Display) -> String {
         format!("{}{value}", char::from(self as u8))
+    }
+
+    /// Returns the keywords that find every spelling of a reference.
+    pub(crate) fn alike(self, text: &str) -> Vec<String> {
+        let folded = self.of(fold(text));
+        vec![Self::Folded.of(&folded), folded]
+    }
+
+    /// Returns the keywords to index for references.
+    fn references<'a>(
+        self,
+        texts: impl IntoIterator<Item = &'a String>,
+    ) -> impl Iterator<Item = String> {
+        texts.into_iter().flat_map(move |text| {
+            let folded = Some(fold(text)).filter(|it| it != text);
+            [self.of(text)].into_iter().chain(folded.map(|it| Self::Folded.of(self.of(it))))
+        })
     }
 
     fn all(self, values: impl IntoIterator<Item: Display>) -> impl Iterator<Item = String> {
@@ -172,7 +192,7 @@ impl Document {
     }
 
     pub(crate) fn of_item(kv: &impl KvRead, item: &Item) -> Self {
-        let Item { record, metadata, earlier } = item;
+        let Item { record, metadata, earlier, .. } = item;
         let (sealed, descriptor) = (&record.descriptor, item.descriptor());
         let key = Tag::Evidence.of(&metadata.id);
         let mut keywords = mutable_keywords(kv, sealed, metadata);
@@ -185,7 +205,7 @@ impl Document {
             Tag::Classification.of(metadata.classification),
             uploader(&record.actor),
         ]);
-        keywords.extend(Tag::Recording.all(&sealed.recording));
+        keywords.extend(Tag::Recording.references(&sealed.recording));
         keywords.extend(Tag::Owner.all(&sealed.officers));
         keywords.extend(Conflict::ALL.iter().flat_map(|it| it.links(item)));
         for Selector { dimension, mut values } in dimensions(kv, item) {
@@ -354,17 +374,17 @@ fn mutable_keywords(
         metadata.org_unit.as_ref().map_or_else(|| vec![String::new()], |it| ancestors_of(kv, it));
     Tag::Unit
         .all(units)
-        .chain(Tag::Case.all(metadata.case.as_ref().or(sealed.case.as_ref())))
+        .chain(Tag::Case.references(metadata.case.as_ref().or(sealed.case.as_ref())))
         .chain(Tag::Stage.all(metadata.stage.or(sealed.stage)))
-        .chain(Tag::Recorder.all(&descriptor.recorder))
-        .chain(Tag::Officer.all(&descriptor.officers))
-        .chain(Tag::Location.all(&descriptor.location))
+        .chain(Tag::Recorder.references(&descriptor.recorder))
+        .chain(Tag::Officer.references(&descriptor.officers))
+        .chain(Tag::Location.references(&descriptor.location))
         .collect()
 }
 
 /// Returns the first and last millisecond of the capture, by the descriptor or else by the file.
 pub(crate) fn capture(item: &Item) -> Option<(i64, i64)> {
-    let (descriptor, media) = (item.descriptor(), item.record.parts.media.as_ref());
+    let (descriptor, media) = (item.descriptor(), item.inspection.properties.as_ref());
     let first = descriptor.captured_at.or_else(|| media?.captured_at)?.as_millis();
     let claimed_end = descriptor.captured_until.map(Timestamp::as_millis);
     let end = claimed_end.or_else(|| Some(first.saturating_add_unsigned(media?.duration_ms?)));

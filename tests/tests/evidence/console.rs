@@ -27,6 +27,11 @@ fn r15_r16_r17_people_review_a_sample_correct_a_fault_and_read_figures_in_the_co
 }
 
 #[test]
+fn the_console_reads_names_words_codes_and_notes_as_people_type_them() {
+    run("typing");
+}
+
+#[test]
 fn i2_i8_the_console_withstands_faults_and_attacks() {
     run("attacks");
 }

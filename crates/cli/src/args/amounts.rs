@@ -27,7 +27,8 @@ pub(super) fn rate(text: &str) -> Result<u64, &'static str> {
 
 /// Parses the sum of whole numbers with the units `s`, `m`, `h` and `d`.
 pub(super) fn time_span(text: &str) -> Result<Duration, &'static str> {
-    let (mut seconds, mut rest) = (0, text);
+    let text = custos_core::text::narrow(text);
+    let (mut seconds, mut rest) = (0, text.trim());
     loop {
         let (number, unit) = leading_number(rest).ok_or(TIME_ERROR)?;
         let mut unit = unit.chars();
@@ -79,7 +80,7 @@ mod tests {
     #[test]
     fn time_spans_are_sums_of_numbers_with_units() {
         for (text, seconds) in
-            [("0s", 0), ("90s", 90), ("5m", 300), ("1h30m", 5400), ("2d", 172_800)]
+            [("0s", 0), ("90s", 90), ("5m", 300), ("５ｍ", 300), ("1h30m", 5400), ("2d", 172_800)]
         {
             assert_eq!(time_span(text), Ok(Duration::from_secs(seconds)), "{text}");
         }

@@ -3,7 +3,7 @@ use custos_core::{
     EvidenceId, EvidenceKind, Timestamp,
     continuity::FindingKind,
     records::{CaseType, Classification},
-    search::{SearchFilter, TimeOfDay},
+    search::{SearchFilter, TimeOfDay, words},
 };
 
 use super::{records::named, when};
@@ -20,7 +20,7 @@ the evidence, or in the title, location or parties of its case. Words in quotes 
 other.
 
 WHEN is today, yesterday, monday, 3d, \"2 hours ago\", 14:30, \"yesterday 22:00\", 2026-04,
-2026-04-17 or an RFC 3339 time. Times are in the time zone of this machine ($TZ).
+2026-04-17, 2026年4月17日8:30 or an RFC 3339 time. Times are in the time zone of this machine ($TZ).
 
 JSON, one line per item: the object of `custos show`, and captured_at.";
 
@@ -98,6 +98,7 @@ pub(crate) struct FindArgs {
 
 impl FindArgs {
     pub(crate) fn into_filter(mut self) -> SearchFilter {
+        self.text = self.text.iter().flat_map(|it| words(it)).map(str::to_owned).collect();
         // As in `South - Gate`.
         let is_word = |it: &String| it.contains(char::is_alphanumeric);
         if self.text.iter().any(is_word) {

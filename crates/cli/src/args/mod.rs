@@ -252,7 +252,7 @@ mod tests {
             panic!("{line}")
         };
         assert_eq!(args.officers, ["1", "2"]);
-        let party = &args.parties[0];
+        let party = &args.parties[0][0];
         assert_eq!((party.name.as_str(), party.role.as_str()), ("Wei=Ming", "respondent"));
     }
 
@@ -279,7 +279,7 @@ mod tests {
             "custos put",
             "custos put --colour red f",
             "custos put --stage afterwards f",
-            "custos put --captured-at yesterday f",
+            "custos put --captured-at soon f",
             "custos put --profile 3+3 f",
             "custos put --jobs 0 f",
             "custos get",

@@ -46,6 +46,9 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
             .collect()
     });
     let shown = session.list(pages, limit, &if_empty, row, object).await?;
+    if shown == 0 {
+        session.warn_of_unmatched(filter.references()).await;
+    }
     if limit == Some(shown) && total.get() != Some(shown) {
         let more = total.get().map_or("there can be more".to_owned(), |it| {
             format!("{} items match", text::grouped(it))
@@ -63,13 +66,14 @@ pub(super) fn object(
 
 /// Names the likely mistakes in a search without results.
 fn no_match_message(filter: &SearchFilter) -> String {
-    let SearchFilter { text, officer, recorder, station, org_unit, case, recording, .. } = filter;
+    let SearchFilter { text, officer, .. } = filter;
     let has_phrase = text.iter().any(|it| it.contains(' ') || !it.is_ascii());
-    let has_id = [recorder, station, org_unit, case, recording].iter().any(|it| it.is_some());
     let hints = [
         has_phrase.then_some("; to find words in any order, separate them and use no quotes"),
         officer.is_some().then_some("; --officer needs the whole certificate number, not a name"),
-        has_id.then_some("; IDs must match exactly, including capital letters"),
+        filter
+            .incomplete_id()
+            .map(|_| "; the evidence ID is incomplete, so give all its 36 characters"),
     ];
     ["no evidence matches"].into_iter().chain(hints.into_iter().flatten()).collect()
 }

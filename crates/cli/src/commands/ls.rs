@@ -1,7 +1,15 @@
-use custos_core::{EvidenceSummary, records::Record, text};
+use custos_core::{
+    EvidenceSummary,
+    records::{DoubtfulTimes, Record},
+    reference::{Reference, ReferenceKind},
+    text,
+};
 use custos_wire::v1::ListEvidenceRequest;
 
-use super::{Session, session::page_size};
+use super::{
+    Session,
+    session::{marked, page_size},
+};
 use crate::{
     args::LsArgs,
     error::Result,
@@ -11,6 +19,7 @@ use crate::{
 
 /// Lists evidence.
 pub(super) async fn run(session: &Session<'_>, args: LsArgs) -> Result<()> {
+    let references = Reference::some(ReferenceKind::Case, &args.case);
     let request = ListEvidenceRequest {
         case: args.case,
         recording: args.recording,
@@ -18,12 +27,14 @@ pub(super) async fn run(session: &Session<'_>, args: LsArgs) -> Result<()> {
         ..ListEvidenceRequest::default()
     };
     let pages = session.client.list_evidence(request);
-    let row = |item: &EvidenceSummary| row(item, args.long);
+    let doubtful = session.client.doubtful_times().await?;
+    let row = |item: &EvidenceSummary| row(item, &doubtful, args.long);
     session.list(pages, args.limit, "no sealed evidence", row, EvidenceObject::from).await?;
+    session.warn_of_unknown(references).await;
     Ok(())
 }
 
-fn row(evidence: &EvidenceSummary, is_long: bool) -> Row {
+fn row(evidence: &EvidenceSummary, doubtful: &DoubtfulTimes, is_long: bool) -> Row {
     let descriptor = evidence.current_descriptor();
     // Evidence can be assigned to another case than its descriptor names.
     let (case, stage) = match evidence.metadata.as_ref().map(|it| &it.record) {
@@ -33,7 +44,7 @@ fn row(evidence: &EvidenceSummary, is_long: bool) -> Row {
     let size = if evidence.size == 0 { "(empty)".to_owned() } else { text::size(evidence.size) };
     let mut row = vec![
         left("EVIDENCE", evidence.evidence_id),
-        left("SEALED AT", evidence.sealed_at),
+        left("SEALED AT", marked(evidence.sealed_at, doubtful.contains(evidence.log_index))),
         left("KIND", descriptor.kind),
         right("SIZE", size),
         left("CASE", case.or_dash()),

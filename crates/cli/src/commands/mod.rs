@@ -19,6 +19,7 @@ mod proof;
 mod put;
 mod records;
 mod recovery;
+mod references;
 mod repair;
 mod scrub;
 mod session;

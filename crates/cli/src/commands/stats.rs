@@ -6,6 +6,7 @@ use custos_core::{
     Calendar, Period, Timestamp,
     continuity::{Finding, Length},
     records::{AssessmentWeight, Record, Revision},
+    reference::{Reference, ReferenceKind},
     statistics::{
         CountedRecord, Counts, Dimension, Figure, GetStatistics, Statistics, StatisticsFilter,
         StatisticsRow, percent,
@@ -85,7 +86,19 @@ pub(super) async fn period(
 
 async fn filter(session: &Session<'_>, args: &FilterArgs) -> Result<(StatisticsFilter, Calendar)> {
     let (period, calendar, _) = period(session, &args.period).await?;
-    Ok((StatisticsFilter { period, selectors: args.selectors() }, calendar))
+    let selectors = args.selectors();
+    let references = selectors.iter().filter_map(|selector| {
+        let kind = match selector.dimension {
+            Dimension::OrgUnit => ReferenceKind::OrgUnit,
+            Dimension::Officer => ReferenceKind::Officer,
+            Dimension::Recorder => ReferenceKind::Recorder,
+            Dimension::Station => ReferenceKind::Station,
+            _ => return None,
+        };
+        Some(Reference::some(kind, selector.values.iter().filter(|it| !it.is_empty())))
+    });
+    session.warn_of_unknown(references.flatten().collect()).await;
+    Ok((StatisticsFilter { period, selectors }, calendar))
 }
 
 struct Report {

@@ -4,6 +4,7 @@ use custos_core::{
     Descriptor, EvidenceKind, EvidenceSummary, Timestamp,
     continuity::{Finding, FindingKind},
     records::{Classification, EvidenceMetadata, Grant, Person, Record, RecordKind},
+    reference::{Reference, ReferenceKind, SimilarRecord, fold, fold_name},
     search::SearchResult,
 };
 use custos_ledger::tokens::Permission;
@@ -37,19 +38,31 @@ impl Officers {
         numbers.iter().map(name).collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the certificate number of the only officer whose name has the text, or else the text.
-    pub(super) fn number(&self, text: String) -> String {
-        let plain = |it: &str| it.to_lowercase().replace([' ', '.'], "");
-        let wanted = plain(&text);
-        let mut found = self
-            .0
-            .iter()
-            .filter(|it| it.title.iter().chain([&it.id]).any(|name| plain(name).contains(&wanted)));
-        let is_number = text.bytes().all(|it| it.is_ascii_digit());
-        match (found.next(), found.next()) {
-            (Some(only), None) if !is_number => only.certificate_no.clone().unwrap_or(text),
-            _ => text,
+    /// Returns the officers whose name has the text, and none if it is a certificate number.
+    pub(super) async fn named(
+        &self,
+        visit: &Visit,
+        text: &str,
+    ) -> Result<Vec<SimilarRecord>, Failure> {
+        if !text.contains(char::is_alphabetic) {
+            return Ok(Vec::new());
         }
+        let references = vec![Reference { kind: ReferenceKind::Officer, text: text.to_owned() }];
+        if let Some(unknown) =
+            visit.console.gateway.unknown_references(&visit.actor, references).await?
+        {
+            let similar = unknown.into_iter().flat_map(|it| it.similar);
+            return Ok(similar.filter(|it| !fold(text).starts_with(&fold(&it.id))).collect());
+        }
+        // Until all servers are upgraded, the ledger cannot search names.
+        let wanted = fold_name(text);
+        let found = self.0.iter().filter(|it| {
+            it.title.iter().chain([&it.id]).any(|name| fold_name(name).contains(&wanted))
+        });
+        let similar = |it: &Person| {
+            Some(SimilarRecord { id: it.certificate_no.clone()?, name: it.title.clone() })
+        };
+        Ok(found.filter_map(similar).collect())
     }
 }
 

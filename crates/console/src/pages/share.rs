@@ -8,7 +8,7 @@ use axum::{
     response::{IntoResponse, Redirect, Response},
 };
 use bytes::Bytes;
-use custos_core::{EvidenceSummary, RejectionCode, Timestamp, records::Grant};
+use custos_core::{EvidenceSummary, RejectionCode, Timestamp, records::Grant, text::narrow};
 
 use super::item::Screen;
 use crate::{
@@ -72,7 +72,7 @@ pub(crate) async fn enter_code(
     Path(secret): Path<String>,
     body: Bytes,
 ) -> Result<Response, Failure> {
-    let mut code = Form::decode(&body).text("code");
+    let mut code = narrow(&Form::decode(&body).text("code"));
     code.retain(|it| it.is_ascii_alphanumeric());
     match console.gateway.link(&secret, Some(&code)).await.map_err(link_failure) {
         Ok(_) => {

@@ -5,6 +5,7 @@ use axum::response::Response;
 use custos_core::{
     Calendar, CalendarUnit, Period, Timestamp,
     records::{OrgUnit, Record, RecordKind},
+    reference::suggestion,
     statistics::{
         CountedRecord, Counts, Dimension, Figure, GetStatistics, ListCounted, Selector, Statistics,
         StatisticsFilter, StatisticsRow, percent,
@@ -55,6 +56,9 @@ struct Selection {
     units: Vec<OrgUnit>,
 }
 
+/// Most officers of a selection that can be given by name, because each name is a search.
+const NAMES_MAX: usize = 16;
+
 /// A number that opens the records behind it.
 struct Number {
     text: String,
@@ -74,10 +78,9 @@ impl Selection {
         for dimension in Dimension::ALL {
             // A field lists alternatives; several fields must all match.
             for field in visit.query.all(dimension.name()) {
-                let value = |text: &str| match (dimension, text.trim()) {
-                    (_, "-") => String::new(),
-                    (Dimension::Officer, text) => officers.number(text.to_owned()),
-                    (_, text) => text.to_owned(),
+                let value = |text: &str| match text.trim() {
+                    "-" => String::new(),
+                    text => text.to_owned(),
                 };
                 selectors.push(Selector {
                     dimension: *dimension,
@@ -85,8 +88,21 @@ impl Selection {
                 });
             }
         }
-        let filter = StatisticsFilter { period, selectors };
+        let mut filter = StatisticsFilter { period, selectors };
         filter.check().map_err(WireError::from)?;
+        let of_officers =
+            filter.selectors.iter_mut().filter(|it| it.dimension == Dimension::Officer);
+        let values: Vec<_> = of_officers.flat_map(|it| &mut it.values).collect();
+        for value in values.into_iter().take(NAMES_MAX) {
+            match &officers.named(visit, value).await?[..] {
+                [] => {}
+                [only] => value.clone_from(&only.id),
+                several => {
+                    let reason = format!("is the name of several officers{}", suggestion(several));
+                    return Err(WireError::invalid("officer", reason).into());
+                }
+            }
+        }
         Ok(Self { filter, calendar, officers, units: units(visit).await? })
     }
 

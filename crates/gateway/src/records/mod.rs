@@ -2,7 +2,9 @@
 //! are checked and certificates issued here.
 
 mod certificate;
+mod preview;
 mod recording;
+mod references;
 
 use custos_core::{
     Actor, LogIndex, Rejection, RejectionCode, Rule,
@@ -50,7 +52,12 @@ impl Gateway {
         id: &str,
     ) -> Result<Revision, GatewayError> {
         let found = self.read_as(reader, RecordName { kind, id: id.to_owned() }).await?;
-        found.ok_or_else(|| no_record(&kind.name().replace('-', "_"), id).into())
+        if let Some(found) = found {
+            return Ok(found);
+        }
+        let mut rejection = no_record(&kind.name().replace('-', "_"), id);
+        rejection.reason += &self.suggestion(reader, kind, id).await;
+        Err(rejection.into())
     }
 
     /// Returns the revision of a record that an etag names.

@@ -7,8 +7,8 @@ use custos_wire::v1::{
     CreateCaseRequest, CreateCaseResponse, CreateLegalReviewRequest, CreateLegalReviewResponse,
     GetCaseReportRequest, GetCaseReportResponse, GetCaseRequest, GetCaseResponse, ListCasesRequest,
     ListCasesResponse, MarkCaseMajorRequest, MarkCaseMajorResponse, ReopenCaseRequest,
-    ReopenCaseResponse, UpdateCaseRequest, UpdateCaseResponse, WatchCasesRequest,
-    WatchCasesResponse, case_service_server::CaseService,
+    ReopenCaseResponse, SetCasePartiesRequest, SetCasePartiesResponse, UpdateCaseRequest,
+    UpdateCaseResponse, WatchCasesRequest, WatchCasesResponse, case_service_server::CaseService,
 };
 use tonic::{Request, Response};
 
@@ -67,6 +67,13 @@ impl CaseService for Api {
         &self,
         request: Request<ClassifyCaseRequest>,
     ) -> Reply<ClassifyCaseResponse> {
+        self.execute(request).await
+    }
+
+    async fn set_case_parties(
+        &self,
+        request: Request<SetCasePartiesRequest>,
+    ) -> Reply<SetCasePartiesResponse> {
         self.execute(request).await
     }
 

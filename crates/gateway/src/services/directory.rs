@@ -1,17 +1,23 @@
+use custos_core::{Rejection, RejectionCode, Rule};
+use custos_ledger::preview::PreviewImport;
 use custos_remote::actor_of;
-use custos_wire::v1::{
-    GetOrgUnitRequest, GetOrgUnitResponse, GetPersonRequest, GetPersonResponse, GetRecorderRequest,
-    GetRecorderResponse, GetStationRequest, GetStationResponse, IssueCertificateRequest,
-    IssueCertificateResponse, ListOrgUnitsRequest, ListOrgUnitsResponse, ListPersonsRequest,
-    ListPersonsResponse, ListRecordersRequest, ListRecordersResponse, ListStationsRequest,
-    ListStationsResponse, UpdateOrgUnitRequest, UpdateOrgUnitResponse, UpdatePersonRequest,
-    UpdatePersonResponse, UpdateRecorderRequest, UpdateRecorderResponse, UpdateStationRequest,
-    UpdateStationResponse, directory_service_server::DirectoryService,
+use custos_wire::{
+    ProtoField, WireError,
+    v1::{
+        CheckReferencesRequest, CheckReferencesResponse, GetOrgUnitRequest, GetOrgUnitResponse,
+        GetPersonRequest, GetPersonResponse, GetRecorderRequest, GetRecorderResponse,
+        GetStationRequest, GetStationResponse, IssueCertificateRequest, IssueCertificateResponse,
+        ListOrgUnitsRequest, ListOrgUnitsResponse, ListPersonsRequest, ListPersonsResponse,
+        ListRecordersRequest, ListRecordersResponse, ListStationsRequest, ListStationsResponse,
+        PreviewImportRequest, PreviewImportResponse, UpdateOrgUnitRequest, UpdateOrgUnitResponse,
+        UpdatePersonRequest, UpdatePersonResponse, UpdateRecorderRequest, UpdateRecorderResponse,
+        UpdateStationRequest, UpdateStationResponse, directory_service_server::DirectoryService,
+    },
 };
 use tonic::{Request, Response};
 use tracing::{Instrument, info_span};
 
-use super::{Api, Reply};
+use super::{Api, Reply, parse};
 
 #[tonic::async_trait]
 impl DirectoryService for Api {
@@ -88,6 +94,34 @@ impl DirectoryService for Api {
         request: Request<UpdateStationRequest>,
     ) -> Reply<UpdateStationResponse> {
         self.update(request).await
+    }
+
+    async fn check_references(
+        &self,
+        request: Request<CheckReferencesRequest>,
+    ) -> Reply<CheckReferencesResponse> {
+        let reader = actor_of(&request)?;
+        let references = parse("references", request.into_inner().references)?;
+        let unknown =
+            self.gateway.unknown_references(&reader, references).await?.ok_or_else(|| {
+                let reason = "can be checked when all servers are upgraded";
+                WireError::from(Rejection::new(
+                    RejectionCode::InvalidState,
+                    Rule::R26,
+                    "references",
+                    reason,
+                ))
+            })?;
+        Ok(Response::new(CheckReferencesResponse { unknown: unknown.to_proto() }))
+    }
+
+    async fn preview_import(
+        &self,
+        request: Request<PreviewImportRequest>,
+    ) -> Reply<PreviewImportResponse> {
+        let actor = actor_of(&request)?;
+        let query = PreviewImport::from_proto(request.into_inner()).map_err(WireError::from)?;
+        Ok(Response::new(self.gateway.preview_import(&actor, query).await?.to_proto()))
     }
 
     async fn issue_certificate(

@@ -6,6 +6,7 @@ use custos_core::{
         ClusterMode, Person, Record, Recorder, UpdateOrgUnit, UpdatePerson, UpdateRecorder,
         UpdateStation,
     },
+    reference::ReferenceKind,
 };
 
 use super::keys;
@@ -18,6 +19,7 @@ use crate::{
         },
         dispatch::{RecordsContext, handlers},
     },
+    references,
     stored::{
         cluster,
         record_index::{self, SecondaryIndex},
@@ -38,6 +40,7 @@ fn update_org_unit(
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
     check_id("id", &org_unit.id, ID_BYTES_MAX)?;
+    references::check_new(kv, ReferenceKind::OrgUnit, "id", &org_unit.id)?;
     check_text(Rule::R26, "title", &org_unit.title, TITLE_BYTES_MAX)?;
     match (find_unit(kv, &org_unit.id), &org_unit.parent) {
         (Some(before), parent) if before.parent != *parent => {
@@ -67,6 +70,7 @@ fn update_person(
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
     check_id("id", &person.id, ID_BYTES_MAX)?;
+    references::check_new(kv, ReferenceKind::Person, "id", &person.id)?;
     check_optional("title", person.title.as_deref(), TITLE_BYTES_MAX)?;
     if !person.role.is_person() {
         let reason = format!("{} is not a role of a person", person.role);
@@ -108,14 +112,21 @@ fn check_certificate(kv: &impl KvRead, person: &Person) -> Result<(), Rejection>
         return reject(RejectionCode::InvalidValue, Rule::R7, FIELD, reason);
     }
     check_id(FIELD, number, ID_BYTES_MAX)?;
-    let holders = record_index::all(kv, &SecondaryIndex::Certificate(number));
-    match holders.iter().find(|holder| **holder != person.id) {
-        None => Ok(()),
-        Some(holder) => {
-            let reason = format!("{number} belongs to {holder}");
-            reject(RejectionCode::AlreadyExists, Rule::R26, FIELD, reason)
+    for spelling in
+        references::look_alikes(kv, ReferenceKind::Officer, number).iter().chain([number])
+    {
+        if let Some(holder) = holder_of(kv, spelling).filter(|it| it.id != person.id) {
+            let reason = match spelling == number {
+                true => format!("{number} belongs to {}", holder.id),
+                false => format!(
+                    "{number} is another spelling of {spelling}, which belongs to {}",
+                    holder.id
+                ),
+            };
+            return reject(RejectionCode::AlreadyExists, Rule::R26, FIELD, reason);
         }
     }
+    Ok(())
 }
 
 /// Returns the person with this certificate number.
@@ -142,6 +153,7 @@ fn update_recorder(
         }
     }
     check_id("id", &recorder.id, ID_BYTES_MAX)?;
+    references::check_new(kv, ReferenceKind::Recorder, "id", &recorder.id)?;
     check_optional("model", recorder.model.as_deref(), TITLE_BYTES_MAX)?;
     check_active_unit(kv, "org_unit", &recorder.org_unit)?;
     if let Some(key) = &recorder.signing_key
@@ -153,7 +165,8 @@ fn update_recorder(
     if let Some(holder) = &recorder.issued_to
         && !find_person(kv, holder).is_some_and(|person| person.active)
     {
-        let reason = format!("{holder:?} is not an active person");
+        let similar = references::suggestion(kv, ReferenceKind::Person, holder);
+        let reason = format!("{holder:?} is not an active person{similar}");
         return reject(RejectionCode::InvalidReference, Rule::R26, "issued_to", reason);
     }
     let parameters = Parameters::default()
@@ -172,6 +185,7 @@ fn update_station(
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
     check_id("id", &station.id, ID_BYTES_MAX)?;
+    references::check_new(kv, ReferenceKind::Station, "id", &station.id)?;
     check_active_unit(kv, "org_unit", &station.org_unit)?;
     let parameters = Parameters::default()
         .with(ParameterKey::OrgUnit, &station.org_unit)

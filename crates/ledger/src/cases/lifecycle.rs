@@ -2,11 +2,13 @@
 
 use custos_core::{
     ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Stage,
+    limits::{CASE_OFFICERS_MAX as OFFICERS_MAX, CASE_PARTIES_MAX as PARTIES_MAX},
     records::{
         ArchiveCase, Case, CaseState, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase,
         CreateLegalReview, LegalOpinion, LegalReview, MarkCaseMajor, MissingItem, Party, Record,
-        ReopenCase, Requirement, UpdateCase,
+        ReopenCase, Requirement, SetCaseParties, UpdateCase,
     },
+    reference::ReferenceKind,
 };
 
 use super::case_report;
@@ -25,12 +27,14 @@ use crate::{
         dispatch::{RecordsContext, handlers},
     },
     evidence::classify::{self, Classified},
+    references,
     supervision::findings,
 };
 
 handlers! {
     CreateCase => create,
     UpdateCase => update,
+    SetCaseParties => set_parties,
     ChangeCaseStage => change_stage,
     CloseCase => close,
     ArchiveCase => archive,
@@ -40,10 +44,6 @@ handlers! {
     CreateLegalReview => create_legal_review,
 }
 
-/// Most officers of a case.
-const OFFICERS_MAX: usize = 32;
-/// Most parties of a case.
-const PARTIES_MAX: usize = 64;
 /// Certified officers that a case needs to leave its first stage (rule R7).
 const OFFICERS_MIN: usize = 2;
 /// Missing items that a rejection names.
@@ -60,6 +60,7 @@ fn create(
         let reason = format!("{} already exists", request.case);
         return reject(RejectionCode::AlreadyExists, Rule::R26, "case", reason);
     }
+    references::check_new(kv, ReferenceKind::Case, "case", &request.case)?;
     check_active_unit(kv, "org_unit", &request.org_unit)?;
     check_optional("title", request.title.as_deref(), TITLE_BYTES_MAX)?;
     check_optional("location", request.location.as_deref(), TITLE_BYTES_MAX)?;
@@ -126,6 +127,26 @@ fn update(
     context.save(kv, parameters, Record::Case(case))
 }
 
+fn set_parties(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    request: &SetCaseParties,
+) -> Result<Outcome, Rejection> {
+    let mut case = permitted(kv, context, &request.case)?;
+    check_not_archived(&case, "case")?;
+    check_reason(&request.reason)?;
+    check_parties(&request.parties)?;
+    if case.parties == request.parties {
+        return reject(RejectionCode::NoChange, Rule::R26, "parties", "would not change");
+    }
+    case.parties.clone_from(&request.parties);
+    case.reason = Some(request.reason.clone());
+    let parameters = Parameters::default()
+        .with(ParameterKey::Command, "set_case_parties")
+        .with(ParameterKey::Reason, &request.reason);
+    context.save(kv, parameters, Record::Case(case))
+}
+
 /// Returns a case on which the actor has a permission, and for which the actor is cleared.
 fn permitted(kv: &impl KvRead, context: &RecordsContext<'_>, id: &str) -> Result<Case, Rejection> {
     let case = known_case(kv, id)?;
@@ -155,7 +176,8 @@ fn update_officers(
             return rejected(RejectionCode::InvalidValue, reason);
         }
         let Some(index) = case.officers.iter().position(|one| one == officer) else {
-            let reason = format!("{officer} is not an officer of the case");
+            let similar = references::suggestion(kv, ReferenceKind::Officer, officer);
+            let reason = format!("{officer} is not an officer of the case{similar}");
             return rejected(RejectionCode::InvalidReference, reason);
         };
         case.officers.remove(index);
@@ -423,7 +445,10 @@ fn check_officers(kv: &impl KvRead, officers: &[String], org_unit: &str) -> Resu
             (RejectionCode::InvalidValue, format!("{officer} is listed twice"))
         } else {
             let reason = match active_officer(kv, officer) {
-                None => format!("{officer:?} is not the certificate number of an active officer"),
+                None => format!(
+                    "{officer:?} is not the certificate number of an active officer{}",
+                    references::suggestion(kv, ReferenceKind::Officer, officer)
+                ),
                 Some(unit) if agency_of(kv, &unit) != agency_of(kv, org_unit) => {
                     format!("{officer} belongs to another agency")
                 }
@@ -473,6 +498,7 @@ fn check_custodian(kv: &impl KvRead, custodian: &str, org_unit: &str) -> Result<
     if custodian.is_empty() {
         return reject(RejectionCode::FieldRequired, Rule::R26, "custodian", "is required");
     }
-    let reason = format!("{custodian:?} is not an active custodian for unit {org_unit}");
+    let similar = references::suggestion(kv, ReferenceKind::Person, custodian);
+    let reason = format!("{custodian:?} is not an active custodian for unit {org_unit}{similar}");
     reject(RejectionCode::InvalidReference, Rule::R26, "custodian", reason)
 }

@@ -39,6 +39,7 @@ pub(crate) fn init_cluster(
     }
     check_origin(origin)?;
     policy::check(policy, RETENTION_DAYS_MIN)?;
+    policy::check_zone(policy, protocol)?;
 
     cluster::save_origin(kv, origin);
     if protocol > 1 {

@@ -83,8 +83,14 @@ impl ProtoField<LedgerQuery> for Query {
             Self::Token(it) => Sent::Token(it.to_proto()),
             Self::Maintenance => Sent::Maintenance(Nothing {}),
             Self::SignOn => Sent::SignOn(Nothing {}),
+            Self::Inspections(it) => {
+                Sent::Inspections(internal::InspectionsQuery { evidence: it.to_proto() })
+            }
+            Self::Zone(it) => Sent::Zone(it.to_proto()),
             Self::Links => Sent::Links(Nothing {}),
             Self::Permissions(it) => Sent::Permissions(it.to_proto()),
+            Self::References(it) => Sent::References(it.to_proto()),
+            Self::Preview(it) => Sent::Preview(it.to_proto()),
             Self::Changes(it) => Sent::Changes(it.to_proto()),
             Self::Search(it) => Sent::Search(it.to_proto()),
             Self::Statistics(it) => Sent::Statistics(it.to_proto()),
@@ -119,8 +125,12 @@ impl ProtoField<LedgerQuery> for Query {
             Sent::Token(it) => Self::Token(field("token", it)?),
             Sent::Maintenance(Nothing {}) => Self::Maintenance,
             Sent::SignOn(Nothing {}) => Self::SignOn,
+            Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
+            Sent::Zone(it) => Self::Zone(field("zone", it)?),
             Sent::Links(Nothing {}) => Self::Links,
             Sent::Permissions(it) => Self::Permissions(field("permissions", it)?),
+            Sent::References(it) => Self::References(field("references", it)?),
+            Sent::Preview(it) => Self::Preview(field("preview", it)?),
             Sent::Changes(it) => Self::Changes(field("changes", it)?),
             Sent::Search(it) => Self::Search(field("search", it)?),
             Sent::Statistics(it) => Self::Statistics(field("statistics", it)?),

@@ -16,7 +16,7 @@ use crate::{
     proto::internal::{self, LedgerResponse, ledger_response::Response as Sent},
 };
 
-proto_message!(ClusterInfo => internal::ClusterInfo { origin, protocol } required { clock });
+proto_message!(ClusterInfo => internal::ClusterInfo { origin, doubtful_entries, protocol } required { clock });
 proto_message!(ShardPolicy => internal::ShardPolicy {
     placement_group, manifest, deletion, is_restore_unconfirmed, chunk_bytes, incomplete,
 } renamed { retain_until as retain_until_ms });
@@ -88,10 +88,18 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::Token(it) => Sent::Token(it.to_proto()),
             Self::Maintenance(it) => Sent::Maintenance(it.to_proto()),
             Self::SignOn(it) => Sent::SignOn(it.to_proto()),
+            Self::Inspections(it) => {
+                Sent::Inspections(internal::InspectionsResponse { evidence: it.to_proto() })
+            }
+            Self::Zone(it) => Sent::Zone(it.to_proto()),
             Self::Links(it) => Sent::Links(internal::LinksResponse { links: it.to_proto() }),
             Self::Permissions(it) => Sent::Permissions(internal::PermissionsResponse {
                 names: it.iter().map(|it| format!("{it:?}")).collect(),
             }),
+            Self::References(it) => Sent::References(custos_wire::v1::CheckReferencesResponse {
+                unknown: it.to_proto(),
+            }),
+            Self::Preview(it) => Sent::Preview(it.to_proto()),
             Self::Changes(it) => Sent::Changes(it.to_proto()),
             Self::Search(it) => Sent::Search(it.to_proto()),
             Self::Statistics(it) => Sent::Statistics(it.to_proto()),
@@ -128,8 +136,12 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::Token(it) => Self::Token(field("token", it)?),
             Sent::Maintenance(it) => Self::Maintenance(field("maintenance", it)?),
             Sent::SignOn(it) => Self::SignOn(field("sign_on", it)?),
+            Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
+            Sent::Zone(it) => Self::Zone(field("zone", it)?),
             Sent::Links(it) => Self::Links(field("links", it.links)?),
             Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),
+            Sent::References(it) => Self::References(field("unknown", it.unknown)?),
+            Sent::Preview(it) => Self::Preview(field("preview", it)?),
             Sent::Changes(it) => Self::Changes(field("changes", it)?),
             Sent::Search(it) => Self::Search(field("search", it)?),
             Sent::Statistics(it) => Self::Statistics(field("statistics", it)?),

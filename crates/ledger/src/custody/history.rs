@@ -13,6 +13,7 @@ use crate::{
     HistorySubject, KvRead,
     apply::context::{ancestors_of, find_hold, metadata_history_before},
     custody,
+    references::Comparison,
     retention::retention_status,
     stored::{
         custody_log,
@@ -27,12 +28,32 @@ pub(crate) fn of(
     record: &EvidenceRecord,
     end: LogIndex,
 ) -> Option<BTreeSet<LogIndex>> {
+    compared(kv, Comparison::current(kv), record, end)
+}
+
+/// Returns the history to which the entry `copy` has committed, possibly under an earlier protocol.
+pub(crate) fn committed(
+    kv: &impl KvRead,
+    record: &EvidenceRecord,
+    copy: LogIndex,
+    subject: &HistorySubject,
+) -> Option<BTreeSet<LogIndex>> {
+    let comparisons = [Comparison::Alike, Comparison::Exact].into_iter();
+    comparisons.filter_map(|it| compared(kv, it, record, copy)).find(|it| commit_to(it) == *subject)
+}
+
+fn compared(
+    kv: &impl KvRead,
+    comparison: Comparison,
+    record: &EvidenceRecord,
+    end: LogIndex,
+) -> Option<BTreeSet<LogIndex>> {
     let (id, start) = (record.evidence_id, LogIndex(0));
     let mut own = custody_log::indexes_of(kv, id, start, HISTORY_ENTRIES_MAX + 1);
     own.retain(|index| *index < end);
     let mut budget = HISTORY_ENTRIES_MAX.checked_sub(own.len())?;
     let mut history = BTreeSet::from_iter(own);
-    for path in records(kv, record, end)? {
+    for path in records(kv, comparison, record, end)? {
         let mut found = custody_log::indexes_of_record(kv, &path, start, budget + 1);
         found.retain(|index| *index < end);
         budget = budget.checked_sub(found.len())?;
@@ -46,7 +67,12 @@ pub(crate) fn of(
 }
 
 /// Returns the paths of the records that apply to evidence, or did in the past.
-fn records(kv: &impl KvRead, record: &EvidenceRecord, end: LogIndex) -> Option<BTreeSet<String>> {
+fn records(
+    kv: &impl KvRead,
+    comparison: Comparison,
+    record: &EvidenceRecord,
+    end: LogIndex,
+) -> Option<BTreeSet<String>> {
     let metadata = metadata_history_before(kv, record, end);
     let descriptor = &record.descriptor;
     let cases = metadata.iter().filter_map(|it| it.case.as_deref());
@@ -61,18 +87,26 @@ fn records(kv: &impl KvRead, record: &EvidenceRecord, end: LogIndex) -> Option<B
         paths.insert(path(RecordKind::OrgUnit, &unit));
     }
 
+    let spellings =
+        |scope, text: &str| comparison.spellings(text, |it| reach::spellings(kv, scope, it));
+    let alike_cases: BTreeSet<_> =
+        cases.iter().flat_map(|it| spellings(Scope::Case(""), it)).collect();
+    let recordings: Vec<_> =
+        descriptor.recording.iter().flat_map(|it| spellings(Scope::Recording(""), it)).collect();
     let mut scopes = vec![Scope::Evidence(record.evidence_id), Scope::Filter];
-    scopes.extend(cases.iter().map(|it| Scope::Case(it)));
-    scopes.extend(descriptor.recording.as_deref().map(Scope::Recording));
-    let applies = |path: &String| {
-        let hold = path.strip_prefix("hold/").and_then(|id| find_hold(kv, id));
-        hold.is_none_or(|hold| retention_status::covers(kv, &hold, record, &metadata))
-    };
+    scopes.extend(alike_cases.iter().map(|it| Scope::Case(it)));
+    scopes.extend(recordings.iter().map(|it| Scope::Recording(it)));
+    let applies =
+        |scope, path: &str| match path.strip_prefix("hold/").and_then(|id| find_hold(kv, id)) {
+            Some(hold) => retention_status::covers(kv, comparison, &hold, record, &metadata),
+            // Only holds reach other spellings of their case.
+            None => !matches!(scope, Scope::Case(it) if !cases.contains(it)),
+        };
     let mut budget = HISTORY_ENTRIES_MAX;
     for scope in scopes {
         let found = reach::records(kv, scope, budget + 1);
         budget = budget.checked_sub(found.len())?;
-        paths.extend(found.into_iter().filter(applies));
+        paths.extend(found.into_iter().filter(|it| applies(scope, it)));
     }
     Some(paths)
 }

@@ -19,7 +19,7 @@ use crate::{
     access::reading::Reader,
     apply::{checks::reject, context::sealed, no_such_evidence},
     custody,
-    evidence::read_back,
+    evidence::{duplicates, read_back},
     proofs::{
         Endorsement, EndorsementProof, Endorsements, GetEndorsements, GetHistory, GetReceipt,
         HistoryLines, ListTileItems, ProofQuery, ProofResponse, SignedCheckpoint, SignedReceipt,
@@ -62,7 +62,7 @@ fn signed_receipt(
 ) -> Result<SignedReceipt, Rejection> {
     let (seal_index, blake3, sha256) = match evidence::load(kv, evidence_id) {
         Some(EvidenceLifecycle::Sealed(it)) => {
-            reader.check_evidence(kv, &it)?;
+            duplicates::check_receipt_reader(kv, reader, &it)?;
             (it.seal_index, it.parts.blake3, it.parts.sha256)
         }
         Some(EvidenceLifecycle::Destroyed(it)) => {
@@ -132,8 +132,7 @@ fn history_lines(
         return rejected(RejectionCode::InvalidValue, reason);
     };
     let record = sealed(kv, id)?;
-    let indexes = history::of(kv, &record, copy).filter(|it| history::commit_to(it) == committed);
-    let Some(indexes) = indexes else {
+    let Some(indexes) = history::committed(kv, &record, copy, &committed) else {
         let reason = "is too old: the units have changed since; make a new copy";
         return rejected(RejectionCode::InvalidState, reason);
     };

@@ -5,6 +5,7 @@
 
 pub mod catalogue;
 pub mod feed;
+pub mod preview;
 pub(crate) mod records;
 pub(crate) mod types;
 
@@ -30,8 +31,10 @@ use crate::{
         queries::{check_entries, list_entries},
     },
     evidence::queries::{list_evidence, sealed, shard_policy, summary_of},
+    evidence::{inspections, zones},
+    references,
     stored::{
-        clock, cluster, cluster_map,
+        clock, clock_errors, cluster, cluster_map,
         evidence::{self, EvidenceLifecycle},
         group_items, ledger_member,
     },
@@ -68,7 +71,9 @@ fn respond(
     Ok(match query {
         Query::Cluster => QueryResponse::Cluster(cluster::origin(kv).map(|origin| {
             let clock = clock::load(kv).expect("the clock is stored with the cluster");
-            ClusterInfo { origin, clock: clock.into(), protocol: cluster::protocol(kv) }
+            let doubtful_entries = clock_errors::doubtful_times(kv, &clock).0;
+            let protocol = cluster::protocol(kv);
+            ClusterInfo { origin, clock: clock.into(), doubtful_entries, protocol }
         })),
         Query::Evidence(id) if reader.is_none() => QueryResponse::Evidence(sealed(kv, *id)),
         Query::EvidenceSummary(id) => {
@@ -116,8 +121,18 @@ fn respond(
         Query::Changes(page) => QueryResponse::Changes(feed::batch(kv, required_reader()?, page)?),
         Query::Maintenance => QueryResponse::Maintenance(maintenance_handlers::status(kv)),
         Query::SignOn => QueryResponse::SignOn(Box::new(sign_on_handlers::state(kv))),
+        Query::Preview(query) => {
+            QueryResponse::Preview(preview::respond(kv, required_reader()?.actor(), query)?)
+        }
+        Query::Inspections(ids) => {
+            QueryResponse::Inspections(inspections::respond(kv, required_reader()?, ids)?)
+        }
+        Query::Zone(name) => QueryResponse::Zone(zones::of_device(kv, required_reader()?, name)?),
         Query::Links => {
             QueryResponse::Links(token_handlers::links_of(kv, required_reader()?.actor()))
+        }
+        Query::References(query) => {
+            QueryResponse::References(references::unknown(kv, required_reader()?, query)?)
         }
         Query::Permissions(query) => {
             QueryResponse::Permissions(required_reader()?.permissions(kv, query)?)

@@ -5,11 +5,13 @@ use custos_core::{
     EvidenceRecord, EvidenceSummary, InclusionProof, LedgerMember, LogIndex, ManifestRoot,
     PlacementGroupId, PlacementGroupRecord, ShardDamage, ShardKey, Timestamp, UploadSession,
     feed::{ChangeBatch, Feed},
+    media::Zone,
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
         ListPage, RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, Revision,
         SampleName, SampleReport, SigningContext, SigningQuery,
     },
+    reference::{CheckReferences, UnknownReference},
     repair::{RepairCounts, SlotSet},
     search::{Search, SearchPage},
     statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
@@ -17,7 +19,9 @@ use custos_core::{
 
 use crate::{
     feed::Position,
+    inspections::{GetInspections, GetZone, Inspections},
     maintenance::{GetMaintenance, MaintenanceStatus},
+    preview::{Preview, PreviewImport},
     proofs::{ProofQuery, ProofResponse},
     sign_on::{GetSignOn, SignOnState},
     tokens::{GetPermissions, GetToken, ListLinks, Permission, Token, TokenAccess},
@@ -81,9 +85,13 @@ ledger_queries! {
     ListCounted => Counted(CountedPage) = Query::Counted;
     GetToken => Token(Box<TokenAccess>) = Query::Token;
     GetMaintenance => Maintenance(MaintenanceStatus) = |GetMaintenance| Query::Maintenance;
+    GetInspections => Inspections(Vec<Inspections>) = |it| Query::Inspections(it.0);
+    GetZone => Zone(Zone) = |it| Query::Zone(it.0);
     GetSignOn => SignOn(Box<SignOnState>) = |GetSignOn| Query::SignOn;
+    PreviewImport => Preview(Preview) = Query::Preview;
     ListLinks => Links(Vec<Token>) = |ListLinks| Query::Links;
     GetPermissions => Permissions(Vec<Permission>) = Query::Permissions;
+    CheckReferences => References(Vec<UnknownReference>) = Query::References;
     RecordsQuery => Records(Box<RecordsResponse>) = Query::Records;
 }
 
@@ -409,8 +417,16 @@ pub enum Query {
     SignOn,
     /// See [`ListLinks`].
     Links,
+    /// See [`GetInspections`].
+    Inspections(Vec<EvidenceId>),
+    /// See [`GetZone`].
+    Zone(RecordName),
     /// See [`GetPermissions`].
     Permissions(GetPermissions),
+    /// See [`CheckReferences`]. Needs protocol 2.
+    References(CheckReferences),
+    /// See [`PreviewImport`].
+    Preview(PreviewImport),
     /// A query on records.
     Records(RecordsQuery),
     /// See [`ReadAs`]. Data that the reader may not read is rejected, or left out of pages and
@@ -472,10 +488,18 @@ pub enum QueryResponse {
     Maintenance(MaintenanceStatus),
     /// For [`Query::SignOn`].
     SignOn(Box<SignOnState>),
+    /// For [`Query::Preview`].
+    Preview(Preview),
     /// For [`Query::Links`].
     Links(Vec<Token>),
+    /// For [`Query::Inspections`].
+    Inspections(Vec<Inspections>),
+    /// For [`Query::Zone`].
+    Zone(Zone),
     /// For [`Query::Permissions`].
     Permissions(Vec<Permission>),
+    /// For [`Query::References`].
+    References(Vec<UnknownReference>),
     /// For [`Query::Records`]. The response for a nonexistent record is an empty page.
     Records(Box<RecordsResponse>),
 }
@@ -487,6 +511,8 @@ pub struct ClusterInfo {
     pub origin: String,
     /// Cluster time, and what two persons must confirm.
     pub clock: ClockState,
+    /// The entries of the custody log whose times are doubtful.
+    pub doubtful_entries: Vec<custos_core::records::DoubtfulEntries>,
     /// The version of the protocols that all servers use (ADR 31).
     pub protocol: u32,
 }

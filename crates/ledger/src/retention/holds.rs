@@ -11,7 +11,7 @@ use crate::{
     access::keys::{self, Credential},
     apply::{
         checks::{REASON_BYTES_MAX, TITLE_BYTES_MAX, check_optional, check_reason, reject},
-        context::{agency_of, find_hold, find_unit, known, known_case, metadata_of, sealed},
+        context::{agency_of, find_hold, known, known_case, known_unit, metadata_of, sealed},
         dispatch::{RecordsContext, handlers},
     },
     evidence::metadata::check_not_being_destroyed,
@@ -100,7 +100,7 @@ fn check_target(
     let mut org_unit = None;
     if let Some(unit) = &target.org_unit {
         // The evidence of an inactive unit can still be held.
-        known(find_unit(kv, unit), Rule::R26, "target", RecordKind::OrgUnit, unit)?;
+        known_unit(kv, "target", unit)?;
         check(Some(unit))?;
         org_unit = Some(unit.clone());
     }

@@ -22,7 +22,8 @@ use crate::{
         dispatch::{RecordsContext, handlers},
     },
     evidence::quotas,
-    stored::revisions,
+    maintenance::PROTOCOL_2,
+    stored::{cluster, revisions},
     supervision::findings::CORRECTION_DAYS_MAX,
 };
 
@@ -101,6 +102,7 @@ fn update(
         return reject(RejectionCode::FieldRequired, Rule::I6, "etag", reason);
     }
     check(policy, context.policy.min_retention_days)?;
+    check_zone(policy, cluster::protocol(kv))?;
     let current = revisions::load(kv, RecordKind::Policy, RecordsPolicy::ID);
     let revision = current.map_or(0, |it| it.version) + 1;
     let parameters = Parameters::default().with(ParameterKey::Revision, revision);
@@ -192,6 +194,16 @@ pub(crate) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
     quotas::check_policy(policy)?;
     policy.sign_on.iter().try_for_each(sign_on_handlers::check_policy)?;
     check_supervision(&policy.supervision)
+}
+
+/// Rejects an offset that no time zone has, such as one in hours.
+pub(crate) fn check_zone(policy: &RecordsPolicy, protocol: u32) -> Result<(), Rejection> {
+    let minutes = policy.supervision.utc_offset_minutes;
+    if minutes % 15 == 0 || protocol < PROTOCOL_2 {
+        return Ok(());
+    }
+    let reason = format!("is {minutes}; must be a multiple of 15 minutes, such as 480 for UTC+8");
+    not_allowed(Rule::R15, "supervision.utc_offset_minutes", reason)
 }
 
 fn check_case_files(policy: &RecordsPolicy) -> Result<(), Rejection> {

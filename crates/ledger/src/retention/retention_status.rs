@@ -11,10 +11,11 @@ use custos_core::{
     },
 };
 
-use super::policy;
+use super::{clock_steps, policy};
 use crate::{
     KvRead,
     apply::context::{agency_of, is_within, metadata_history_of},
+    references::Comparison,
     stored::{
         record_index::{self, SecondaryIndex},
         revisions,
@@ -50,9 +51,9 @@ pub(crate) fn retain_until(
     };
     consider(metadata.retain_until, "extended".to_owned());
     let (classifications, case_types) = past_classes(kv, record);
+    let from = clock_steps::retention_start(kv, record);
     for policy in policy::since(kv, record.seal_index) {
         let kind = record.descriptor.kind;
-        let from = record.sealed_at;
         consider(from.plus_days(policy.days_of_kind(kind)), format!("policy for {kind}"));
         for classification in &classifications {
             let days = policy.days_of_classification(*classification);
@@ -95,16 +96,28 @@ fn distinct<T: Ord>(items: impl IntoIterator<Item = T>) -> Vec<T> {
 pub(crate) fn holds(kv: &impl KvRead, record: &EvidenceRecord) -> Vec<Revision> {
     let history = metadata_history_of(kv, record);
     let mut ids = record_index::all(kv, &SecondaryIndex::HoldsOfEvidence(record.evidence_id));
-    if let Some(recording) = &record.descriptor.recording {
-        ids.extend(record_index::all(kv, &SecondaryIndex::HoldsOfRecording(recording)));
+    let comparison = Comparison::current(kv);
+    let held = |index, text: &String| {
+        comparison.spellings(text, |it| record_index::spellings(kv, &index, it))
+    };
+    for recording in record
+        .descriptor
+        .recording
+        .iter()
+        .flat_map(|it| held(SecondaryIndex::HoldsOfRecording(""), it))
+    {
+        ids.extend(record_index::all(kv, &SecondaryIndex::HoldsOfRecording(&recording)));
     }
     let cases = history.iter().filter_map(|metadata| metadata.case.as_ref());
-    for case in distinct(cases.chain(&record.descriptor.case)) {
-        ids.extend(record_index::all(kv, &SecondaryIndex::HoldsOfCase(case)));
+    let cases = distinct(cases.chain(&record.descriptor.case)).into_iter();
+    for case in distinct(cases.flat_map(|it| held(SecondaryIndex::HoldsOfCase(""), it))) {
+        ids.extend(record_index::all(kv, &SecondaryIndex::HoldsOfCase(&case)));
     }
     ids.extend(record_index::all(kv, &SecondaryIndex::HoldsByFilter));
     let applies = |revision: &Revision| match &revision.record {
-        Record::Hold(hold) => hold.released.is_none() && covers(kv, hold, record, &history),
+        Record::Hold(hold) => {
+            hold.released.is_none() && covers(kv, comparison, hold, record, &history)
+        }
         _ => false,
     };
     let found = ids.iter().filter_map(|id| revisions::load(kv, RecordKind::Hold, id));
@@ -114,12 +127,13 @@ pub(crate) fn holds(kv: &impl KvRead, record: &EvidenceRecord) -> Vec<Revision> 
 /// Returns whether a hold covers evidence, or would if it were not released.
 pub(crate) fn covers(
     kv: &impl KvRead,
+    comparison: Comparison,
     hold: &Hold,
     record: &EvidenceRecord,
     history: &[EvidenceMetadata],
 ) -> bool {
     is_of_agency(kv, hold.org_unit.as_deref(), history)
-        && matches(kv, &hold.target, record, history)
+        && matches(kv, comparison, &hold.target, record, history)
 }
 
 /// Returns whether the evidence belongs to the agency of a hold, or to no unit yet.
@@ -132,6 +146,7 @@ fn is_of_agency(kv: &impl KvRead, org_unit: Option<&str>, history: &[EvidenceMet
 /// Returns whether every field of a filter matches some past or current state of the evidence.
 fn matches(
     kv: &impl KvRead,
+    comparison: Comparison,
     filter: &EvidenceFilter,
     record: &EvidenceRecord,
     history: &[EvidenceMetadata],
@@ -144,11 +159,13 @@ fn matches(
         let at = descriptor.captured_at.unwrap_or(record.sealed_at);
         filter.from.is_none_or(|from| at >= from) && filter.until.is_none_or(|until| at < until)
     };
+    let has = |wanted: &Option<String>, texts: &[String]| {
+        wanted.as_ref().is_none_or(|wanted| texts.iter().any(|it| comparison.matches(it, wanted)))
+    };
     filter.evidence.is_none_or(|id| id == record.evidence_id)
-        && (filter.recording.is_none() || sealed.recording == filter.recording)
-        && (filter.case.is_none()
-            || sealed.case == filter.case
-            || history.iter().any(|it| it.case == filter.case))
+        && has(&filter.recording, sealed.recording.as_slice())
+        && (has(&filter.case, sealed.case.as_slice())
+            || history.iter().any(|it| has(&filter.case, it.case.as_slice())))
         && (filter.stage.is_none()
             || sealed.stage == filter.stage
             || history.iter().any(|it| it.stage == filter.stage))
@@ -156,14 +173,9 @@ fn matches(
             let mut units = history.iter().filter_map(|it| it.org_unit.as_ref());
             units.any(|org_unit| is_within(kv, org_unit, above))
         })
-        && (filter.recorder.is_none()
-            || descriptors.iter().any(|it| it.recorder == filter.recorder))
-        && filter
-            .officer
-            .as_ref()
-            .is_none_or(|officer| descriptors.iter().any(|it| it.officers.contains(officer)))
-        && (filter.location.is_none()
-            || descriptors.iter().any(|it| it.location == filter.location))
+        && descriptors.iter().any(|it| has(&filter.recorder, it.recorder.as_slice()))
+        && descriptors.iter().any(|it| has(&filter.officer, &it.officers))
+        && descriptors.iter().any(|it| has(&filter.location, it.location.as_slice()))
         && filter.kind.is_none_or(|kind| kind == sealed.kind)
         && descriptors.iter().any(is_in_time)
 }

@@ -9,13 +9,17 @@
 //! that does not decode therefore panics, which stops the replica before it applies anything wrong.
 
 pub(crate) mod clock;
+pub(crate) mod clock_errors;
+pub(crate) mod clock_tracking;
 pub(crate) mod cluster;
 pub(crate) mod cluster_map;
 pub(crate) mod custody_log;
 pub(crate) mod damage;
 pub(crate) mod data_key;
+pub(crate) mod duplicates;
 pub(crate) mod evidence;
 pub(crate) mod group_items;
+pub(crate) mod inspections;
 pub(crate) mod ledger_member;
 pub(crate) mod listing;
 pub(crate) mod maintenance;
@@ -26,9 +30,11 @@ pub(crate) mod rejections;
 pub(crate) mod request_memory;
 pub(crate) mod revisions;
 pub(crate) mod signatures;
+mod spellings;
 pub(crate) mod successor;
 pub(crate) mod tokens;
 pub(crate) mod uploads;
+pub(crate) mod zones;
 
 use std::any::type_name;
 
@@ -60,10 +66,14 @@ mod prefix {
     pub(super) const OPEN_UPLOADS: u8 = 0x12;
     pub(super) const DATA_KEY: u8 = 0x13;
     pub(super) const QUOTA_DAY: u8 = 0x14;
+    pub(super) const INSPECTIONS: u8 = 0x18;
     pub(super) const LIST_BY_ID: u8 = 0x20;
     pub(super) const LIST_BY_CASE: u8 = 0x21;
     pub(super) const LIST_BY_RECORDING: u8 = 0x22;
     pub(super) const LIST_BY_FORMER_CASE: u8 = 0x23;
+    pub(super) const LIST_BY_CONTENT: u8 = 0x28;
+    pub(super) const CONTENT_INDEXED: u8 = 0x29;
+    pub(super) const FURTHER_UPLOADER: u8 = 0x2a;
     pub(super) const LOG_LEAF: u8 = 0x30;
     pub(super) const LOG_PRIVATE: u8 = 0x31;
     pub(super) const LOG_NODE: u8 = 0x32;
@@ -93,6 +103,7 @@ mod prefix {
     pub(super) const RECORD_INDEX: u8 = 0x72;
     pub(super) const RECORD_NUMBER: u8 = 0x73;
     pub(super) const RECORDER_SEEN: u8 = 0x74;
+    pub(super) const ZONE: u8 = 0x78;
     pub(super) const TOKEN: u8 = 0x80;
     pub(super) const TOKEN_OF_OWNER: u8 = 0x81;
     pub(super) const USED_SIGNATURE: u8 = 0x82;

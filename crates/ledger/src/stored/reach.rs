@@ -56,6 +56,11 @@ pub(crate) fn records(kv: &impl KvRead, scope: Scope<'_>, limit: usize) -> Vec<S
     found.into_iter().map(|(_, path)| String::from_utf8(path).expect("a path is text")).collect()
 }
 
+/// Returns the cases or recordings that have records and are alike `text`. The text in `scope` is ignored.
+pub(crate) fn spellings(kv: &impl KvRead, scope: Scope<'_>, text: &str) -> Vec<String> {
+    super::spellings::find(kv, &key_prefix(scope)[..2], text)
+}
+
 fn key_prefix(scope: Scope<'_>) -> Vec<u8> {
     let (kind, id) = match &scope {
         Scope::Evidence(id) => (1, &id.as_bytes()[..]),

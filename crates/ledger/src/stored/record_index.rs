@@ -98,6 +98,11 @@ pub(crate) fn all(kv: &impl KvRead, index: &SecondaryIndex<'_>) -> Vec<String> {
     page(kv, index, None, usize::MAX).into_iter().map(|(_, id)| id).collect()
 }
 
+/// Returns the texts of an index by text that are alike `text`. The text in `index` is ignored.
+pub(crate) fn spellings(kv: &impl KvRead, index: &SecondaryIndex<'_>, text: &str) -> Vec<String> {
+    super::spellings::find(kv, &index.prefix()[..2], text)
+}
+
 /// Returns the time at the start of a position in an index by time.
 pub(crate) fn time_of(position: &[u8]) -> Option<Timestamp> {
     let sortable = u64::from_be_bytes(*position.first_chunk()?);

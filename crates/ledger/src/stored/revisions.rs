@@ -26,6 +26,11 @@ pub(crate) fn load(kv: &impl KvRead, kind: RecordKind, id: &str) -> Option<Revis
     encoded(kv, kind, id).map(|bytes| decode(&bytes))
 }
 
+/// Returns the IDs that are alike `id`. Not for numbered kinds.
+pub(crate) fn spellings(kv: &impl KvRead, kind: RecordKind, id: &str) -> Vec<String> {
+    super::spellings::find(kv, &[prefix::REVISION, number(kind)], id)
+}
+
 /// Returns the current revision as it is stored.
 pub(crate) fn encoded(kv: &impl KvRead, kind: RecordKind, id: &str) -> Option<Vec<u8>> {
     kv.get(&key(kind, id))

@@ -1,7 +1,8 @@
-//! Field lists of searches and change feeds.
+//! Field lists of searches, checks of references and change feeds.
 
 use custos_core::{
     feed::{Change, ChangeBatch, ChangeKind},
+    reference::{CheckReferences, Reference, ReferenceKind, SimilarRecord, UnknownReference},
     search::{SearchFilter, SearchResult, TimeOfDay},
 };
 
@@ -13,6 +14,12 @@ proto_message!(SearchFilter => v1::SearchFilter {
 });
 proto_message!(TimeOfDay => v1::TimeOfDay { from_minute, until_minute, utc_offset_minutes });
 proto_message!(SearchResult => v1::SearchResult { findings } required { evidence, captured_at });
+
+proto_enum!(ReferenceKind => v1::ReferenceKind { Case, Officer, Recorder, OrgUnit, Station, Person });
+proto_message!(Reference => v1::Reference { kind, text });
+proto_message!(CheckReferences => v1::CheckReferencesRequest { references });
+proto_message!(SimilarRecord => v1::SimilarRecord { id, name });
+proto_message!(UnknownReference => v1::UnknownReference { similar } required { reference });
 
 proto_enum!(ChangeKind => v1::ChangeKind { Appeared, Changed, Withdrawn, Destroyed });
 proto_message!(ChangeBatch => v1::WatchEvidenceResponse { reset, changes, position, current });

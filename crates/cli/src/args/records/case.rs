@@ -2,6 +2,7 @@ use clap::{Args, Subcommand};
 use custos_core::{
     Stage,
     records::{CaseState, CaseType, Classification, LegalOpinion, Party},
+    text::split_parties,
 };
 
 use super::{ReasonedArgs, RecordArgs, RecordLsArgs, help, named};
@@ -9,6 +10,7 @@ use super::{ReasonedArgs, RecordArgs, RecordLsArgs, help, named};
 const HELP: &str = help!(
     "custos case open C-2026-17 --case-type penalty --unit traffic --custodian li.na \\",
     "    --officer 110421 --officer 110422 --party \"Wei Ming=respondent\" --title \"a stall\"",
+    "custos case correct-party C-2026-17 \"Wei Ming\" --to \"Wei Min=respondent\" --reason misspelt",
     "custos case move C-2026-17 --to investigation",
     "custos case show C-2026-17      # evidence by stage, and what is missing",
     "custos case mark-major C-2026-17 --reason \"a hearing is required\"",
@@ -44,6 +46,23 @@ pub(crate) enum CaseCommand {
     /// Change the given fields of a case
     #[command(after_help = HELP)]
     Update(CaseUpdateArgs),
+    /// Correct or remove a party; the history of the case keeps the old one
+    #[command(after_help = HELP)]
+    CorrectParty {
+        /// Case ID
+        case: String,
+        /// Name of the party, or NAME=ROLE if the name has several roles
+        party: String,
+        /// The party as it should be; can be repeated
+        #[arg(long, value_name = "NAME=ROLE", value_parser = parties, required_unless_present = "remove")]
+        to: Vec<Parties>,
+        /// Remove the party
+        #[arg(long, conflicts_with = "to")]
+        remove: bool,
+        /// Reason, recorded in the custody log
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
     /// Move a case to the next stage, or back with a reason
     #[command(after_help = HELP)]
     Move {
@@ -150,8 +169,8 @@ pub(crate) struct CaseOpenArgs {
     #[arg(long = "officer", value_name = "NUMBER")]
     pub(crate) officers: Vec<String>,
     /// Party, such as "Wei Ming=respondent"; can be repeated
-    #[arg(long = "party", value_name = "NAME=ROLE", value_parser = party)]
-    pub(crate) parties: Vec<Party>,
+    #[arg(long = "party", value_name = "NAME=ROLE", value_parser = parties)]
+    pub(crate) parties: Vec<Parties>,
     /// Title
     #[arg(long, value_name = "TEXT")]
     pub(crate) title: Option<String>,
@@ -185,18 +204,17 @@ pub(crate) struct CaseUpdateArgs {
     #[arg(long = "remove-officer", value_name = "NUMBER")]
     pub(crate) remove_officers: Vec<String>,
     /// Party to add, such as "Wei Ming=witness"; can be repeated
-    #[arg(long = "add-party", value_name = "NAME=ROLE", value_parser = party)]
-    pub(crate) add_parties: Vec<Party>,
+    #[arg(long = "add-party", value_name = "NAME=ROLE", value_parser = parties)]
+    pub(crate) add_parties: Vec<Parties>,
     /// Reason, recorded in the custody log
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: String,
 }
 
-fn party(text: &str) -> Result<Party, &'static str> {
-    match text.rsplit_once('=') {
-        Some((name, role)) if !name.is_empty() && !role.is_empty() => {
-            Ok(Party { name: name.to_owned(), role: role.to_owned() })
-        }
-        _ => Err("write NAME=ROLE, such as \"Wei Ming=respondent\""),
-    }
+/// The value of one option, which can be a list.
+type Parties = Vec<Party>;
+
+fn parties(text: &str) -> Result<Parties, &'static str> {
+    let parties = split_parties(text).ok().filter(|it| !it.is_empty());
+    parties.ok_or("write NAME=ROLE, such as \"Wei Ming=respondent\", and separate parties by ;")
 }

@@ -8,6 +8,7 @@ use custos_core::{
 };
 
 use super::{RecordLsArgs, help, named};
+use crate::args::when;
 use crate::{args::put::CorrectionArgs, descriptor::CLEARABLE};
 
 const EVIDENCE_HELP: &str = help!(
@@ -16,6 +17,7 @@ const EVIDENCE_HELP: &str = help!(
     "custos evidence assign 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --case C-2026-17 --stage investigation",
     "custos tasks --list unassigned",
     "custos evidence classify 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --to privacy --reason \"shows minors\"",
+    "custos evidence reinspect --case C-2026-17",
     "custos evidence relate 0190f6c3-… derived-from 0190f6c2-…",
     "custos evidence relate 0190f6c3-… attachment-to 0190f6c2-…",
 );
@@ -52,6 +54,23 @@ pub(crate) enum EvidenceCommand {
         /// Reason, recorded in the custody log
         #[arg(long, value_name = "TEXT")]
         reason: String,
+    },
+    /// Read duration, time, codecs and positions from the content again; earlier ones stay visible
+    #[command(after_help = EVIDENCE_HELP)]
+    #[command(group = clap::ArgGroup::new("selection").required(true))]
+    Reinspect {
+        /// Evidence IDs
+        #[arg(group = "selection")]
+        evidence: Vec<EvidenceId>,
+        /// All evidence of this case
+        #[arg(long, group = "selection")]
+        case: Option<String>,
+        /// All evidence that you may view
+        #[arg(long, group = "selection")]
+        all: bool,
+        /// Reason, recorded in the custody log with each change
+        #[arg(long, value_name = "TEXT")]
+        reason: Option<String>,
     },
     /// Relate evidence to other evidence
     #[command(after_help = EVIDENCE_HELP)]
@@ -139,8 +158,8 @@ pub(crate) enum RetentionCommand {
     Extend {
         /// Evidence ID
         evidence: EvidenceId,
-        /// New end of the retention (RFC 3339)
-        #[arg(long, value_name = "TIME")]
+        /// New end of the retention, such as 2031-12-31 or 10y from now; a day is included
+        #[arg(long, value_name = "TIME", value_parser = when::deadline)]
         until: Timestamp,
         /// Reason, recorded in the custody log
         #[arg(long, value_name = "TEXT")]

@@ -6,7 +6,7 @@ use custos_core::{
 };
 
 use super::{ReasonedArgs, RecordArgs, RecordLsArgs, help, named};
-use crate::args::ByteRange;
+use crate::args::{ByteRange, when};
 
 const HELP: &str = help!(
     "custos grant apply --scope copy --purpose \"appeal 2026-88\" \\",
@@ -32,8 +32,8 @@ pub(crate) enum GrantCommand {
     Approve {
         #[command(flatten)]
         grant: ReasonedArgs,
-        /// End of its validity (RFC 3339) [default: as requested, at most the policy's maximum]
-        #[arg(long, value_name = "TIME")]
+        /// End of its validity, such as 7d or 2031-04-30 [default: as requested, at most the policy's maximum]
+        #[arg(long, value_name = "TIME", value_parser = when::deadline)]
         until: Option<Timestamp>,
         /// Maximum number of uses [default: 1000]
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
@@ -66,8 +66,8 @@ pub(crate) struct GrantApplyArgs {
     /// Only this time range of a single evidence item, such as 1:05-1:35
     #[arg(long, value_name = "FROM-TO", value_parser = clip, conflicts_with_all = ["case", "bytes"])]
     pub(crate) clip: Option<Clip>,
-    /// End of the validity that you ask for (RFC 3339)
-    #[arg(long, value_name = "TIME")]
+    /// End of the validity that you ask for, such as 7d or 2031-04-30
+    #[arg(long, value_name = "TIME", value_parser = when::deadline)]
     pub(crate) until: Option<Timestamp>,
     /// Purpose
     #[arg(long, value_name = "TEXT")]
@@ -96,8 +96,9 @@ pub(crate) struct GrantedArgs {
 }
 
 fn clip(text: &str) -> Result<Clip, &'static str> {
-    let positions =
-        text.split_once('-').and_then(|(from, to)| from.parse().ok().zip(to.parse().ok()));
+    let positions = text
+        .split_once(['-', '－', '~', '～'])
+        .and_then(|(from, to)| from.parse().ok().zip(to.parse().ok()));
     match positions {
         Some((Position(start_ms), Position(end_ms))) if start_ms < end_ms => {
             Ok(Clip { start_ms, end_ms, ..Clip::default() })

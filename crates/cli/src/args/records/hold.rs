@@ -2,11 +2,14 @@ use clap::{Args, Subcommand};
 use custos_core::{EvidenceId, EvidenceKind, Stage, Timestamp, records::HoldReason};
 
 use super::{ReasonedArgs, RecordArgs, RecordLsArgs, help, named};
+use crate::args::when;
 
 const HELP: &str = help!(
     "custos hold place --reason complaint --case C-2026-17 --reference \"12345-2026-88\"",
     "custos hold place --reason other --text \"press interest\" --officer 110421 \\",
-    "    --from 2026-03-01T00:00:00Z --until 2026-03-02T00:00:00Z",
+    "    --from 2026-03-01 --until 2026-03-02",
+    "custos hold show H1 --json | jq .covered_items",
+    "custos find --hold H1",
     "custos hold ls",
     "custos retention show 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20",
     "custos hold release H1 --reason \"the complaint was withdrawn\"",
@@ -30,7 +33,7 @@ pub(crate) enum HoldCommand {
         #[command(flatten)]
         records: RecordLsArgs,
     },
-    /// Show a hold
+    /// Show a hold, and how many items it covers
     #[command(after_help = HELP)]
     Show(RecordArgs),
 }
@@ -46,8 +49,8 @@ pub(crate) struct HoldPlaceArgs {
     /// Number of the matter in another system
     #[arg(long, value_name = "TEXT")]
     pub(crate) reference: Option<String>,
-    /// When to review the hold (RFC 3339) [default: from the policy]
-    #[arg(long, value_name = "TIME")]
+    /// When to review the hold, such as 90d or 2031-04-30 [default: from the policy]
+    #[arg(long, value_name = "TIME", value_parser = when::deadline)]
     pub(crate) review_at: Option<Timestamp>,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
@@ -76,7 +79,7 @@ pub(crate) struct TargetArgs {
     /// Evidence with this officer, by certificate number
     #[arg(long, value_name = "NUMBER")]
     pub(crate) officer: Option<String>,
-    /// Evidence from this location, spelled exactly
+    /// Evidence from this location; the whole text must match
     #[arg(long)]
     pub(crate) location: Option<String>,
     /// Evidence of this kind
@@ -85,10 +88,10 @@ pub(crate) struct TargetArgs {
     /// Evidence at this stage
     #[arg(long, value_parser = named(Stage::ALL, Stage::name))]
     pub(crate) stage: Option<Stage>,
-    /// Captured (or else sealed) at this time or later (RFC 3339)
-    #[arg(long, value_name = "TIME")]
+    /// Captured (or else sealed) at this time or later, such as "2026-04-17 08:30"
+    #[arg(long, value_name = "TIME", value_parser = when::since)]
     pub(crate) from: Option<Timestamp>,
-    /// Captured (or else sealed) before this time (RFC 3339)
-    #[arg(long, value_name = "TIME")]
+    /// Captured (or else sealed) before this time; a day is included
+    #[arg(long, value_name = "TIME", value_parser = when::until)]
     pub(crate) until: Option<Timestamp>,
 }

@@ -99,8 +99,8 @@ pub(crate) struct CorrectionArgs {
     /// Who answers for the correction [default: the first officer, else the custodian]
     #[arg(long, value_name = "NAME")]
     pub(crate) responsible: Option<String>,
-    /// Deadline of the correction, such as 2026-04-30 [default: from the policy]
-    #[arg(long, value_name = "TIME", value_parser = when::until)]
+    /// Deadline of the correction, such as 15d, friday or 2031-04-30 [default: from the policy]
+    #[arg(long, value_name = "TIME", value_parser = when::deadline)]
     pub(crate) due: Option<Timestamp>,
 }
 

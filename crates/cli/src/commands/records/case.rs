@@ -4,9 +4,10 @@ use custos_core::{
     EvidenceSummary, Stage,
     records::{
         ArchiveCase, CaseReport, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase,
-        CreateLegalReview, MarkCaseMajor, Record, RecordKind, ReopenCase, Revision, StageReport,
-        UpdateCase,
+        CreateLegalReview, MarkCaseMajor, Party, Record, RecordKind, ReopenCase, Revision,
+        SetCaseParties, StageReport, UpdateCase,
     },
+    reference::is_alike,
     text,
 };
 use custos_wire::v1::{GetCaseRequest, ListCasesRequest, ListEvidenceRequest};
@@ -17,7 +18,7 @@ use super::Session;
 use crate::{
     args::{CaseCommand, CaseOpenArgs, CaseUpdateArgs},
     commands::session::page_size,
-    error::Result,
+    error::{CliError, Result},
     json::EvidenceObject,
     printable, records,
     table::{self, OrDash, Row, left, right},
@@ -27,6 +28,13 @@ pub(super) async fn run(session: &Session<'_>, command: CaseCommand) -> Result<(
     match command {
         CaseCommand::Open(args) => session.execute(create_case(args)).await,
         CaseCommand::Update(args) => session.execute(update_case(args)).await,
+        CaseCommand::CorrectParty { case, party, to, reason, .. } => {
+            let current = session.client.get::<GetCaseRequest>(&case).await?;
+            let Record::Case(it) = &current.record else { unreachable!("the response has a case") };
+            let (at, mut parties) = (position_of(&it.parties, &party)?, it.parties.clone());
+            parties.splice(at..=at, to.concat());
+            session.execute_on(&current, SetCaseParties { case, parties, reason }).await
+        }
         CaseCommand::Move { case, stage, reason } => {
             session.execute(ChangeCaseStage { case, stage, reason }).await
         }
@@ -79,7 +87,7 @@ fn create_case(args: CaseOpenArgs) -> CreateCase {
         title: args.title,
         location: args.location,
         officers: args.officers,
-        parties: args.parties,
+        parties: args.parties.concat(),
         custodian: args.custodian,
         classification: args.classification,
     }
@@ -93,9 +101,25 @@ fn update_case(args: CaseUpdateArgs) -> UpdateCase {
         custodian: args.custodian,
         add_officers: args.add_officers,
         remove_officers: args.remove_officers,
-        add_parties: args.add_parties,
+        add_parties: args.add_parties.concat(),
         reason: args.reason,
     }
+}
+
+/// Finds the party that `wanted` names.
+fn position_of(parties: &[Party], wanted: &str) -> Result<usize> {
+    let full: Vec<_> = parties.iter().map(|it| format!("{}={}", it.name, it.role)).collect();
+    let is_named =
+        |at: &usize| is_alike(&parties[*at].name, wanted) || is_alike(&full[*at], wanted);
+    let named: Vec<_> = (0..parties.len()).filter(is_named).collect();
+    let problem = match (full.iter().position(|it| it == wanted), &named[..]) {
+        (Some(at), _) | (None, &[at]) => return Ok(at),
+        (None, []) => "is not a party",
+        (None, _) => "names several parties",
+    };
+    let all = if full.is_empty() { "none".to_owned() } else { full.join("; ") };
+    let reason = format!("{} {problem}; the case has {all}", text::quoted(wanted));
+    Err(CliError::Argument { argument: "PARTY", reason })
 }
 
 /// Shows a case with its evidence by stage, and what is missing.

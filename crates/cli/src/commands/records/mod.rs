@@ -15,6 +15,7 @@ use custos_client::ClientError;
 use custos_core::{
     LogIndex,
     records::{Record, RecordKind, Revision},
+    reference::{Reference, ReferenceKind},
 };
 use custos_wire::{GetRequest, ListRequest, PublicCommand, Resource};
 use futures::TryStreamExt;
@@ -89,7 +90,12 @@ impl Session<'_> {
 
     /// Shows a record. The request determines its kind.
     async fn show<R: GetRequest>(&self, id: &str) -> Result<()> {
-        self.show_revision(&self.client.get::<R>(id).await?)
+        let revision = self.client.get::<R>(id).await?;
+        self.show_revision(&revision)?;
+        if self.is_doubtful(revision.log_index).await {
+            self.note("the time of its last change is doubtful; see `custos cluster clock show`");
+        }
+        Ok(())
     }
 
     fn show_revision(&self, revision: &Revision) -> Result<()> {
@@ -108,13 +114,16 @@ impl Session<'_> {
         limit: Option<u64>,
         matches: impl Fn(&Record) -> bool,
     ) -> Result<()> {
+        let org_unit = request.clone().into_query().ok().and_then(|it| it.org_unit);
         let pages = self.client.list(request).map_ok(|mut page| {
             page.retain(|it| matches(&it.record));
             page
         });
         let if_empty = format!("no {}", <R::Item as Resource>::KIND);
         let row = |it: &Revision| records::row(&it.record);
-        self.list(pages, limit, &if_empty, row, |it| it).await?;
+        if self.list(pages, limit, &if_empty, row, |it| it).await? == 0 {
+            self.warn_of_unknown(Reference::some(ReferenceKind::OrgUnit, &org_unit)).await;
+        }
         Ok(())
     }
 

@@ -1,6 +1,9 @@
 use std::path::PathBuf;
 
-use custos_core::records::{RecordsPolicy, UpdatePolicy};
+use custos_core::{
+    records::{RecordsPolicy, UpdatePolicy},
+    reference::{Reference, ReferenceKind},
+};
 use custos_exchange::policy_file::{self, FILE_BYTES_MAX, PolicyFileError};
 
 use super::Session;
@@ -30,9 +33,23 @@ pub(super) async fn run(session: &Session<'_>, command: PolicyCommand) -> Result
             }
             let policy = policy?;
             let current = session.client.policy().await?;
-            session.execute_on(&current, UpdatePolicy { policy }).await
+            let references = references(&policy);
+            session.execute_on(&current, UpdatePolicy { policy }).await?;
+            session.warn_of_unknown(references).await;
+            Ok(())
         }
     }
+}
+
+/// Returns the units and stations that have a quota.
+fn references(policy: &RecordsPolicy) -> Vec<Reference> {
+    let units = policy.unit_quotas.iter().map(|it| &it.id);
+    let stations = policy.station_quotas.iter().map(|it| &it.id).filter(|it| *it != "*");
+    [
+        Reference::some(ReferenceKind::OrgUnit, units),
+        Reference::some(ReferenceKind::Station, stations),
+    ]
+    .concat()
 }
 
 fn read(path: PathBuf) -> Result<RecordsPolicy> {

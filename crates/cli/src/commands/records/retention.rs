@@ -3,19 +3,22 @@ use custos_core::{
     records::{
         ApproveDisposition, CancelDisposition, CreateDisposition, CreateHold, DestructionRecord,
         DispositionState, EvidenceFilter, ExecuteDisposition, ExtendRetention, Record, RecordKind,
-        ReleaseHold, RetentionStatus,
+        ReleaseHold, RetentionStatus, Revision,
     },
+    reference::Reference,
+    search::SearchFilter,
     text,
 };
 use custos_wire::v1::{
     GetDispositionRequest, GetHoldRequest, ListDispositionsRequest, ListHoldsRequest,
 };
+use serde::Serialize;
 use serde_json::json;
 
-use super::Session;
+use super::{Session, summary};
 use crate::{
     args::{DisposeCommand, HoldCommand, HoldPlaceArgs, RetentionCommand},
-    commands::{proof, session::page_size},
+    commands::{find, proof, session::page_size},
     error::{CliError, Result},
     json::ProofObject,
     records, table,
@@ -57,7 +60,15 @@ fn status_lines(status: &RetentionStatus) -> Vec<String> {
 
 pub(super) async fn hold(session: &Session<'_>, command: HoldCommand) -> Result<()> {
     match command {
-        HoldCommand::Place(args) => session.execute(create_hold(*args)).await,
+        HoldCommand::Place(args) => {
+            match session.submit(session.client.execute(create_hold(*args))).await? {
+                (_, Some(hold)) => {
+                    session.console.set_consequence("the hold is placed");
+                    print_hold(session, &hold, vec![summary(&hold)]).await
+                }
+                executed => session.print_executed(executed),
+            }
+        }
         HoldCommand::Release(args) => {
             session.execute(ReleaseHold { hold: args.id, reason: args.reason }).await
         }
@@ -70,8 +81,47 @@ pub(super) async fn hold(session: &Session<'_>, command: HoldCommand) -> Result<
             };
             session.ls(request, records.limit).await
         }
-        HoldCommand::Show(args) => session.show::<GetHoldRequest>(&args.id).await,
+        HoldCommand::Show(args) => {
+            let hold = session.client.get::<GetHoldRequest>(&args.id).await?;
+            print_hold(session, &hold, table::fields(&records::fields(&hold))).await
+        }
     }
+}
+
+/// Prints a hold, and how many items it covers if it is active.
+async fn print_hold(
+    session: &Session<'_>,
+    revision: &Revision,
+    mut lines: Vec<String>,
+) -> Result<()> {
+    #[derive(Serialize)]
+    struct HoldObject<'a> {
+        #[serde(flatten)]
+        revision: &'a Revision,
+        covered_items: Option<u64>,
+    }
+    let (id, mut covered_items) = (revision.record.id(), None);
+    if let Record::Hold(hold) = &revision.record
+        && hold.released.is_none()
+    {
+        session.warn_of_unmatched(Reference::of_target(&hold.target)).await;
+        let filter = SearchFilter { hold: Some(id.to_owned()), ..SearchFilter::default() };
+        match session.client.call(find::request(&filter, 1)).await {
+            Ok(found) => covered_items = found.total_size,
+            Err(error) => session
+                .console
+                .warn(&format!("hold {id} is active, but its items were not counted: {error}")),
+        }
+    }
+    lines.extend(covered_items.map(|count| {
+        let items = text::count(count, "item", "items");
+        format!("It covers {items} that you may read; see `custos find --hold {id}`.")
+    }));
+    session.console.print(&HoldObject { revision, covered_items }, lines)?;
+    if covered_items == Some(0) {
+        session.console.warn(&format!("hold {id} covers no evidence that you may read; check its target, unless it is meant for later uploads"));
+    }
+    Ok(())
 }
 
 fn create_hold(args: HoldPlaceArgs) -> CreateHold {
