@@ -199,6 +199,17 @@ def open_file(path, limit=None):
         require(limit is None or before.st_size <= limit, f"the file has more than {limit} bytes")
         yield Reader(file, before.st_size)
 
+def as_written(data: bytes) -> bytes:
+    """Undoes what editors and mail programs do to a key file, a receipt or certificates."""
+    utf16 = "utf-16-le" if data[:2] == b"\xff\xfe" or data[1:2] == b"\0" else "utf-16-be"
+    try:
+        text = data.decode(utf16 if b"\0" in data[:4] else "utf-8").replace("\xa0", " ")
+    except UnicodeDecodeError:
+        text = data.decode("gb18030", "surrogateescape")
+    padding = " \t\r\n\x1a\u3000\ufeff"
+    lines = (line for ended in text.strip(padding).split("\n") for line in ended.rstrip("\r").split("\r"))
+    return "".join(line.strip(padding) + "\n" for line in lines).encode(errors="surrogateescape")
+
 def parse_line(raw):
     require(len(raw) <= MAX_LINE, "a line is too long")
     require(re.fullmatch(rb"[^\x00-\x1f]*\n", raw), "a line has a control character or no line feed")
@@ -779,12 +790,19 @@ ITEM_FILE = re.compile(r"data/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/"
                        r"(?:(content|clip)\.[a-z0-9]{1,8}|clip-layout\.txt|clip-proof\.bin|history\.txt|"
                        r"notes/(?:0|[1-9][0-9]{0,18})\.txt)")
 EARLIER_FILE = re.compile(r"data/earlier/([1-9][0-9]{0,18})\.(?:checkpoint|consistency|tsr)")
+ADDED_FILE = re.compile(r"\.DS_Store|__MACOSX|Thumbs\.db|desktop\.ini|\.directory|\._.*", re.IGNORECASE)
+COMPRESSED = (b"PK\x03\x04", b"\x1f\x8b", b"7z\xbc\xaf", b"Rar!", b"\xfd7zX", b"\x28\xb5\x2f\xfd")
 
 class Bag:
     """The files of a package. `open` checks a file against its manifest and removes it from `unread`."""
 
     def __init__(self, root):
         self.root, self.unread, self.digests = root, set(), {}
+        if not os.path.lexists(os.path.join(root, "bagit.txt")):
+            with within(root):
+                inner = next((it.parent for depth in (1, 2, 3) for it in Path(root).glob("*/" * depth + "bagit.txt")), None)
+                raise Invalid(f"is not a package, but contains one; verify {inner}" if inner else
+                              "has no file bagit.txt, so it is not a package")
         pending, count = [("", "")], 0
         while pending:
             prefix = "".join(pending.pop())
@@ -792,6 +810,8 @@ class Bag:
                 for child in children:
                     count, name = count + 1, prefix + child.name
                     require(count <= 20000, "the package has more than 20,000 files and directories")
+                    require(not ADDED_FILE.fullmatch(child.name), f"{name} was added by the computer that opened or copied "
+                            "the package; delete it and other such files, which can be hidden, and verify again")
                     if child.is_dir(follow_symlinks=False):
                         pending.append((prefix, child.name + "/"))
                         continue
@@ -948,10 +968,11 @@ def check_package(path, trusted, witnesses, authorities, report):
 def check_receipt(path, trusted, witnesses, authorities, report):
     with within(path), open_file(path) as file:
         head = file.read(KIB)
+        require(not head.startswith(COMPRESSED), "is a compressed archive; extract it first and verify the folder")
         require(head.startswith(b"custos receipt v1\n") or not (path.endswith(".tar") or head[257:262] == b"ustar"),
                 "this is an archive. Extract it first and verify the folder, or use `custos verify`")
     with within(path), open_file(path, 4 * MIB) as file:
-        lines = file.lines()
+        lines = map(parse_line, as_written(file.read(file.size)).splitlines(keepends=True))
         require(next(lines, "") == "custos receipt v1", "not a receipt")
         content, first, second = parse_content(next(lines, "")), next(lines, ""), next(lines, "")
         has_second = second.startswith("entry ")  # A checkpoint cannot start so, because an origin has no space.
@@ -981,14 +1002,14 @@ def examine(path, keys_text, witnesses, tsa_ca):
     report = SimpleNamespace(trust=[], items=[], details=[], proven=[], unproven=[], warnings=[], undecided=[])
     authorities = None
     with within("key file"):
-        data = keys_text.encode() if isinstance(keys_text, str) else keys_text
+        data = as_written(keys_text.encode() if isinstance(keys_text, str) else keys_text)
         trusted = parse_key_set([parse_line(line) for line in data.splitlines(keepends=True)])
     report.trust.append(f"SHA-256 of the key file: {sha256(data).hexdigest()}")
     with within("witness key"):
         witnesses = [parse_key(parse_line(key.encode() + b"\n"), WITNESS_KEY) for key in witnesses]
     if tsa_ca is not None:
         with within(tsa_ca), open_file(tsa_ca, 4 * MIB) as file:
-            authorities = parse_authorities(file.read(file.size))
+            authorities = parse_authorities(as_written(file.read(file.size)))
     path = path and str(Path(path))  # Removes a final slash, which would make the system follow a symbolic link.
     check = check_package if os.path.isdir(path) and not os.path.islink(path) else check_receipt
     report.proven.append("A quorum of the trusted ledger keys has signed a log that contains these entries.")

@@ -116,13 +116,14 @@ await step('positions after the end are rejected, and cause no view', async () =
 
 const page = await signIn(browser, 'li.na');
 await step('text and files of uploaders run no code', async () => {
-  const attack = '<img src=x onerror=alert(1)>"\'';
+  const attack = '<img src=x onerror=alert(1)>"\'\u202e';
   fs.writeFileSync('page.html', '<script>alert(1)</script>');
   const evidence = await upload('page.html', IN_CASE, '--media-type', 'text/html', '--location', attack, '--note', attack);
   await custos('li.na', 'note', 'add', evidence, '--text', attack);
   for (const path of [`evidence/${evidence}`, `search?text=${encodeURIComponent(attack)}`, 'case?id=2026-0417', `case?id=${attack}`]) {
     await page.goto(`${origin}/${path}`);
     assert.equal(await page.locator('img').count(), 0, path);
+    assert.ok(!(await page.content()).includes('\u202e'), `${path} has a character that reverses text`);
   }
   const { headers } = await fetch((await link('li.na', evidence)).url);
   assert.deepEqual([headers.get('content-type'), headers.get('x-content-type-options')], ['application/octet-stream', 'nosniff']);

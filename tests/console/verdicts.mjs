@@ -1,7 +1,8 @@
 // @ts-check
 // Prints the verdicts of docs/verifiers/verify.html on many packages, as a JSON list.
-// Arguments: the directory with the modules that drive browsers, the key file, the packages.
+// Arguments: the directory with the modules that drive browsers, the key file, the packages or receipts.
 
+import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 
@@ -19,7 +20,7 @@ await page.setInputFiles('#keys', keys);
 const verdicts = [];
 for (const folder of packages) {
   await page.evaluate(() => document.getElementById('result')?.removeAttribute('data-state'));
-  await page.setInputFiles('#package', folder);
+  await page.setInputFiles(fs.statSync(folder).isDirectory() ? '#package' : '#receipt', folder);
   const state = await page.getAttribute('#result[data-state]', 'data-state');
   verdicts.push({ state, text: await page.innerText('#verdict') });
 }

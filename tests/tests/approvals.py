@@ -1,5 +1,6 @@
 """Attacks the approvals of a cluster outside development mode. `production.py` has the arguments."""
 
+import hashlib
 import ssl
 import threading
 
@@ -245,6 +246,47 @@ def certificates_in_the_log():
         expect(hashlib.sha256(public_key(who)).hexdigest(), entry)
 
 
+def dry_run_of_an_import() -> None:
+    Path("units.csv").write_text("id,title,parent\nnorth,N,city\nharbour,H,north\nlost,L,nowhere\n")
+    shown = run(custos_program, "--config", "keys/ann.toml", "import", "units", "units.csv", "--dry-run").stdout
+    assert "harbour: would be proposed\n" in shown and "lost: would be proposed, but its approval would fail" in shown, shown
+    rejected("3 of 3 lines would be rejected", "li", "import units units.csv --dry-run")
+
+
+def policy_at_its_limits() -> None:
+    def entries(form: str, count: int, length: int) -> str:
+        return ", ".join(form.replace("@", f'"{it:x>{length}}"') for it in range(count))
+
+    text = (ROOT / "docs/examples/policy.toml").read_text()
+    text = text.replace("documents = [", "documents = [" + entries('{ stage = "review", name = @ }', 251, 64) + ",")
+    text = text.replace("sample_weights = [", "sample_weights = [" + entries("{ weight = 2, reason = @ }", 62, 256) + ",")
+    quotas, roles = entries("@ = 4294967295", 1000, 64), entries('@ = "administrator"', 256, 256)
+    Path("large.toml").write_text(f"""{text}
+        [quotas]
+        stations = {{ {quotas} }}
+        units = {{ {quotas} }}
+        [sign_on]
+        issuer = "https://{ADDRESS}"
+        client_id = "custos"
+        name_claim = "name"
+        role_claim = "groups"
+        scopes = [{entries("@", 256, 256)}]
+        roles = {{ {roles} }}""")
+    change = custos("ann", "policy set large.toml")
+    rejected("at most 65536", "li", "policy set large.toml", code=2)
+
+    def signed_digest(request: dict[str, str]) -> str:
+        text = json.dumps({"command": "approve_change", **request}, sort_keys=True, separators=(",", ":"), ensure_ascii=False)
+        return sign("ann", {"command": "approve_change", "request_sha256": hashlib.sha256(text.encode()).hexdigest()})
+
+    right = dict(change=change["id"], request=change["request"])
+    other, short = ({**right, "request": it} for it in (change["request"].replace("365", "366"), "{}"))
+    for signed, sent, message in (right, right, "another administrator"), (other, right, "another request"), (short, short, "another request"):
+        expect(message, as_gateway("ann", "administrator", signed_digest(signed), records=dict(approve_change=sent)))
+    custos("bob", f"approve {change['id']} --yes")
+    assert json.dumps(custos("ann", "policy show")).count("4294967295") == 2000
+
+
 def lost_keys():
     proposed = custos("bob", "unit add west --title West")["id"]
     custos("bob", "key revoke keys/bob.pem --reason stolen")
@@ -265,6 +307,6 @@ start()
 evidence = setup()
 for step in (administrator_creates_two_accounts, gateway_invents_approvals, gateway_names_other_evidence, replayed_signature,
              officer_joins_a_case, roles, browser, revoked_key_on_an_open_stream, revocation_list, approvals_of_a_stolen_key, reactivation_and_renewal,
-             certificates_in_the_log, lost_keys):
+             certificates_in_the_log, dry_run_of_an_import, policy_at_its_limits, lost_keys):
     step()
     print("ok", step.__name__, flush=True)

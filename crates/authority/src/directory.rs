@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_core::{NodeIdentity, NodeRole, Role, Timestamp, is_node_name};
+use custos_core::{NodeIdentity, NodeRole, Role, Timestamp, is_node_name, text};
 use custos_fsutil::{DirectoryLock, Readers, create_directory};
 use rcgen::KeyPair;
 use x509_parser::prelude::{CertificateRevocationList, FromDer, GeneralName, Pem, X509Certificate};
@@ -332,7 +332,8 @@ fn address_of(bytes: &[u8]) -> Option<IpAddr> {
 }
 
 fn read(path: &Path, hint: &str) -> Result<String> {
-    match fs::read_to_string(path) {
+    let decode = |bytes: Vec<u8>| text::decode(&bytes).map_err(io::Error::other);
+    match fs::read(path).and_then(decode).map(|it| text::tidy(&it)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             invalid(format!("{} does not exist; {hint}", path.display()))
         }

@@ -7,12 +7,12 @@ use crate::{error::CliError, output::OutputFormat, printable};
 /// Returns the line that shows an error.
 pub(crate) fn line(error: &CliError, format: OutputFormat) -> String {
     match format {
-        OutputFormat::Human => format!("custos: {}", printable::lines(&error.to_string())),
+        OutputFormat::Human => format!("custos: {}", printable::message(&error.to_string())),
         OutputFormat::Json => {
             let rule = error.rule().map(|rule| rule.name());
             let mut object = error_object(error.kind(), rule, error.field(), &error.to_string());
             object["error"]["reason"] = json!(error.code().map(|code| code.name()));
-            object.to_string()
+            printable::json(&object.to_string())
         }
     }
 }

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use tracing_subscriber::{EnvFilter, fmt::MakeWriter};
 
-use crate::{args::GlobalArgs, progress::Progress};
+use crate::{args::GlobalArgs, printable, progress::Progress};
 
 /// Environment variable with a log filter, the same as that of `custosd`.
 const LOG_ENV: &str = "CUSTOS_LOG";
@@ -20,7 +20,8 @@ pub(crate) fn start(arguments: &GlobalArgs, progress: &Progress) {
     let filter = EnvFilter::try_from_env(LOG_ENV).unwrap_or_else(|_| EnvFilter::new(by_arguments));
     tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_ansi(io::IsTerminal::is_terminal(&io::stderr()))
+        // Colours could not be told from the escape sequences in a logged value.
+        .with_ansi(false)
         .with_writer(BetweenBars(progress.clone()))
         .init();
 }
@@ -54,9 +55,10 @@ impl Write for EventWriter {
 
 impl Drop for EventWriter {
     fn drop(&mut self) {
+        let event = printable::message(&String::from_utf8_lossy(&self.event));
         self.progress.suspend(|| {
             // A closed standard error is not reported anywhere.
-            let _closed = io::stderr().lock().write_all(&self.event);
+            let _closed = io::stderr().lock().write_all(event.as_bytes());
         });
     }
 }

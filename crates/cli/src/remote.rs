@@ -12,7 +12,10 @@ use custos_exchange::{
     import,
     package::{self, ClipDownload, Download},
 };
-use custos_ledger::proofs::{EndorsementProof, Endorsements};
+use custos_ledger::{
+    preview::{Preview, PreviewImport},
+    proofs::{EndorsementProof, Endorsements},
+};
 use custos_wire::{ProtoField, PublicCommand, statement, v1};
 use futures::{
     StreamExt, TryStreamExt,
@@ -139,7 +142,16 @@ impl import::Records for Remote<'_> {
             RecordsCommand::UpdateStation(it) => execute(self.0, it, base).await,
             RecordsCommand::CreateCase(it) => execute(self.0, it, base).await,
             RecordsCommand::UpdateCase(it) => execute(self.0, it, base).await,
+            RecordsCommand::SetCaseParties(it) => execute(self.0, it, base).await,
             other => unreachable!("no file contains {other:?}"),
+        }
+    }
+
+    async fn preview(&self, query: PreviewImport) -> Result<Preview> {
+        let preview = Preview::from_proto(self.0.call(query.to_proto()).await?)?;
+        match preview.verdicts.len() == query.commands.len() {
+            true => Ok(preview),
+            false => Err(ClientError::Protocol("not every command has one verdict".to_owned())),
         }
     }
 }

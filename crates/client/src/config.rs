@@ -1,9 +1,9 @@
 use std::{
-    env, fs,
+    env, io,
     path::{Path, PathBuf},
 };
 
-use custos_core::with_causes;
+use custos_core::{text, with_causes};
 use custos_transport::{Connector, Credentials};
 use serde::Deserialize;
 
@@ -66,22 +66,26 @@ impl ClientConfig {
     /// [`ClientError::Config`]
     pub fn load(path: &Path) -> Result<Self, ClientError> {
         let error = |reason: String| ClientError::Config { path: path.to_owned(), reason };
-        let text = fs::read_to_string(path).map_err(|source| {
+        let text = read_text(path).map_err(|source| {
             error(format!("{source}; select another with --config FILE or {CONFIG_ENV}"))
         })?;
-        let raw: RawConfig = toml::from_str(&text).map_err(|source| error(source.to_string()))?;
+        let raw: RawConfig = toml::from_str(&text)
+            .map_err(|source| error(text::printable::message(&source.to_string())))?;
         if !raw.endpoint.starts_with("https://") {
             return Err(error(format!("endpoint is {:?}; must start with https://", raw.endpoint)));
         }
         let folder = path.parent().unwrap_or(Path::new("."));
         let pem = |field: &str, name: &Path| -> Result<Vec<u8>, ClientError> {
-            let file = folder.join(name);
-            let bytes = fs::read(&file)
+            let file = match (name.strip_prefix("~"), env::home_dir()) {
+                (Ok(rest), Some(home)) if !folder.join(name).exists() => home.join(rest),
+                _ => folder.join(name),
+            };
+            let pem = read_text(&file)
                 .map_err(|source| error(format!("{field}: {}: {source}", file.display())))?;
-            if !String::from_utf8_lossy(&bytes).contains("-----BEGIN") {
+            if !pem.contains("-----BEGIN") {
                 return Err(error(format!("{field}: {} is not a PEM file", file.display())));
             }
-            Ok(bytes)
+            Ok(text::tidy(&pem).into_bytes())
         };
         let config = Self {
             ca_pem: pem("ca", &raw.ca)?,
@@ -100,8 +104,15 @@ impl ClientConfig {
     }
 }
 
+fn read_text(path: &Path) -> io::Result<String> {
+    let missing = || io::Error::new(io::ErrorKind::NotFound, "No such file or directory");
+    text::decode(&custos_fsutil::read_small(path)?.ok_or_else(missing)?).map_err(io::Error::other)
+}
+
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn load(text: &str) -> Result<ClientConfig, ClientError> {

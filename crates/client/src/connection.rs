@@ -119,6 +119,10 @@ impl Client {
         request: R,
         metadata: MetadataMap,
     ) -> Result<R::Response, ClientError> {
+        let (len, bytes_max) = (request.encoded_len(), limits::GRPC_MESSAGE_BYTES_MAX);
+        if len > bytes_max {
+            return Err(ClientError::too_large("request", len, bytes_max));
+        }
         self.send(|| async {
             let mut grpc = Grpc::new(self.channel.clone())
                 .max_decoding_message_size(limits::LISTING_MESSAGE_BYTES_MAX);

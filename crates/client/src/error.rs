@@ -1,7 +1,7 @@
 use std::{io, path::PathBuf};
 
 use custos_codec::ProofError;
-use custos_core::{ErrorKind, EvidenceId, Rule};
+use custos_core::{ErrorKind, EvidenceId, Rejection, RejectionCode, Rule};
 use custos_wire::{FieldError, WireError};
 
 /// Why a client call failed.
@@ -142,6 +142,14 @@ impl ClientError {
             Self::Server(error) => error.field.as_deref(),
             _ => None,
         }
+    }
+
+    /// The rejection that a server would return for a request of `len` bytes.
+    pub(crate) fn too_large(field: &str, len: usize, bytes_max: usize) -> Self {
+        let reason = format!(
+            "is too long; the request has {len} bytes, and at most {bytes_max} can be sent"
+        );
+        Self::Server(Rejection::new(RejectionCode::FieldTooLong, Rule::I10, field, reason).into())
     }
 
     pub(crate) fn protocol(reason: &str) -> Self {

@@ -2,10 +2,11 @@ use std::time::Duration;
 
 use backon::Retryable;
 use custos_core::{
-    LogIndex,
+    LogIndex, limits,
     records::{RecordKind, Revision},
 };
 use custos_wire::{CommandRequest, GetRequest, ProtoField, PublicCommand, Resource, statement, v1};
+use prost::Message;
 use tokio::time::Instant;
 use tracing::warn;
 
@@ -52,6 +53,16 @@ impl Client {
         let request = command.to_request(random_request_id(), etag);
         // The server reports an invalid request.
         let parts = request.clone().into_parts().ok();
+        if let Some(command) = parts.as_ref().map(|it| &it.command) {
+            let (len, bytes_max) = (request.encoded_len(), limits::command_bytes_max(command));
+            if len > bytes_max {
+                return Err(ClientError::too_large(
+                    &statement::largest_field(command),
+                    len,
+                    bytes_max,
+                ));
+            }
+        }
         let statement =
             parts.and_then(|it| statement::of_request(&it.command, it.expected_revision));
         let call = || async {

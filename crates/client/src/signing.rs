@@ -12,7 +12,7 @@ use aws_lc_rs::{
     },
 };
 use custos_core::records::{Key, SigningContext};
-use custos_verify::approval::signing_input;
+use custos_verify::approval::{self, signing_input};
 use custos_wire::{
     ProtoField, Rpc,
     statement::{METADATA, Statement},
@@ -129,8 +129,17 @@ impl Client {
     /// Returns the metadata with a new signature.
     pub(crate) async fn sign(&self, statement: &Statement) -> Result<MetadataMap, ClientError> {
         let context = self.signing_context().await?;
-        let signature = self.signer.key.as_ref().and_then(|it| it.sign(&context, statement).ok());
-        let signature = signature.ok_or_else(|| self.unsupported_key())?;
+        let sign = |statement: &Statement| {
+            let signature =
+                self.signer.key.as_ref().and_then(|it| it.sign(&context, statement).ok());
+            signature.ok_or_else(|| self.unsupported_key())
+        };
+        let mut signature = sign(statement)?;
+        if signature.len() > approval::BYTES_MAX
+            && let Some(digest) = approval::digest(statement)
+        {
+            signature = sign(&digest)?;
+        }
         let mut metadata = MetadataMap::new();
         metadata.insert(METADATA, signature.try_into().expect("Base64 is ASCII"));
         Ok(metadata)

@@ -105,7 +105,8 @@ impl Console {
     /// Reads the file each time, so that the secret can change without a restart.
     async fn client_secret(&self) -> Result<Option<String>, WireError> {
         let Some(path) = &self.options.client_secret_file else { return Ok(None) };
-        let read = tokio::fs::read_to_string(path).await;
+        let decode = |it: Vec<u8>| custos_core::text::decode(&it).map_err(std::io::Error::other);
+        let read = tokio::fs::read(path).await.and_then(decode);
         read.map(Some).map_err(|error| {
             tracing::warn!(%error, file = %path.display(), "cannot read the client secret");
             WireError::new(ErrorKind::Unavailable, "the gateway cannot read its client secret")

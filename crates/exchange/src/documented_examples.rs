@@ -62,15 +62,15 @@ impl Store {
 
     /// Imports a file. Returns how many lines changed something.
     fn import(&mut self, kind: ImportKind, text: &str) -> usize {
-        let plan = import::plan(kind, text);
+        let plan = import::plan(kind, text.as_bytes(), None).expect("a table");
         assert_eq!(plan.faults, []);
         let mut executed = 0;
         for row in &plan.commands {
             let existing = self.record(kind.record_kind(), &row.id);
             match import::step(row, existing.as_ref(), "corrected") {
-                Step::Add(command) | Step::Change { command, .. } => self.execute(None, command),
                 Step::Same => continue,
                 Step::Cannot(fault) => panic!("{fault}"),
+                step => step.commands().iter().for_each(|it| self.execute(None, it.clone())),
             }
             executed += 1;
         }

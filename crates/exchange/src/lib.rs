@@ -1,6 +1,6 @@
 //! The files that people take out of Custos and bring into it.
 //!
-//! Owns packages with their cover sheet, imports from CSV, the policy file and the Parquet export.
+//! Owns packages with their cover sheet, imports of tables, the policy file and the Parquet export.
 //! Must not know terminals, certificates, or how the cluster is reached. Each job names what it
 //! needs from the cluster in a trait, which can be implemented on a client or on a gateway, and
 //! reports progress and outcomes as values. All futures are `Send`.
@@ -14,4 +14,6 @@ mod documented_examples;
 pub mod import;
 pub mod package;
 pub mod policy_file;
-pub mod printable;
+mod table;
+
+use custos_core::text::printable;

@@ -9,7 +9,7 @@ use std::{
 };
 
 use aws_lc_rs::digest::{SHA256, digest};
-use custos_core::RaftRole;
+use custos_core::{RaftRole, text};
 use custos_ledger::{
     ProveConsistency,
     proofs::{Endorsement, GetSignedCheckpoint, Publication, SignedCheckpoint},
@@ -57,7 +57,10 @@ impl Endorser {
     /// # Errors
     /// The file cannot be read, or has no certificates in PEM.
     pub fn read_authorities(file: &Path) -> Result<Authorities> {
-        let read = || -> Result<_> { Ok(Authorities::parse(&fs::read(file)?)?) };
+        let read = || -> Result<_> {
+            let pem = text::tidy(&text::decode(&fs::read(file)?)?);
+            Ok(Authorities::parse(pem.as_bytes())?)
+        };
         read().map_err(|error| format!("{}: {error}", file.display()).into())
     }
 

@@ -1,11 +1,15 @@
-use custos_core::{Rejection, RejectionCode, Rule, Timestamp, limits::COMMAND_BYTES_MAX};
+use custos_core::{
+    Rejection, RejectionCode, Role, Rule, Timestamp,
+    limits::{COMMAND_BYTES_MAX, command_bytes_max},
+};
+use custos_wire::ProtoField;
 use prost::{
     Message,
     encoding::{WireType, encode_key, encode_varint},
 };
 
 use crate::{
-    DecodeError, Envelope,
+    Command, DecodeError, Envelope, Stamp,
     convert::{envelope_of, parse, stored_envelope, version},
     proto,
 };
@@ -40,7 +44,8 @@ impl Envelope {
     /// Encodes an envelope that is not logged yet, and checks its size.
     ///
     /// # Errors
-    /// A rejection if it has more than [`COMMAND_BYTES_MAX`] bytes.
+    /// A rejection if it has more than [`COMMAND_BYTES_MAX`] bytes, unless it is a larger policy of
+    /// an administrator.
     pub fn encode_checked(&self) -> Result<Vec<u8>, Rejection> {
         let bytes = self.encode();
         Self::check_size(&bytes)?;
@@ -56,7 +61,17 @@ impl Envelope {
         if len <= COMMAND_BYTES_MAX {
             return Ok(());
         }
-        let reason = format!("is {len} bytes; must be at most {COMMAND_BYTES_MAX}");
+        // Rejected commands are replicated too, so not everybody may send large ones.
+        let bytes_max = match Self::decode(bytes).map(|it| (it.actor.role, it.command)) {
+            Ok((Role::Administrator | Role::Developer, Command::Records { command, .. })) => {
+                command_bytes_max(&command)
+            }
+            _ => COMMAND_BYTES_MAX,
+        };
+        if len <= bytes_max {
+            return Ok(());
+        }
+        let reason = format!("is {len} bytes; must be at most {bytes_max}");
         Err(Rejection::new(RejectionCode::FieldTooLong, Rule::I10, "command", reason))
     }
 }
@@ -64,8 +79,8 @@ impl Envelope {
 /// One Raft entry: commands that are applied in order with the same time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommandBatch {
-    /// Wall clock of the leader that created the batch.
-    pub stamped: Timestamp,
+    /// The time of the leader that created the batch.
+    pub stamped: Stamp,
     /// The commands, at most [`COMMAND_BATCH_ITEMS_MAX`](custos_core::limits) of them.
     pub envelopes: Vec<Envelope>,
 }
@@ -76,7 +91,8 @@ impl CommandBatch {
     pub fn encode(&self) -> Vec<u8> {
         let stored = proto::CommandBatch {
             version: BATCH_VERSION,
-            stamped_ms: self.stamped.as_millis(),
+            stamped_ms: self.stamped.time.as_millis(),
+            reading: self.stamped.reading.to_proto(),
             envelopes: self.envelopes.iter().map(stored_envelope).collect(),
         };
         stored.encode_to_vec()
@@ -84,14 +100,17 @@ impl CommandBatch {
 
     /// Encodes a batch of [encoded](Envelope::encode) envelopes.
     #[must_use]
-    pub fn encode_of<E: AsRef<[u8]>>(stamped: Timestamp, envelopes: &[E]) -> Vec<u8> {
-        let mut bytes = Self { stamped, envelopes: Vec::new() }.encode();
+    pub fn encode_of<E: AsRef<[u8]>>(stamped: Stamp, envelopes: &[E]) -> Vec<u8> {
+        let mut bytes = Self { stamped: stamped.time.into(), envelopes: Vec::new() }.encode();
         for envelope in envelopes {
             let envelope = envelope.as_ref();
             encode_key(BATCH_ENVELOPES, WireType::LengthDelimited, &mut bytes);
             encode_varint(envelope.len() as u64, &mut bytes);
             bytes.extend_from_slice(envelope);
         }
+        let last =
+            proto::CommandBatch { reading: stamped.reading.to_proto(), ..Default::default() };
+        bytes.extend(last.encode_to_vec());
         bytes
     }
 
@@ -103,6 +122,9 @@ impl CommandBatch {
         let stored: proto::CommandBatch = parse("CommandBatch", bytes)?;
         version("CommandBatch", stored.version, BATCH_VERSION)?;
         let envelopes = stored.envelopes.into_iter().map(envelope_of).collect::<Result<_, _>>()?;
-        Ok(Self { stamped: Timestamp::from_millis(stored.stamped_ms), envelopes })
+        let reading = ProtoField::from_proto(stored.reading)
+            .map_err(|error| DecodeError::Field { message: "CommandBatch", error })?;
+        let time = Timestamp::from_millis(stored.stamped_ms);
+        Ok(Self { stamped: Stamp { time, reading }, envelopes })
     }
 }

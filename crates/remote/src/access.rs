@@ -146,9 +146,13 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Changes(_)
         | Query::Token(_)
         | Query::Links
+        | Query::Inspections(_)
+        | Query::Zone(_)
+        | Query::Preview(_)
         | Query::Maintenance
         | Query::SignOn
         | Query::Permissions(_)
+        | Query::References(_)
         | Query::Search(_)
         | Query::Statistics(_)
         | Query::Counted(_)

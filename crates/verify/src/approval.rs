@@ -1,7 +1,7 @@
 //! The signature of a person over a request: a JSON Web Signature (RFC 7515) in compact form, with
 //! the public key in its header. `docs/approvals.md` describes it.
 
-use data_encoding::BASE64URL_NOPAD;
+use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -13,6 +13,8 @@ use crate::{
 
 /// Longest signature, including its payload.
 pub const BYTES_MAX: usize = 24 << 10;
+/// A longer request may not fit into a signature, so it can be signed as its [`digest`].
+const WHOLE_REQUEST_BYTES_MAX: usize = 12 << 10;
 /// How long new signatures are valid.
 const VALID_SECONDS: i64 = 3600;
 const TYPE: &str = "custos-approval+jwt";
@@ -46,6 +48,17 @@ pub fn signing_input(
     let (exp, jti) = (now_ms / 1000 + VALID_SECONDS, BASE64URL_NOPAD.encode(&nonce));
     let payload = json!({ "aud": audience, "exp": exp, "jti": jti, "request": request });
     [header, payload].map(|it| BASE64URL_NOPAD.encode(it.to_string().as_bytes())).join(".")
+}
+
+/// Returns what can be signed in place of a long request, such as a large policy. A short request
+/// has no such form, so that its signature shows what was signed.
+#[must_use]
+pub fn digest(request: &Value) -> Option<Value> {
+    let mut sorted = request.clone();
+    sorted.sort_all_objects();
+    let text = Some(sorted.to_string()).filter(|it| it.len() > WHOLE_REQUEST_BYTES_MAX)?;
+    let hash = HEXLOWER.encode(&Sha256::digest(text));
+    Some(json!({ "command": request["command"], "request_sha256": hash }))
 }
 
 impl Approval {

@@ -11,7 +11,7 @@ use std::{
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
-use crate::{Invalid, Result, ensure, merkle::Hash, text, within};
+use crate::{Invalid, Result, copied, ensure, merkle::Hash, text, within};
 
 /// Name and content of the file that declares a bag.
 pub const DECLARATION: (&str, &str) =
@@ -49,6 +49,10 @@ pub struct Directory<'a>(pub &'a Path);
 
 impl Files for Directory<'_> {
     fn list(&self) -> Result<Vec<String>> {
+        let is_bag = self.0.join(DECLARATION.0).exists();
+        if !is_bag && let Some(inner) = copied::inner_package(self.0) {
+            return Err(Invalid(format!("is not a package, but contains one; verify {inner}")));
+        }
         let (mut files, mut directories, mut count) = (Vec::new(), vec![String::new()], 0);
         while let Some(directory) = directories.pop() {
             let unreadable = |error| Invalid(format!("./{directory}: {error}"));
@@ -56,6 +60,8 @@ impl Files for Directory<'_> {
                 let entry = entry.map_err(unreadable)?;
                 let path = format!("{directory}{}", entry.file_name().to_string_lossy());
                 count += 1;
+                let is_added = is_bag && path.split('/').any(copied::is_added);
+                ensure(!is_added, format_args!("{path}: {}", copied::ADDED))?;
                 check_listed(&path, count)?;
                 // This does not follow symbolic links.
                 match entry.file_type().map_err(unreadable)? {

@@ -14,6 +14,7 @@
 pub mod approval;
 pub mod bag;
 pub mod clip;
+mod copied;
 pub mod entry;
 mod history;
 pub mod jws;

@@ -62,8 +62,12 @@ impl WireError {
     }
 
     /// For a status without details, such as that of a proxy.
-    fn kind_of_code(code: Code) -> ErrorKind {
-        match code {
+    fn kind_of_status(status: &Status) -> ErrorKind {
+        // tonic has the status of a response that is not gRPC only in this text.
+        let http = status.message().rsplit_once("HTTP status code ").map(|(_, code)| code.parse());
+        let is_permanent = matches!(http, Some(Ok(400..=407 | 409..=424 | 431_u16)));
+        match status.code() {
+            Code::Unknown if is_permanent => ErrorKind::Invalid,
             Code::InvalidArgument | Code::OutOfRange => ErrorKind::Invalid,
             Code::PermissionDenied | Code::Unauthenticated => ErrorKind::PermissionDenied,
             Code::FailedPrecondition | Code::AlreadyExists => ErrorKind::FailedPrecondition,
@@ -154,7 +158,7 @@ impl From<Status> for WireError {
         Self {
             kind: metadata(KIND)
                 .and_then(|name| ErrorKind::from_name(name))
-                .unwrap_or_else(|| Self::kind_of_code(status.code())),
+                .unwrap_or_else(|| Self::kind_of_status(&status)),
             code: info.as_ref().and_then(|info| RejectionCode::from_name(&info.reason)),
             rule: metadata(RULE).and_then(|name| Rule::from_name(name)),
             field: metadata(FIELD).cloned(),
@@ -192,5 +196,9 @@ mod tests {
         let error = WireError::from(Status::unavailable("connection reset"));
         assert_eq!(error.kind, ErrorKind::Unavailable);
         assert!(error.kind.is_retryable());
+        for (http, is_retryable) in [(413, false), (431, false), (408, true), (500, true)] {
+            let text = format!("grpc-status header missing, mapped from HTTP status code {http}");
+            assert_eq!(WireError::from(Status::unknown(text)).kind.is_retryable(), is_retryable);
+        }
     }
 }

@@ -16,6 +16,8 @@ pub const METADATA: &str = "custos-signature";
 pub const READ_BACK: &str = "read back after the upload";
 /// Purpose of the view with which a gateway finds the bytes of a clip.
 pub const CLIP_INDEX: &str = "read the index for a clip";
+/// Purpose of the view with which a gateway reads the properties of sealed evidence.
+pub const REINSPECTION: &str = "read the properties again";
 
 macro_rules! all_fields {
     ($($name:ident $permission:tt { $($field:ident),+ })+) => {
@@ -64,6 +66,18 @@ pub fn of_request(command: &RecordsCommand, expected_revision: Option<u32>) -> O
         }
         _ => of_records(command, expected_revision),
     }
+}
+
+/// Returns the field of a command that takes the most space, to name it if the command is too large.
+#[must_use]
+pub fn largest_field(command: &RecordsCommand) -> String {
+    let fields = all_fields(command);
+    let (mut name, mut value) = ("command", &fields);
+    let size = |(_, value): &(&String, &Statement)| value.to_string().len();
+    while let Some(largest) = value.as_object().and_then(|it| it.iter().max_by_key(size)) {
+        (name, value) = (largest.0, largest.1);
+    }
+    name.to_owned()
 }
 
 /// It has no range, because a view gives the gateway the key of the whole evidence.

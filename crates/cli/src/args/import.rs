@@ -8,17 +8,18 @@ use super::records::named;
 const HELP: &str = "\
 Examples:
   custos import units units.csv --dry-run
-  custos import persons persons.csv
+  custos import persons staff.xlsx --sheet 2026
   custos import cases cases.csv --reason 'migrated from the old system'
   custos import recorders recorders.csv --json | jq 'select(.outcome == \"rejected\")'
 
-Columns, all required, in any order:
-  units      id, title, parent, active
-  persons    id, title, role, unit, certificate_no, clearance, active
-  recorders  id, model, unit, signing_key, issued_to, active
-  stations   id, unit, active
-  cases      id, case_type, unit, title, location, officers, parties, custodian,
-             classification
+Columns, in any order, with these or Chinese names. Those in brackets can be left out;
+existing records then keep their values.
+  units      id, title, [parent, active]
+  persons    id, role, unit, [title, certificate_no, clearance, active]
+  recorders  id, unit, [model, signing_key, issued_to, active]
+  stations   id, unit, [active]
+  cases      id, case_type, unit, custodian, [title, location, officers, parties,
+             classification]
 Separate officers and parties by `;`; a party is name=role. An empty cell is an absent
 value; `active` is yes then, a classification is ordinary. Import units first, then
 persons.
@@ -27,8 +28,9 @@ If any line is invalid, nothing is imported and every invalid line is reported (
 2). Lines that equal the existing record are skipped, so a file can be imported again.
 Lines that the store rejects are reported and do not stop the others (exit code 3).
 
-JSON, one line per line of the file: line, kind, id, outcome (added, changed, same,
-rejected, bad), columns that change, column that is wrong, rule, reason, log_index.
+JSON, one line per line of the file: line, kind, id, outcome (added, changed, proposed,
+same, rejected, bad), columns that change, differences (column, old, new), column that is
+wrong, rule, reason, log_index.
 The last line is the summary: file, dry_run, and the number of each outcome.";
 
 #[derive(Debug, Args)]
@@ -37,10 +39,13 @@ pub(crate) struct ImportArgs {
     /// Kind of entries
     #[arg(value_name = "KIND", value_parser = named(ImportKind::ALL, ImportKind::name))]
     pub(crate) kind: ImportKind,
-    /// CSV file, UTF-8, with a header line
+    /// CSV file in UTF-8, GB18030 or UTF-16, or an .xlsx workbook
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
-    /// Show what would change, and change nothing
+    /// Sheet of the workbook, if several have the columns
+    #[arg(long, value_name = "NAME")]
+    pub(crate) sheet: Option<String>,
+    /// Let the cluster check every line, and change nothing
     #[arg(long)]
     pub(crate) dry_run: bool,
     /// Reason for changes of cases, recorded in the custody log

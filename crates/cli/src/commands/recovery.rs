@@ -65,7 +65,7 @@ fn init(dir: &Path, console: &Console) -> Result<()> {
 
 pub(super) fn combine(paths: &[PathBuf]) -> Result<RecoveryKey> {
     let read = |path: &PathBuf| {
-        let share = input_file::read(path, SHARE_BYTES_MAX)?.parse::<Share>();
+        let share = input_file::read_tidy(path, SHARE_BYTES_MAX)?.parse::<Share>();
         share.map_err(|error| CliError::InputFile { path: path.clone(), reason: error.to_string() })
     };
     let invalid = |reason| CliError::Argument { argument: "--share", reason };

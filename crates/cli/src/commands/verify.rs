@@ -39,7 +39,7 @@ const EVENTS_QUEUED_MAX: usize = 16;
 
 /// Reads a key file.
 pub(super) fn keys(KeysArgs { keys: path }: &KeysArgs) -> Result<KeySet> {
-    KeySet::parse(&input_file::read(path, NOTE_BYTES_MAX as u64)?).map_err(|error| {
+    KeySet::parse(&input_file::read_tidy(path, NOTE_BYTES_MAX as u64)?).map_err(|error| {
         let reason = format!("{error}; a key file is the output of `custos log keys`");
         CliError::InputFile { path: path.clone(), reason }
     })
@@ -51,7 +51,7 @@ fn open(path: &Path) -> Result<File> {
 
 pub(super) async fn package(args: VerifyArgs, console: &Console) -> Result<()> {
     let authorities = args.tsa_ca.map(|path| {
-        let pem = input_file::read(&path, CERTIFICATES_BYTES_MAX)?;
+        let pem = input_file::read_tidy(&path, CERTIFICATES_BYTES_MAX)?;
         let parsed = Authorities::parse(pem.as_bytes());
         parsed.map_err(|error| CliError::InputFile { path, reason: error.to_string() })
     });
@@ -145,6 +145,10 @@ pub(super) async fn receipt<'a>(
     let mut bytes = Vec::new();
     let read = open(&path)?.take(receipt::RECEIPT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes);
     read.map_err(|source| ClientError::File { path: path.clone(), source })?;
+    if bytes.len() <= receipt::RECEIPT_BYTES_MAX {
+        let not_text = |error| not_verified(&path, Invalid(format!("is not a receipt: {error}")));
+        bytes = text::tidy(&text::decode(&bytes).map_err(not_text)?).into_bytes();
+    }
     let report = receipt::verify(&bytes, &keys).map_err(|error| not_verified(&path, error))?;
     if needs_read_back {
         report.items[0].require_read_back().map_err(|error| not_verified(&path, error))?;

@@ -319,11 +319,14 @@ fn routes(state: &Arc<Mutex<State>>) -> Router {
         Ok(v1::CheckRecordingResponse { report: Some(report) })
     });
     routes.add(|state, _: v1::GetClockRequest| {
-        Ok(v1::GetClockResponse { clock: state.clock.to_proto() })
+        Ok(v1::GetClockResponse { clock: state.clock.to_proto(), ..Default::default() })
     });
     routes.add(|state, request: v1::IssueCertificateRequest| {
         state.change("certificate", &request)?;
         Ok(v1::IssueCertificateResponse::default())
+    });
+    routes.add(|_, request: v1::PreviewImportRequest| {
+        Ok(v1::PreviewImportResponse { verdicts: vec![Default::default(); request.commands.len()] })
     });
     cluster_methods(&mut routes);
     routes.router

@@ -55,6 +55,10 @@ async fn a_different_line_changes_the_record() {
         "line": 3, "kind": "org-unit", "id": "linhe", "outcome": "changed",
         "columns": ["title", "active"], "column": null, "rule": null, "reason": null,
         "log_index": 3,
+        "differences": [
+            {"column": "title", "old": "County", "new": "The county"},
+            {"column": "active", "old": true, "new": false},
+        ],
     });
     assert_eq!(*changed, expected);
     assert_eq!((&same["outcome"], &same["line"]), (&json!("same"), &json!(2)));
@@ -65,18 +69,9 @@ async fn a_different_line_changes_the_record() {
 }
 
 #[tokio::test]
-async fn a_dry_run_predicts_the_outcomes() {
+async fn a_dry_run_sends_no_command() {
     let fake = Fake::start().await;
     let units = write(&fake, "units.csv", UNITS);
-    let persons = write(&fake, "persons.csv", PERSONS);
-    let run = fake.custos(&["import", "persons", &persons, "--dry-run"]).await;
-    let expected = format!(
-        "line 2: person chen.bo: would be rejected: unit: org-unit linhe does not exist\n\
-         line 3: person zhao.min: would be rejected: unit: org-unit linhe does not exist\n\
-         {persons}: 0 would be added, 0 would be changed, 0 unchanged, 2 would be rejected\n"
-    );
-    assert_eq!((run.stdout, run.code), (expected, 3));
-    assert!(run.stderr.contains("persons.csv: 2 of 2 lines would be rejected"), "{}", run.stderr);
     let run = fake.custos(&["import", "units", &units, "--dry-run"]).await;
     let expected = format!(
         "line 3: org-unit linhe: would be added\nline 2: org-unit linhe-traffic: would be added\n\

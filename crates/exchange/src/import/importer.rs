@@ -1,21 +1,28 @@
 //! Executes or previews the lines of a plan.
 
-use std::collections::HashMap;
+use std::collections::VecDeque;
 
 use async_trait::async_trait;
 use custos_core::{
-    ErrorKind, LogIndex,
+    ErrorKind, LogIndex, Rejection,
     records::{Record, RecordKind, RecordsCommand, Revision},
 };
+use custos_ledger::preview::{Preview, PreviewImport, Verdict};
 use futures::{
     StreamExt,
     stream::{self, BoxStream},
 };
 
-use super::{Fault, ImportKind, Planned, Reference, Step, step};
+use super::{
+    Difference, Fault, ImportKind, Planned, Step,
+    earlier::{Earlier, Names},
+    step,
+};
 
 /// Records that are requested in parallel, ahead of the current line.
 const LOOKUPS_AHEAD: usize = 16;
+/// Lines of one request of a preview. There must be room for the seven ancestors of each unit.
+const PREVIEW_LINES: usize = 100;
 
 /// The records of a cluster, as the person who imports may read and change them.
 #[async_trait]
@@ -36,12 +43,15 @@ pub trait Records: Sync {
         command: RecordsCommand,
         base: Option<&Revision>,
     ) -> Result<(LogIndex, Option<Revision>), Self::Error>;
+
+    /// Returns a verdict for each command, and changes nothing.
+    async fn preview(&self, query: PreviewImport) -> Result<Preview, Self::Error>;
 }
 
 /// Whether an import changes anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
-    /// It only predicts the outcomes, which then have no entries of the custody log.
+    /// The ledger only tells the outcomes, which then have no entries of the custody log.
     Preview,
     /// It executes the commands.
     Execute,
@@ -55,16 +65,18 @@ pub enum Outcome<E> {
     /// The record had other values.
     Changed {
         /// The columns that differed.
-        columns: Vec<&'static str>,
+        differences: Vec<Difference>,
         /// The entry that records the change.
         entry: Option<LogIndex>,
     },
     /// A second administrator must approve it.
     Proposed {
-        /// ID of the pending change.
-        change: String,
-        /// The entry that records the proposal.
-        entry: LogIndex,
+        /// The columns that differ, if the record exists.
+        differences: Vec<Difference>,
+        /// ID of the pending change, and the entry that records the proposal.
+        change: Option<(String, LogIndex)>,
+        /// In a preview, why the approval would be rejected.
+        obstacle: Option<Rejection>,
     },
     /// The record already has these values.
     Same,
@@ -72,7 +84,36 @@ pub enum Outcome<E> {
     Cannot(Fault),
     /// The cluster rejected the line.
     Rejected(E),
+    /// The cluster would reject the line.
+    WouldBeRejected(Rejection),
 }
+
+impl<E> Outcome<E> {
+    /// Returns the outcome of a step whose commands, if it has any, have taken effect.
+    fn of(step: Step, entry: Option<LogIndex>) -> Self {
+        match step {
+            Step::Add(_) => Self::Added(entry),
+            Step::Change { differences, .. } => Self::Changed { differences, entry },
+            Step::Same => Self::Same,
+            Step::Cannot(fault) => Self::Cannot(fault),
+        }
+    }
+
+    fn proposed(
+        step: Step,
+        change: Option<(String, LogIndex)>,
+        obstacle: Option<Rejection>,
+    ) -> Self {
+        let differences = match step {
+            Step::Change { differences, .. } => differences,
+            _ => Vec::new(),
+        };
+        Self::Proposed { differences, change, obstacle }
+    }
+}
+
+/// A line with its outcome.
+type Handled<'a, E> = (&'a Planned, Result<Outcome<E>, E>);
 
 /// The record of a line, if it exists.
 type Lookup<E> = Result<Option<Revision>, E>;
@@ -83,8 +124,9 @@ pub struct Importer<'a, R: Records> {
     reason: &'a str,
     mode: Mode,
     lookups: BoxStream<'a, (&'a Planned, Lookup<R::Error>)>,
-    /// Whether a record exists, or will exist after the previous lines.
-    known: HashMap<(RecordKind, &'a str), bool>,
+    /// Lines of a preview that are not returned yet.
+    previewed: VecDeque<Handled<'a, R::Error>>,
+    earlier: Earlier,
 }
 
 impl<'a, R: Records> Importer<'a, R> {
@@ -100,71 +142,111 @@ impl<'a, R: Records> Importer<'a, R> {
         let look_up =
             move |line: &'a Planned| async move { (line, find(records, kind, &line.id).await) };
         let lookups = stream::iter(lines).map(look_up).buffered(LOOKUPS_AHEAD).boxed();
-        let known = lines.iter().map(|line| ((kind, line.id.as_str()), true)).collect();
-        Self { records, reason, mode, lookups, known }
+        Self {
+            records,
+            reason,
+            mode,
+            lookups,
+            previewed: VecDeque::new(),
+            earlier: Earlier::default(),
+        }
     }
 
     /// Handles the next line, or returns `None` after the last one. An error would hit the other
     /// lines too, so the caller should stop.
-    pub async fn next_line(
-        &mut self,
-    ) -> Option<(&'a Planned, Result<Outcome<R::Error>, R::Error>)> {
-        let (line, existing) = self.lookups.next().await?;
-        let outcome = match self.handle(line, existing).await {
+    pub async fn next_line(&mut self) -> Option<Handled<'a, R::Error>> {
+        let (line, outcome) = match self.mode {
+            Mode::Execute => {
+                let (line, existing) = self.lookups.next().await?;
+                (line, execute(self.records, line, existing, self.reason).await)
+            }
+            Mode::Preview => {
+                if self.previewed.is_empty()
+                    && let Err((line, error)) = self.preview_more().await
+                {
+                    return Some((line, Err(error)));
+                }
+                self.previewed.pop_front()?
+            }
+        };
+        let outcome = match outcome {
             Err(error) if is_about_the_line(R::kind(&error)) => Ok(Outcome::Rejected(error)),
             other => other,
         };
         Some((line, outcome))
     }
 
-    async fn handle(
-        &mut self,
-        line: &'a Planned,
-        existing: Lookup<R::Error>,
-    ) -> Result<Outcome<R::Error>, R::Error> {
-        let existing = existing?;
-        let record = existing.as_ref().map(|it| &it.record);
-        let (command, columns) = match step(line, record, self.reason) {
-            Step::Add(command) => (command, None),
-            Step::Change { command, columns } => (command, Some(columns)),
-            Step::Same => return Ok(Outcome::Same),
-            Step::Cannot(fault) => return Ok(Outcome::Cannot(fault)),
-        };
-        let entry = match self.mode {
-            Mode::Preview => match self.missing_reference(line).await? {
-                Some(fault) => return Ok(Outcome::Cannot(fault)),
-                None => None,
-            },
-            Mode::Execute => {
-                let (entry, revision) = self.records.execute(command, existing.as_ref()).await?;
-                if let Some(Record::Change(change)) = revision.map(|it| it.record) {
-                    return Ok(Outcome::Proposed { change: change.id, entry });
-                }
-                Some(entry)
-            }
-        };
-        Ok(columns.map_or(Outcome::Added(entry), |columns| Outcome::Changed { columns, entry }))
-    }
-
-    async fn missing_reference(&mut self, line: &'a Planned) -> Result<Option<Fault>, R::Error> {
-        for Reference { column, kind, id } in &line.references {
-            let name = (*kind, id.as_str());
-            if !self.known.contains_key(&name) {
-                self.known.insert(name, find(self.records, *kind, id).await?.is_some());
-            }
-            if !self.known[&name] {
-                let reason = format!("{kind} {id} does not exist");
-                return Ok(Some(Fault::new(line.line, Some(column), reason)));
-            }
+    async fn preview_more(&mut self) -> Result<(), (&'a Planned, R::Error)> {
+        let mut lines = Vec::new();
+        while lines.len() < PREVIEW_LINES
+            && let Some((line, existing)) = self.lookups.next().await
+        {
+            let existing = match existing {
+                Err(error) if !is_about_the_line(R::kind(&error)) => return Err((line, error)),
+                other => other.map(|found| found.map(|it| it.record)),
+            };
+            let planned = |it: Option<Record>| {
+                (Names::of(line, it.as_ref()), step(line, it.as_ref(), self.reason))
+            };
+            lines.push((line, existing.map(planned)));
         }
-        Ok(None)
+        let steps = || lines.iter().filter_map(|(_, it)| it.as_ref().ok());
+        let mut commands = self.earlier.needed_by(steps().map(|it| &it.0).collect());
+        let repeated = commands.len();
+        commands.extend(steps().flat_map(|it| it.1.commands()).cloned());
+        let mut verdicts = Vec::new();
+        if commands.len() > repeated {
+            let preview = self.records.preview(PreviewImport { commands }).await;
+            verdicts = preview.map_err(|error| (lines[0].0, error))?.verdicts;
+        }
+        let mut verdicts = verdicts.into_iter().skip(repeated);
+        for (line, planned) in lines {
+            let outcome = planned.map(|(names, step)| {
+                let own = verdicts.by_ref().take(step.commands().len());
+                let verdict =
+                    own.reduce(|first, next| if first.rejection.is_some() { first } else { next });
+                if verdict.as_ref().is_some_and(|it| it.rejection.is_none()) {
+                    self.earlier.add(names, step.commands().to_vec());
+                }
+                match verdict.unwrap_or_default() {
+                    Verdict { proposed: true, rejection } => {
+                        Outcome::proposed(step, None, rejection)
+                    }
+                    Verdict { rejection: Some(it), .. } => Outcome::WouldBeRejected(it),
+                    Verdict { .. } => Outcome::of(step, None),
+                }
+            });
+            self.previewed.push_back((line, outcome));
+        }
+        Ok(())
     }
+}
+
+async fn execute<R: Records>(
+    records: &R,
+    line: &Planned,
+    existing: Lookup<R::Error>,
+    reason: &str,
+) -> Result<Outcome<R::Error>, R::Error> {
+    let (mut current, mut last_entry) = (existing?, None);
+    let step = step(line, current.as_ref().map(|it| &it.record), reason);
+    for command in step.commands() {
+        let (entry, revision) = records.execute(command.clone(), current.as_ref()).await?;
+        (current, last_entry) = (revision, Some(entry));
+    }
+    Ok(match current.map(|it| it.record).zip(last_entry) {
+        Some((Record::Change(change), entry)) => {
+            Outcome::proposed(step, Some((change.id, entry)), None)
+        }
+        _ => Outcome::of(step, last_entry),
+    })
 }
 
 async fn find<R: Records>(records: &R, kind: RecordKind, id: &str) -> Lookup<R::Error> {
     match records.get(kind, id).await {
         Err(error) if R::kind(&error) == ErrorKind::NotFound => Ok(None),
-        found => found.map(Some),
+        // The ledger rejects a new ID that only looks like that of a record.
+        found => found.map(|it| Some(it).filter(|it| it.record.id() == id)),
     }
 }
 

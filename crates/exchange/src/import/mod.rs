@@ -1,4 +1,4 @@
-//! Imports directory entries and cases from CSV files (RFC 4180).
+//! Imports directory entries and cases from CSV files and workbooks.
 //!
 //! [`plan`] parses a file and reports every invalid line. [`step()`] compares a planned line with
 //! the existing record, so that importing a file again changes nothing. Neither uses the network;
@@ -6,8 +6,7 @@
 //!
 //! # Files
 //!
-//! UTF-8 with or without byte order mark, any line endings, comma-separated. The first line has the
-//! names of all columns, in any order.
+//! `docs/import.md` has the accepted formats, and the other names of columns and values.
 //!
 //! | kind | columns |
 //! | --- | --- |
@@ -16,26 +15,25 @@
 //! | recorders | id, model, unit, signing_key, issued_to, active |
 //! | stations | id, unit, active |
 //! | cases | id, case_type, unit, title, location, officers, parties, custodian, classification |
-//!
-//! Leading and trailing spaces are ignored. An empty cell is an absent value; for `active` it means
-//! yes, for `clearance` and `classification` ordinary. `;` separates officers and parties; a party
-//! is `name=role`. Empty lines are skipped. Units can be in any order: the plan creates parents
-//! first.
 
+mod damage;
+mod earlier;
 mod importer;
 mod order;
 mod rows;
 mod sheet;
+mod spellings;
 mod step;
 
 use std::fmt;
 
 use custos_core::records::{RecordKind, RecordsCommand};
 
+use crate::table;
 use sheet::Sheet;
 
 pub use importer::{Importer, Mode, Outcome, Records};
-pub use step::{Step, step};
+pub use step::{Difference, Step, step};
 
 /// Largest file: 64 MiB, several hundred thousand lines.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -82,6 +80,16 @@ impl ImportKind {
         }
     }
 
+    /// Returns the columns that a file cannot leave out.
+    fn required(self) -> &'static [&'static str] {
+        match self {
+            Self::Units => &["id", "title"],
+            Self::Persons => &["id", "role", "unit"],
+            Self::Recorders | Self::Stations => &["id", "unit"],
+            Self::Cases => &["id", "case_type", "unit", "custodian"],
+        }
+    }
+
     /// Returns the names of the columns.
     pub fn columns(self) -> &'static [&'static str] {
         match self {
@@ -120,6 +128,14 @@ pub struct Plan {
     pub commands: Vec<Planned>,
     /// All errors, in order of line.
     pub faults: Vec<Fault>,
+    /// What was ignored or looks wrong, but does not prevent the import.
+    pub warnings: Vec<String>,
+}
+
+impl Plan {
+    fn warn(&mut self, line: u64, what: impl fmt::Display) {
+        self.warnings.push(format!("line {line}: {what}"));
+    }
 }
 
 /// One line of a file as a command.
@@ -131,20 +147,23 @@ pub struct Planned {
     pub id: String,
     /// Creates the record.
     pub command: RecordsCommand,
-    /// Other records that must exist, by column.
-    pub references: Vec<Reference>,
+    /// The columns that the file lacks. An existing record keeps their values.
+    pub left_out: Vec<&'static str>,
 }
 
-/// A record that a line refers to.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Reference {
-    /// The column that names it.
-    pub column: &'static str,
-    /// Its kind.
-    pub kind: RecordKind,
-    /// Its ID.
-    pub id: String,
+impl Planned {
+    fn parent(&self) -> Option<&str> {
+        match &self.command {
+            RecordsCommand::UpdateOrgUnit(it) => it.org_unit.parent.as_deref(),
+            _ => None,
+        }
+    }
 }
+
+/// Why a file has no table to import, and what to do.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct NoTable(String);
 
 /// An error in a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -173,23 +192,26 @@ impl fmt::Display for Fault {
     }
 }
 
-/// Parses a file. Reports every error of every line.
-pub fn plan(kind: ImportKind, text: &str) -> Plan {
-    let mut faults = Vec::new();
-    let Some(sheet) = Sheet::read(kind.columns(), text, &mut faults) else {
-        return Plan { commands: Vec::new(), faults };
-    };
-    let mut commands = rows::commands(kind, &sheet, &mut faults);
-    if kind == ImportKind::Units {
-        commands = order::parents_first(commands, &mut faults);
+/// Parses a file, or the named sheet of a workbook. Reports every error of every line.
+pub fn plan(kind: ImportKind, file: &[u8], sheet: Option<&str>) -> Result<Plan, NoTable> {
+    let tables = table::read(file, &|row| sheet::rate(kind, row)).map_err(NoTable)?;
+    let table = sheet::choose(kind, tables, sheet).map_err(NoTable)?;
+    let mut plan = Plan { commands: Vec::new(), faults: Vec::new(), warnings: table.warnings };
+    if let Some(sheet) = Sheet::read(kind, table.rows, &mut plan) {
+        rows::add_commands(kind, &sheet, &mut plan);
     }
-    faults.sort_by_key(|fault| fault.line);
-    Plan { commands, faults }
+    if kind == ImportKind::Units {
+        plan.commands = order::parents_first(plan.commands, &mut plan.faults);
+    }
+    plan.faults.sort_by_key(|fault| fault.line);
+    Ok(plan)
 }
 
 fn names<'a>(names: impl Iterator<Item = &'a str>) -> String {
     names.collect::<Vec<_>>().join(", ")
 }
 
+#[cfg(test)]
+mod office_tests;
 #[cfg(test)]
 mod tests;

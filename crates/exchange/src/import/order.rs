@@ -18,10 +18,7 @@ enum Mark {
 pub(super) fn parents_first(units: Vec<Planned>, faults: &mut Vec<Fault>) -> Vec<Planned> {
     let indexes: HashMap<&str, usize> =
         units.iter().enumerate().map(|(index, unit)| (unit.id.as_str(), index)).collect();
-    let parent = |unit: &Planned| {
-        let parent = unit.references.iter().find(|it| it.column == "parent")?;
-        indexes.get(parent.id.as_str()).copied()
-    };
+    let parent = |unit: &Planned| indexes.get(unit.parent()?).copied();
     let parents: Vec<Option<usize>> = units.iter().map(parent).collect();
 
     let mut marks = vec![Mark::New; units.len()];

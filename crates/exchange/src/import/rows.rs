@@ -4,54 +4,52 @@ use std::{collections::HashMap, str::FromStr};
 
 use custos_core::{
     UnknownName,
+    limits::{CASE_BYTES_MAX, CASE_OFFICERS_MAX, CASE_PARTIES_MAX, ID_BYTES_MAX, TITLE_BYTES_MAX},
     records::{
-        Classification, CreateCase, OrgUnit, Party, Person, RecordKind, Recorder, RecordsCommand,
-        Station, UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
+        Classification, CreateCase, OrgUnit, Party, Person, Recorder, RecordsCommand, Station,
+        UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
+    text::{self, quoted},
 };
 
-use super::{
-    Fault, ImportKind, Planned, Reference,
-    sheet::{Cells, Sheet},
-};
+use super::{Fault, ImportKind, Plan, Planned, damage, sheet::Sheet, spellings};
+use crate::table;
 
-/// Separates the entries of a list.
-const SEPARATOR: char = ';';
+/// The columns with one ID or number.
+const IDS: [&str; 6] = ["id", "parent", "unit", "certificate_no", "issued_to", "custodian"];
+const LISTS: [&str; 2] = ["officers", "parties"];
 
-pub(super) fn commands(kind: ImportKind, sheet: &Sheet, faults: &mut Vec<Fault>) -> Vec<Planned> {
+pub(super) fn add_commands(kind: ImportKind, sheet: &Sheet, plan: &mut Plan) {
+    let left_out: Vec<_> = kind.columns().iter().copied().filter(|it| !sheet.has(it)).collect();
     let mut lines_by_id: HashMap<&str, u64> = HashMap::new();
-    let mut commands = Vec::new();
-    for cells in sheet.lines() {
-        let (line, id) = (cells.line(), cells.text("id"));
-        if let Some(column) = cells.with_control_character() {
-            let reason =
-                "has an end of line or another control character; a quote may not be closed";
-            faults.push(Fault::new(line, Some(column), reason));
-            continue;
+    for cells in &sheet.rows {
+        let before = plan.faults.len();
+        let mut row = Row { sheet, cells, plan };
+        kind.columns().iter().for_each(|column| row.check(kind, column));
+        let (line, id, command) = (cells.number, row.cell("id"), row.command(kind));
+        let first = *lines_by_id.entry(id).or_insert(line);
+        if first != line {
+            row.fault("id", format!("{id} is already on line {first}"));
         }
-        let mut row = Row { cells, faults, references: Vec::new() };
-        let command = row.command(kind);
-        let references = row.references;
-        if let Some(first) = lines_by_id.get(id).filter(|_| !id.is_empty()) {
-            faults.push(Fault::new(line, Some("id"), format!("{id} is already on line {first}")));
-            continue;
-        }
-        lines_by_id.insert(id, line);
-        if let Some(command) = command {
-            commands.push(Planned { line, id: id.to_owned(), command, references });
+        if let Some(command) = command.filter(|_| plan.faults.len() == before) {
+            plan.commands.push(Planned {
+                line,
+                id: id.to_owned(),
+                command,
+                left_out: left_out.clone(),
+            });
         }
     }
-    commands
 }
 
 /// Reads the cells of a line. Invalid cells are reported and return `None`.
-struct Row<'s, 'f> {
-    cells: Cells<'s>,
-    faults: &'f mut Vec<Fault>,
-    references: Vec<Reference>,
+struct Row<'s, 'p> {
+    sheet: &'s Sheet,
+    cells: &'s table::Row,
+    plan: &'p mut Plan,
 }
 
-impl Row<'_, '_> {
+impl<'s> Row<'s, '_> {
     fn command(&mut self, kind: ImportKind) -> Option<RecordsCommand> {
         match kind {
             ImportKind::Units => self.org_unit().map(|org_unit| UpdateOrgUnit { org_unit }.into()),
@@ -68,14 +66,13 @@ impl Row<'_, '_> {
     fn org_unit(&mut self) -> Option<OrgUnit> {
         let (id, title) = (self.text("id"), self.text("title"));
         let parent = self.optional("parent");
-        self.refer("parent", RecordKind::OrgUnit);
         let active = self.active();
         Some(OrgUnit { id: id?, title: title?, parent, active: active? })
     }
 
     fn person(&mut self) -> Option<Person> {
         let (id, title) = (self.text("id"), self.optional("title"));
-        let (role, org_unit) = (self.name("role"), self.unit_id());
+        let (role, org_unit) = (self.name("role"), self.text("unit"));
         let certificate_no = self.optional("certificate_no");
         let (clearance, active) = (self.classification("clearance"), self.active());
         Some(Person {
@@ -90,9 +87,8 @@ impl Row<'_, '_> {
     }
 
     fn recorder(&mut self) -> Option<Recorder> {
-        let (id, model, org_unit) = (self.text("id"), self.optional("model"), self.unit_id());
+        let (id, model, org_unit) = (self.text("id"), self.optional("model"), self.text("unit"));
         let (signing_key, issued_to) = (self.optional("signing_key"), self.optional("issued_to"));
-        self.refer("issued_to", RecordKind::Person);
         let active = self.active();
         Some(Recorder {
             id: id?,
@@ -105,16 +101,16 @@ impl Row<'_, '_> {
     }
 
     fn station(&mut self) -> Option<Station> {
-        let (id, org_unit, active) = (self.text("id"), self.unit_id(), self.active());
+        let (id, org_unit, active) = (self.text("id"), self.text("unit"), self.active());
         Some(Station { id: id?, org_unit: org_unit?, active: active? })
     }
 
     fn case(&mut self) -> Option<CreateCase> {
-        let (case, case_type, org_unit) = (self.text("id"), self.name("case_type"), self.unit_id());
+        let (case, case_type, org_unit) =
+            (self.text("id"), self.name("case_type"), self.text("unit"));
         let (title, location) = (self.optional("title"), self.optional("location"));
-        let (officers, parties) = (self.list("officers"), self.parties());
+        let (officers, parties) = (self.officers(), self.parties());
         let custodian = self.text("custodian");
-        self.refer("custodian", RecordKind::Person);
         let classification = self.classification("classification");
         Some(CreateCase {
             case: case?,
@@ -122,25 +118,69 @@ impl Row<'_, '_> {
             org_unit: org_unit?,
             title,
             location,
-            officers: officers?,
+            officers,
             parties: parties?,
             custodian: custodian?,
             classification: classification?,
         })
     }
 
+    /// Reports the first fault of a cell.
     fn fault(&mut self, column: &'static str, reason: impl Into<String>) {
-        self.faults.push(Fault::new(self.cells.line(), Some(column), reason));
+        let line = self.cells.number;
+        let mut of_line = self.plan.faults.iter().rev().take_while(|it| it.line == line);
+        if !of_line.any(|it| it.column.as_deref() == Some(column)) {
+            self.plan.faults.push(Fault::new(line, Some(column), reason));
+        }
     }
 
-    fn refer(&mut self, column: &'static str, kind: RecordKind) {
-        if let Some(id) = self.optional(column) {
-            self.references.push(Reference { column, kind, id });
+    fn cell(&self, column: &'static str) -> &'s str {
+        let text = self.sheet.cell(self.cells, column).map_or("", |it| &it.text);
+        // An apostrophe tells a spreadsheet that a number is text.
+        let is_id = IDS.contains(&column) || column == "officers";
+        text.strip_prefix('\'').filter(|it| is_id && !it.ends_with('\'')).unwrap_or(text)
+    }
+
+    /// Reports a cell that is damaged or too long.
+    fn check(&mut self, kind: ImportKind, column: &'static str) {
+        let Some(cell) = self.sheet.cell(self.cells, column) else { return };
+        let (text, is_id, is_list) =
+            (self.cell(column), IDS.contains(&column), LISTS.contains(&column));
+        if text.contains(|c: char| c.is_control() && !(is_list && matches!(c, '\n' | '\r'))) {
+            self.fault(column, "has an end of line or another control character");
+        }
+        let bytes_max = match column {
+            "id" if kind == ImportKind::Cases => CASE_BYTES_MAX,
+            _ if is_id => ID_BYTES_MAX,
+            _ if is_list => usize::MAX,
+            _ => TITLE_BYTES_MAX,
+        };
+        self.check_len(column, text, bytes_max);
+        let id =
+            Some(text).filter(|it| (is_id || column == "officers") && it.len() <= CASE_BYTES_MAX);
+        if let Some(what) = cell.damage.or(damage::of_text(text)).or(id.and_then(damage::of_id)) {
+            self.fault(column, format!("{} {what}; {}", quoted(text), damage::ADVICE));
+        } else if let Some(what) = id.and_then(damage::doubt_of_id).or(damage::doubt_of_text(text))
+        {
+            self.plan.warn(self.cells.number, format!("{column}: {} {what}", quoted(text)));
+        }
+    }
+
+    fn check_len(&mut self, column: &'static str, text: &str, bytes_max: usize) {
+        if text.len() > bytes_max {
+            let (text, len) = (quoted(text), text.len());
+            self.fault(column, format!("{text} is {len} bytes; must be at most {bytes_max}"));
+        }
+    }
+
+    fn check_count(&mut self, column: &'static str, count: usize, items_max: usize) {
+        if count > items_max {
+            self.fault(column, format!("has {count} items; must have at most {items_max}"));
         }
     }
 
     fn optional(&self, column: &'static str) -> Option<String> {
-        Some(self.cells.text(column)).filter(|text| !text.is_empty()).map(str::to_owned)
+        Some(self.cell(column)).filter(|text| !text.is_empty()).map(str::to_owned)
     }
 
     fn text(&mut self, column: &'static str) -> Option<String> {
@@ -151,62 +191,50 @@ impl Row<'_, '_> {
         text
     }
 
-    fn unit_id(&mut self) -> Option<String> {
-        self.refer("unit", RecordKind::OrgUnit);
-        self.text("unit")
-    }
-
     fn name<T: FromStr<Err = UnknownName>>(&mut self, column: &'static str) -> Option<T> {
         let name = self.text(column)?;
-        name.parse().map_err(|error: UnknownName| self.fault(column, error.to_string())).ok()
+        let parsed = spellings::value(&name).parse().or_else(|_| name.parse());
+        parsed.map_err(|error: UnknownName| self.fault(column, error.to_string())).ok()
     }
 
     fn classification(&mut self, column: &'static str) -> Option<Classification> {
-        match self.cells.text(column).is_empty() {
+        match self.cell(column).is_empty() {
             true => Some(Classification::Ordinary),
             false => self.name(column),
         }
     }
 
     fn active(&mut self) -> Option<bool> {
-        let text = self.cells.text("active");
-        match text.to_ascii_lowercase().as_str() {
-            "" | "yes" | "true" => Some(true),
-            "no" | "false" => Some(false),
+        let text = self.cell("active");
+        match spellings::value(text) {
+            "" | "yes" => Some(true),
+            "no" => Some(false),
             _ => {
-                let text: String = text.chars().take(80).collect();
-                self.fault("active", format!("{text:?} is not one of yes, no, true, false"));
+                self.fault(
+                    "active",
+                    format!("{} is not one of yes, no, true, false", quoted(text)),
+                );
                 None
             }
         }
     }
 
-    fn list(&mut self, column: &'static str) -> Option<Vec<String>> {
-        let text = self.cells.text(column);
-        if text.is_empty() {
-            return Some(Vec::new());
-        }
-        let entries: Vec<String> =
-            text.split(SEPARATOR).map(|entry| entry.trim().to_owned()).collect();
-        if entries.iter().any(String::is_empty) {
-            self.fault(column, format!("has an empty entry; entries are separated by {SEPARATOR}"));
-            return None;
-        }
-        Some(entries)
+    fn officers(&mut self) -> Vec<String> {
+        let text = self.cell("officers");
+        let numbers = || text::split_list(text).flat_map(str::split_whitespace);
+        self.check_count("officers", numbers().count(), CASE_OFFICERS_MAX);
+        let numbers: Vec<_> = numbers().take(CASE_OFFICERS_MAX).map(str::to_owned).collect();
+        numbers.iter().for_each(|it| self.check_len("officers", it, ID_BYTES_MAX));
+        numbers
     }
 
     fn parties(&mut self) -> Option<Vec<Party>> {
-        let entries = self.list("parties")?;
-        let mut parties = Vec::new();
-        for entry in entries {
-            let (name, role) = entry.rsplit_once('=').unwrap_or_default();
-            let (name, role) = (name.trim(), role.trim());
-            if name.is_empty() || role.is_empty() {
-                let entry: String = entry.chars().take(80).collect();
-                self.fault("parties", format!("{entry:?} is not name=role"));
-                return None;
-            }
-            parties.push(Party { name: name.to_owned(), role: role.to_owned() });
+        let parties = text::split_parties(self.cell("parties"));
+        let parties = parties.map_err(|error| self.fault("parties", error.to_string())).ok()?;
+        self.check_count("parties", parties.len(), CASE_PARTIES_MAX);
+        for Party { name, role } in &parties {
+            self.check_len("parties", name, TITLE_BYTES_MAX);
+            self.check_len("parties", role, ID_BYTES_MAX);
         }
         Some(parties)
     }

@@ -1,141 +1,206 @@
-//! A CSV file as lines of named cells.
+//! Finds the header of a table, and gives the cells below it the names of their columns.
 
-use csv::{Position, ReaderBuilder, StringRecord};
+use std::{cmp::Reverse, collections::BTreeSet};
 
-use super::{Fault, names};
+use custos_core::text::quoted;
 
-/// A file with the expected columns.
+use super::{Fault, ImportKind, Plan, names, spellings};
+use crate::table::{Cell, HEADER_ROWS_MAX, Row, Table};
+
+/// Most columns or sheets that a message names.
+const NAMED_MAX: usize = 10;
+/// An import cannot correct these later, so they must not be lost under an unknown heading.
+const PERMANENT: [&str; 2] = ["parent", "classification"];
+/// The first word of a last row that is no entry.
+const TOTALS: [&str; 4] = ["Total", "TOTAL", "合计", "总计"];
+
+/// A table with the required columns.
 pub(super) struct Sheet {
-    /// Index of each expected column in the file.
-    indexes: Vec<usize>,
-    columns: &'static [&'static str],
-    lines: Vec<Line>,
+    /// The columns that the file has, with their indexes.
+    columns: Vec<(&'static str, usize)>,
+    pub(super) rows: Vec<Row>,
 }
 
-struct Line {
-    number: u64,
-    cells: StringRecord,
+fn columns_in(kind: ImportKind, row: &Row) -> BTreeSet<&'static str> {
+    row.cells.iter().filter_map(|cell| spellings::column(kind, &cell.text)).collect()
 }
 
-/// The cells of a line.
-#[derive(Clone, Copy)]
-pub(super) struct Cells<'s> {
-    sheet: &'s Sheet,
-    line: &'s Line,
+/// Returns how many columns a row names.
+pub(super) fn rate(kind: ImportKind, row: &Row) -> usize {
+    columns_in(kind, row).len()
+}
+
+/// Returns the index of the first row that names the most columns.
+fn header_of(kind: ImportKind, rows: &[Row]) -> Option<usize> {
+    (0..rows.len().min(HEADER_ROWS_MAX)).min_by_key(|at| Reverse(rate(kind, &rows[*at])))
+}
+
+fn listed<'a>(texts: impl ExactSizeIterator<Item = &'a String>) -> String {
+    let more = (texts.len() > NAMED_MAX).then(|| "…".to_owned());
+    texts.take(NAMED_MAX).map(|it| quoted(it)).chain(more).collect::<Vec<_>>().join(", ")
+}
+
+/// Chooses the sheet with this name, or else the only one that has the required columns.
+pub(super) fn choose(
+    kind: ImportKind,
+    mut tables: Vec<Table>,
+    name: Option<&str>,
+) -> Result<Table, String> {
+    if let Some(name) = name {
+        let missing = match &tables[..] {
+            [only] if only.name.is_empty() => "is not a workbook, so it has no sheets".to_owned(),
+            all => format!(
+                "has no sheet {}, but {}",
+                quoted(name),
+                listed(all.iter().map(|it| &it.name))
+            ),
+        };
+        return tables.into_iter().find(|it| it.name.trim() == name.trim()).ok_or(missing);
+    }
+    let columns =
+        |table: &Table| header_of(kind, &table.rows).map(|at| columns_in(kind, &table.rows[at]));
+    let fits = |table: &Table| {
+        columns(table).is_some_and(|found| kind.required().iter().all(|it| found.contains(it)))
+    };
+    if !tables.iter().any(fits) {
+        let nearest = tables.into_iter().min_by_key(|it| Reverse(columns(it).map(|it| it.len())));
+        return Ok(nearest.unwrap_or_default());
+    }
+    tables.retain(fits);
+    if tables.len() > 1 {
+        let names = listed(tables.iter().map(|it| &it.name));
+        return Err(format!(
+            "the sheets {names} have the columns of {kind}; choose one with --sheet"
+        ));
+    }
+    Ok(tables.remove(0))
 }
 
 impl Sheet {
-    /// Reads a file. Reports invalid lines and leaves them out. Returns `None` if the header is
-    /// invalid.
-    pub(super) fn read(
-        columns: &'static [&'static str],
-        text: &str,
-        faults: &mut Vec<Fault>,
-    ) -> Option<Self> {
-        let mut lines = lines_of(text, faults).into_iter();
-        let Some(header) = lines.next() else {
-            let reason =
-                format!("the file is empty; columns are {}", names(columns.iter().copied()));
-            faults.push(Fault::new(1, None, reason));
+    /// Reports invalid lines and leaves them out. Returns `None` if the header is invalid.
+    pub(super) fn read(kind: ImportKind, mut rows: Vec<Row>, plan: &mut Plan) -> Option<Self> {
+        let known = names(kind.columns().iter().copied());
+        let Some(at) = header_of(kind, &rows) else {
+            plan.faults.push(Fault::new(
+                1,
+                None,
+                format!("the file is empty; columns are {known}"),
+            ));
             return None;
         };
-        let indexes = indexes_of(columns, &header, faults)?;
-        let expected = header.cells.len();
-        let lines = lines.filter(|line| {
-            let count = line.cells.len();
-            if count != expected {
-                let cells = if count == 1 { "cell" } else { "cells" };
-                let is_open = line.cells.iter().any(|cell| cell.contains('\n'));
-                let hint = if is_open { "; a quote may not be closed" } else { "" };
-                let reason = format!("has {count} {cells}, the first line has {expected}{hint}");
-                faults.push(Fault::new(line.number, None, reason));
-            }
-            count == expected
+        let (mut lines, header) = (rows.split_off(at + 1), &rows[at]);
+        if rate(kind, header) == 0 {
+            let reason = format!(
+                "no line names the columns, separated by commas, semicolons or tabs; columns are {known}"
+            );
+            plan.faults.push(Fault::new(header.number, None, reason));
+            return None;
+        }
+        let mut sheet = Self { columns: columns_of(kind, header, plan)?, rows: Vec::new() };
+        let is_entry = |row: &&Row| kind.required().iter().all(|it| sheet.cell(row, it).is_some());
+        for row in rows[..at].iter().filter(is_entry) {
+            plan.warn(row.number, "is ignored, because it is above the names of the columns");
+        }
+        if let Some(row) = lines.pop_if(|row| TOTALS.contains(&&*row.cells[0].text)) {
+            plan.warn(row.number, "is ignored, because it is a total");
+        }
+        // Reports repeat the header on each page.
+        lines.retain(|row| {
+            !row.cells.iter().map(|it| &it.text).eq(header.cells.iter().map(|it| &it.text))
         });
-        Some(Self { indexes, columns, lines: lines.collect() })
-    }
-
-    pub(super) fn lines(&self) -> impl Iterator<Item = Cells<'_>> {
-        self.lines.iter().map(|line| Cells { sheet: self, line })
-    }
-}
-
-impl<'s> Cells<'s> {
-    pub(super) fn line(self) -> u64 {
-        self.line.number
-    }
-
-    /// Returns the text of a column without surrounding spaces.
-    ///
-    /// # Panics
-    /// If the kind has no such column.
-    pub(super) fn text(self, column: &'static str) -> &'s str {
-        let index = self.sheet.columns.iter().position(|name| *name == column);
-        let index = self.sheet.indexes[index.expect("a column of this kind")];
-        self.line.cells.get(index).unwrap_or_default().trim()
-    }
-
-    /// Returns the first column with a control character, which texts cannot have.
-    pub(super) fn with_control_character(self) -> Option<&'static str> {
-        let cell = |index: usize| self.line.cells.get(index).unwrap_or_default();
-        let mut columns = self.sheet.columns.iter().zip(&self.sheet.indexes);
-        let found = columns.find(|(_, index)| cell(**index).contains(char::is_control));
-        found.map(|(name, _)| *name)
-    }
-}
-
-/// Returns all lines that are not blank.
-fn lines_of(text: &str, faults: &mut Vec<Fault>) -> Vec<Line> {
-    // The reader counts only line feeds.
-    let text =
-        text.strip_prefix('\u{feff}').unwrap_or(text).replace("\r\n", "\n").replace('\r', "\n");
-    let mut reader =
-        ReaderBuilder::new().has_headers(false).flexible(true).from_reader(text.as_bytes());
-    // A record starts with the blank lines before it.
-    let number = |start: Option<&Position>| {
-        let (line, offset) = start.map_or((1, 0), |it| (it.line(), it.byte()));
-        let rest = text.as_bytes().iter().skip(usize::try_from(offset).unwrap_or(usize::MAX));
-        line + rest.take_while(|byte| **byte == b'\n').count() as u64
-    };
-    let mut lines = Vec::new();
-    for record in reader.records() {
-        match record {
-            Ok(cells) if cells.iter().all(|cell| cell.trim().is_empty()) => {}
-            Ok(cells) => lines.push(Line { number: number(cells.position()), cells }),
-            Err(error) => {
-                let reason = format!("cannot be read: {error}");
-                faults.push(Fault::new(number(error.position()), None, reason));
+        let is_uniform = lines.iter().all(|row| row.width == lines[0].width);
+        for row in lines {
+            match misfit(&row, header, is_uniform) {
+                Some(reason) => plan.faults.push(Fault::new(row.number, None, reason)),
+                None => sheet.rows.push(row),
             }
         }
+        let mut cells =
+            sheet.rows.iter().flat_map(|row| row.cells.iter().map(|it| (row.number, it)));
+        if let Some((line, cell)) = cells.find(|(_, it)| header.cell(it.column).is_none()) {
+            plan.warn(
+                line,
+                format!("columns without a name are ignored, as {} is here", quoted(&cell.text)),
+            );
+        }
+        Some(sheet)
     }
-    lines
+
+    pub(super) fn has(&self, column: &str) -> bool {
+        self.columns.iter().any(|(name, _)| *name == column)
+    }
+
+    /// Returns a cell, unless it is empty or the file lacks the column.
+    pub(super) fn cell<'r>(&self, row: &'r Row, column: &str) -> Option<&'r Cell> {
+        row.cell(self.columns.iter().find(|(name, _)| *name == column)?.1)
+    }
 }
 
-fn indexes_of(
-    columns: &'static [&'static str],
-    header: &Line,
-    faults: &mut Vec<Fault>,
-) -> Option<Vec<usize>> {
-    let before = faults.len();
-    let line = header.number;
-    let given: Vec<&str> = header.cells.iter().map(str::trim).collect();
-    for (index, name) in given.iter().enumerate() {
-        let reason = if !columns.contains(name) {
-            format!("no such column; columns are {}", names(columns.iter().copied()))
-        } else if given[..index].contains(name) {
-            "appears twice".to_owned()
-        } else {
-            continue;
+/// Returns why the cells of a line may not be below their headings. `is_uniform` means that all
+/// lines have the same width, so that a separator at the end is no sign of a shifted cell.
+fn misfit(row: &Row, header: &Row, is_uniform: bool) -> Option<String> {
+    let (count, expected) = row.width.zip(header.width)?;
+    let used = |row: &Row| row.cells.last().map_or(0, |it| it.column + 1);
+    if count >= used(header) && (count <= expected || is_uniform && used(row) <= expected) {
+        return row.has_open_quote.then(|| "a quote is not closed".to_owned());
+    }
+    let hint = if row.has_open_quote {
+        "; a quote may not be closed"
+    } else if count > expected {
+        "; a value that contains the separator needs double quotes"
+    } else {
+        ""
+    };
+    let cells = if count == 1 { "cell" } else { "cells" };
+    Some(format!("has {count} {cells}, the header has {expected}{hint}"))
+}
+
+fn columns_of(
+    kind: ImportKind,
+    header: &Row,
+    plan: &mut Plan,
+) -> Option<Vec<(&'static str, usize)>> {
+    let named: Vec<_> =
+        header.cells.iter().map(|it| (spellings::column(kind, &it.text), it)).collect();
+    let cells_of = |column| named.iter().filter(move |it| it.0 == column).map(|it| it.1);
+    let unknown: Vec<_> = cells_of(None).map(|it| &it.text).collect();
+    let ignored = listed(unknown.iter().copied());
+    let (mut columns, mut left_out) = (Vec::new(), Vec::new());
+    for &column in kind.columns() {
+        let is_required = kind.required().contains(&column);
+        let is_doubtful = PERMANENT.contains(&column) && !unknown.is_empty()
+            || unknown.iter().any(|it| spellings::is_mistyped(it, column));
+        let reason = match cells_of(Some(column)).collect::<Vec<_>>()[..] {
+            [cell] => {
+                columns.push((column, cell.column));
+                continue;
+            }
+            [one, other, ..] => {
+                format!("appears twice, as {} and {}", quoted(&one.text), quoted(&other.text))
+            }
+            [] if is_required && unknown.is_empty() => "the column is missing".to_owned(),
+            [] if is_required || is_doubtful => {
+                format!(
+                    "the column is missing; add it, or rename one of the unknown columns {ignored}"
+                )
+            }
+            [] => {
+                left_out.push(column);
+                continue;
+            }
         };
-        let name: String = name.chars().filter(|c| !c.is_control()).take(80).collect();
-        faults.push(Fault::new(line, Some(&name), reason));
+        plan.faults.push(Fault::new(header.number, Some(column), reason));
     }
-    let mut indexes = Vec::new();
-    for column in columns {
-        match given.iter().position(|name| name == column) {
-            Some(index) => indexes.push(index),
-            None => faults.push(Fault::new(line, Some(column), "the column is missing")),
-        }
+    if header.has_open_quote {
+        plan.faults = vec![Fault::new(header.number, None, "a quote is not closed")];
     }
-    (faults.len() == before).then_some(indexes)
+    if plan.faults.is_empty() && !unknown.is_empty() {
+        let lacks = if left_out.is_empty() { "" } else { "; the file lacks " };
+        let left_out = names(left_out.into_iter());
+        plan.warn(
+            header.number,
+            format!("unknown columns are ignored: {ignored}{lacks}{left_out}"),
+        );
+    }
+    plan.faults.is_empty().then_some(columns)
 }

@@ -1,23 +1,24 @@
 //! Compares a planned line with the existing record.
 
-use custos_core::records::{
-    Case, CreateCase, Party, Record, RecordsCommand, UpdateCase, UpdateOrgUnit, UpdatePerson,
-    UpdateRecorder, UpdateStation,
-};
+use std::fmt;
 
-use super::{Fault, Planned};
+use custos_core::records::{Case, CreateCase, Record, RecordsCommand, SetCaseParties, UpdateCase};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{Fault, Planned, damage};
 
 /// What to do for one line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
     /// Create the record.
-    Add(RecordsCommand),
+    Add(Box<RecordsCommand>),
     /// Change the columns that differ.
     Change {
-        /// Makes the change.
-        command: RecordsCommand,
+        /// One command, or two if a case loses a party and changes otherwise too.
+        commands: Vec<RecordsCommand>,
         /// The columns that differ.
-        columns: Vec<&'static str>,
+        differences: Vec<Difference>,
     },
     /// The record is the same.
     Same,
@@ -25,40 +26,82 @@ pub enum Step {
     Cannot(Fault),
 }
 
-/// Returns the columns whose fields differ. A column has the name of its field unless another is
-/// given.
-macro_rules! differing {
-    ($existing:expr, $wanted:expr, $($field:ident $(= $column:literal)?),+) => {{
-        let mut columns: Vec<&'static str> = Vec::new();
-        $(if $existing.$field != $wanted.$field {
-            columns.push([$($column,)? stringify!($field)][0]);
-        })+
-        columns
+impl Step {
+    /// Returns the commands in the order of their execution.
+    pub fn commands(&self) -> &[RecordsCommand] {
+        match self {
+            Self::Add(command) => std::slice::from_ref(&**command),
+            Self::Change { commands, .. } => commands,
+            Self::Same | Self::Cannot(_) => &[],
+        }
+    }
+}
+
+/// A column in which a line differs from its record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Difference {
+    /// Name of the column.
+    pub column: &'static str,
+    /// The value of the record.
+    pub old: Value,
+    /// The value of the line.
+    pub new: Value,
+}
+
+impl Difference {
+    /// Returns whether the new value is what a spreadsheet makes of the old one.
+    pub fn has_lost_zeros(&self) -> bool {
+        let texts = self.old.as_str().zip(self.new.as_str());
+        texts.is_some_and(|(old, new)| damage::has_lost_zeros(old, new))
+    }
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let shown = |it: &Value| if it.is_null() { "nothing".to_owned() } else { it.to_string() };
+        write!(f, "{}: from {} to {}", self.column, shown(&self.old), shown(&self.new))
+    }
+}
+
+/// Copies the fields whose columns the file lacks from the existing record, and returns the others
+/// that differ. A column has the name of its field unless another is given.
+macro_rules! compare {
+    ($line:expr, $existing:expr, $wanted:expr, $($field:ident $(= $column:literal)?),+) => {{
+        let mut differences = Vec::new();
+        $(
+            let column = [$($column,)? stringify!($field)][0];
+            if $line.left_out.contains(&column) {
+                $wanted.$field.clone_from(&$existing.$field);
+            } else if $existing.$field != $wanted.$field {
+                let (old, new) = (json!($existing.$field), json!($wanted.$field));
+                differences.push(Difference { column, old, new });
+            }
+        )+
+        differences
     }};
 }
 
 /// Compares a line with the existing record. `reason` is the reason for changing a case.
-pub fn step(planned: &Planned, existing: Option<&Record>, reason: &str) -> Step {
-    let Some(existing) = existing else { return Step::Add(planned.command.clone()) };
-    let columns = match (&planned.command, existing) {
-        (
-            RecordsCommand::UpdateOrgUnit(UpdateOrgUnit { org_unit: wanted }),
-            Record::OrgUnit(it),
-        ) => {
-            if it.parent != wanted.parent {
+pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
+    let mut command = line.command.clone();
+    let Some(existing) = existing else { return Step::Add(command.into()) };
+    let differences = match (&mut command, existing) {
+        (RecordsCommand::UpdateOrgUnit(wanted), Record::OrgUnit(it)) => {
+            if !compare!(line, it, wanted.org_unit, parent).is_empty() {
                 let current = match &it.parent {
                     Some(parent) => format!("the parent is {parent}"),
                     None => "the unit is an agency".to_owned(),
                 };
                 let reason = format!("{current}, which cannot change");
-                return Step::Cannot(Fault::new(planned.line, Some("parent"), reason));
+                return Step::Cannot(Fault::new(line.line, Some("parent"), reason));
             }
-            differing!(it, wanted, title, active)
+            compare!(line, it, wanted.org_unit, title, active)
         }
-        (RecordsCommand::UpdatePerson(UpdatePerson { person: wanted }), Record::Person(it)) => {
-            differing!(
+        (RecordsCommand::UpdatePerson(wanted), Record::Person(it)) => {
+            compare!(
+                line,
                 it,
-                wanted,
+                wanted.person,
                 title,
                 role,
                 org_unit = "unit",
@@ -67,76 +110,91 @@ pub fn step(planned: &Planned, existing: Option<&Record>, reason: &str) -> Step 
                 active
             )
         }
-        (RecordsCommand::UpdateRecorder(UpdateRecorder { recorder }), Record::Recorder(it)) => {
-            differing!(it, recorder, model, org_unit = "unit", signing_key, issued_to, active)
+        (RecordsCommand::UpdateRecorder(wanted), Record::Recorder(it)) => {
+            compare!(
+                line,
+                it,
+                wanted.recorder,
+                model,
+                org_unit = "unit",
+                signing_key,
+                issued_to,
+                active
+            )
         }
-        (RecordsCommand::UpdateStation(UpdateStation { station }), Record::Station(it)) => {
-            differing!(it, station, org_unit = "unit", active)
+        (RecordsCommand::UpdateStation(wanted), Record::Station(it)) => {
+            compare!(line, it, wanted.station, org_unit = "unit", active)
         }
         (RecordsCommand::CreateCase(wanted), Record::Case(it)) => {
-            return case_step(planned.line, wanted, it, reason);
+            return case_step(line, wanted, it, reason);
         }
         (_, other) => {
             let reason = format!("the record is a {}", other.kind());
-            return Step::Cannot(Fault::new(planned.line, Some("id"), reason));
+            return Step::Cannot(Fault::new(line.line, Some("id"), reason));
         }
     };
-    match columns.is_empty() {
+    match differences.is_empty() {
         true => Step::Same,
-        false => Step::Change { command: planned.command.clone(), columns },
+        false => Step::Change { commands: vec![command], differences },
     }
 }
 
 /// Changes the fields of a case that can change.
-fn case_step(line: u64, wanted: &CreateCase, existing: &Case, reason: &str) -> Step {
-    let cannot = |column, reason: String| Step::Cannot(Fault::new(line, Some(column), reason));
-    let fixed = differing!(existing, wanted, case_type, org_unit = "unit", classification);
-    if let Some(column) = fixed.first() {
-        let current = match *column {
-            "case_type" => existing.case_type.to_string(),
-            "unit" => existing.org_unit.clone(),
-            _ => existing.classification.to_string(),
-        };
-        return cannot(column, format!("the case is {current}, which an import cannot change"));
+fn case_step(line: &Planned, wanted: &mut CreateCase, existing: &Case, reason: &str) -> Step {
+    let cannot = |column, reason: &str| Step::Cannot(Fault::new(line.line, Some(column), reason));
+    let fixed = compare!(line, existing, wanted, case_type, org_unit = "unit", classification);
+    if let Some(Difference { column, old, .. }) = fixed.first() {
+        let current = old.as_str().unwrap_or_default();
+        return cannot(*column, &format!("the case is {current}, which an import cannot change"));
     }
-    for (column, old, new) in [
-        ("title", &existing.title, &wanted.title),
-        ("location", &existing.location, &wanted.location),
-    ] {
-        if old.is_some() && new.is_none() {
-            return cannot(column, "the case has one, which cannot be removed".to_owned());
-        }
+    keep_order(&mut wanted.officers, &existing.officers);
+    keep_order(&mut wanted.parties, &existing.parties);
+    let differences =
+        compare!(line, existing, wanted, title, location, custodian, officers, parties);
+    if let Some(removed) = differences.iter().find(|it| it.new.is_null()) {
+        return cannot(removed.column, "the case has one, which cannot be removed");
     }
-    let gone = lacking(&existing.parties, &wanted.parties);
-    if let Some(Party { name, role }) = gone.first() {
-        return cannot("parties", format!("{name}={role} cannot be removed"));
+    // A cell that was left empty by mistake must not remove them all.
+    if wanted.parties.is_empty() && !existing.parties.is_empty() {
+        return cannot("parties", "is empty, but the case has parties");
     }
-    let mut columns = differing!(existing, wanted, title, location, custodian);
-    let add_officers = lacking(&wanted.officers, &existing.officers);
-    let remove_officers = lacking(&existing.officers, &wanted.officers);
-    let add_parties = lacking(&wanted.parties, &existing.parties);
-    if !add_officers.is_empty() || !remove_officers.is_empty() {
-        columns.push("officers");
-    }
-    if !add_parties.is_empty() {
-        columns.push("parties");
-    }
-    if columns.is_empty() {
+    if differences.is_empty() {
         return Step::Same;
     }
-    let changed =
-        |column, value: &Option<String>| value.clone().filter(|_| columns.contains(&column));
-    let command = UpdateCase {
-        case: wanted.case.clone(),
-        title: changed("title", &wanted.title),
-        location: changed("location", &wanted.location),
-        custodian: changed("custodian", &Some(wanted.custodian.clone())),
-        add_officers,
-        remove_officers,
-        add_parties,
-        reason: reason.to_owned(),
+    let (case, reason) = (wanted.case.clone(), reason.to_owned());
+    let loses_party = !lacking(&existing.parties, &wanted.parties).is_empty();
+    let changed = |column, value: Option<&String>| {
+        value.filter(|_| differences.iter().any(|it| it.column == column)).cloned()
     };
-    Step::Change { command: command.into(), columns }
+    let update = UpdateCase {
+        case: case.clone(),
+        title: changed("title", wanted.title.as_ref()),
+        location: changed("location", wanted.location.as_ref()),
+        custodian: changed("custodian", Some(&wanted.custodian)),
+        add_officers: lacking(&wanted.officers, &existing.officers),
+        remove_officers: lacking(&existing.officers, &wanted.officers),
+        add_parties: if loses_party {
+            Vec::new()
+        } else {
+            lacking(&wanted.parties, &existing.parties)
+        },
+        reason: reason.clone(),
+    };
+    let mut commands = Vec::new();
+    if !loses_party || differences.len() > 1 {
+        commands.push(update.into());
+    }
+    if loses_party {
+        commands.push(SetCaseParties { case, parties: wanted.parties.clone(), reason }.into());
+    }
+    Step::Change { commands, differences }
+}
+
+/// Another order of the same items is no change.
+fn keep_order<T: Clone + PartialEq>(wanted: &mut Vec<T>, existing: &[T]) {
+    if lacking(wanted, existing).is_empty() && lacking(existing, wanted).is_empty() {
+        *wanted = existing.to_vec();
+    }
 }
 
 /// Returns the items of `these` that `those` lacks, each once.

@@ -9,6 +9,10 @@ use proptest::{collection::vec, prelude::*};
 
 use super::*;
 
+fn plan(kind: ImportKind, text: &str) -> Plan {
+    super::plan(kind, text.as_bytes(), None).expect("a table")
+}
+
 #[track_caller]
 fn good(kind: ImportKind, text: &str) -> Vec<Planned> {
     let plan = plan(kind, text);
@@ -62,9 +66,6 @@ fn a_line_becomes_a_command() {
     );
     assert_eq!(commands[0].command, UpdatePerson { person: person.clone() }.into());
     assert_eq!((commands[0].line, commands[0].id.as_str()), (2, "li.na"));
-    let org_unit =
-        Reference { column: "unit", kind: RecordKind::OrgUnit, id: "traffic".to_owned() };
-    assert_eq!(commands[0].references, [org_unit]);
 
     let commands = good(
         ImportKind::Persons,
@@ -140,7 +141,7 @@ fn every_invalid_cell_is_reported() {
             "line 4: id: is empty",
             "line 4: role: \"chief\" is not one of developer, station, playback, system, officer, \
              auxiliary, custodian, unit-head, reviewer, auditor, administrator, integration, operator, backup",
-            "line 5: has 4 cells, the first line has 7",
+            "line 5: has 4 cells, the header has 7",
             "line 6: id: b is already on line 3",
         ],
     );
@@ -148,14 +149,15 @@ fn every_invalid_cell_is_reported() {
 
 #[test]
 fn missing_unknown_and_duplicate_columns_are_reported() {
+    let missing =
+        r#"the column is missing; add it, or rename one of the unknown columns "Team", "activ""#;
     faults(
         ImportKind::Stations,
-        "id,Unit,id\ns-1,traffic,yes\n",
+        "id,Team,ID,activ\ns-1,traffic,yes\n",
         &[
-            "line 1: Unit: no such column; columns are id, unit, active",
-            "line 1: id: appears twice",
-            "line 1: unit: the column is missing",
-            "line 1: active: the column is missing",
+            r#"line 1: id: appears twice, as "id" and "ID""#,
+            &format!("line 1: unit: {missing}"),
+            &format!("line 1: active: {missing}"),
         ],
     );
     for empty in ["", "\u{feff}", "\n\n", ",,\n"] {
@@ -169,14 +171,11 @@ fn invalid_lists_are_reported() {
     let line = |officers: &str, parties: &str| {
         format!("{CASES}C-1,penalty,traffic,,,{officers},{parties},zhao.min,\n")
     };
-    let empty = "has an empty entry; entries are separated by ;";
-    faults(
-        ImportKind::Cases,
-        &line("A-1;", ";x=y"),
-        &[&format!("line 2: officers: {empty}"), &format!("line 2: parties: {empty}")],
-    );
+    let too_many = "line 2: officers: has 33 items; must have at most 32";
+    faults(ImportKind::Cases, &line(&"A-1;".repeat(33), ";x=y"), &[too_many]);
     for party in ["Zhou", "=role", "Zhou="] {
-        let expected = format!("line 2: parties: {party:?} is not name=role");
+        let expected =
+            format!("line 2: parties: {party:?} is not name=role; separate parties by ;");
         faults(ImportKind::Cases, &line("", party), &[&expected]);
     }
 }
@@ -186,13 +185,12 @@ fn an_unclosed_quote_is_reported_at_its_start() {
     faults(
         ImportKind::Stations,
         "id,unit,active\ns-1,traffic,yes\ns-2,\"traffic,yes\ns-3,traffic,yes\n",
-        &["line 3: has 2 cells, the first line has 3; a quote may not be closed"],
+        &["line 3: has 2 cells, the header has 3; a quote may not be closed"],
     );
     faults(
         ImportKind::Stations,
         "id,unit,active\ns-1,traffic,\"yes\ns-2,traffic,yes\n",
-        &["line 2: active: has an end of line or another control character; a quote may not be \
-           closed"],
+        &["line 2: a quote is not closed"],
     );
 }
 
@@ -236,21 +234,26 @@ fn a_long_cycle_of_units_is_abbreviated() {
 }
 
 fn planned(command: impl Into<RecordsCommand>, id: &str) -> Planned {
-    Planned { line: 7, id: id.to_owned(), command: command.into(), references: Vec::new() }
+    Planned { line: 7, id: id.to_owned(), command: command.into(), left_out: Vec::new() }
+}
+
+fn change(step: Step) -> (Vec<RecordsCommand>, Vec<&'static str>) {
+    let Step::Change { commands, differences } = step else { panic!("{step:?}") };
+    (commands, differences.iter().map(|it| it.column).collect())
 }
 
 #[test]
 fn a_unit_changes_only_if_the_line_differs() {
     let row = planned(UpdateOrgUnit { org_unit: org_unit("a", "A", None) }, "a");
-    assert_eq!(step(&row, None, "why"), Step::Add(row.command.clone()));
+    assert_eq!(step(&row, None, "why"), Step::Add(row.command.clone().into()));
     assert_eq!(step(&row, Some(&Record::OrgUnit(org_unit("a", "A", None))), "why"), Step::Same);
     assert_eq!(
-        step(
+        change(step(
             &row,
             Some(&Record::OrgUnit(OrgUnit { active: false, ..org_unit("a", "B", None) })),
             "why"
-        ),
-        Step::Change { command: row.command.clone(), columns: vec!["title", "active"] }
+        )),
+        (vec![row.command.clone()], vec!["title", "active"])
     );
     let fault = Fault::new(7, Some("parent"), "the parent is x, which cannot change");
     assert_eq!(
@@ -307,8 +310,8 @@ fn a_case_changes_only_where_the_line_differs() {
         reason: "why".to_owned(),
     };
     assert_eq!(
-        step(&planned(row, "C-1"), Some(&Record::Case(case())), "why"),
-        Step::Change { command: update.into(), columns: vec!["location", "officers", "parties"] }
+        change(step(&planned(row, "C-1"), Some(&Record::Case(case())), "why")),
+        (vec![update.into()], vec!["location", "officers", "parties"])
     );
 }
 
@@ -331,8 +334,8 @@ fn columns_of_a_case_that_cannot_change_are_reported() {
         "line 7: title: the case has one, which cannot be removed"
     );
     assert_eq!(
-        cannot(|row| row.parties.truncate(1)),
-        "line 7: parties: a=b=owner cannot be removed"
+        cannot(|row| row.parties.clear()),
+        "line 7: parties: is empty, but the case has parties"
     );
 }
 
@@ -344,7 +347,7 @@ fn quoted(cell: &str) -> String {
 prop_compose! {
     /// Generates units in random order. The parent of each has a lower number.
     fn units()(
-        titles_and_parents in vec(("[^\\p{Cc}\\p{Z}]([^\\p{Cc}]{0,8}[^\\p{Cc}\\p{Z}])?", any::<prop::sample::Index>()), 1..30),
+        titles_and_parents in vec(("[^\\p{C}\\p{Z}#=]([^\\p{Cc}\u{a0}]{0,8}[^\\p{C}\\p{Z}])?", any::<prop::sample::Index>()), 1..30),
     )(
         units in Just(
             titles_and_parents.iter()
@@ -363,7 +366,7 @@ prop_compose! {
 proptest! {
     #[test]
     fn every_unit_is_planned_once_with_parents_first(units in units()) {
-        let mut file = String::from("id,title,parent,active\n");
+        let mut file = String::from("\u{feff}id,title,parent,active\n");
         for org_unit in &units {
             let parent = org_unit.parent.clone().unwrap_or_default();
             file += &format!("{},{},{parent},yes\n", org_unit.id, quoted(&org_unit.title));

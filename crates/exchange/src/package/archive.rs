@@ -15,6 +15,9 @@ use custos_verify::{
 use tar::{Builder, EntryType, Header};
 
 const BLOCK_BYTES: u64 = 512;
+/// The first bytes of ZIP, gzip, 7z, RAR, xz and Zstandard.
+const COMPRESSED: [&[u8]; 6] =
+    [b"PK\x03\x04", b"\x1f\x8b", b"7z\xbc\xaf", b"Rar!", b"\xfd7zX", b"\x28\xb5\x2f\xfd"];
 
 /// An archive that is verified without extracting it.
 pub struct Archive {
@@ -29,6 +32,13 @@ impl Archive {
     pub fn open(file: File) -> Result<Self, Invalid> {
         let unreadable = |error: io::Error| Invalid(format!("cannot be read: {error}"));
         let len = file.metadata().map_err(unreadable)?.len();
+        let mut start = [0; 4];
+        if file.read_exact_at(&mut start, 0).is_ok()
+            && COMPRESSED.iter().any(|it| start.starts_with(it))
+        {
+            let reason = "is a compressed archive; extract it first and verify the folder";
+            return Err(Invalid(reason.to_owned()));
+        }
         let (mut files, mut top, mut at) = (BTreeMap::new(), None, 0);
         let unusual = |at| {
             Invalid(format!(

@@ -19,6 +19,7 @@ use custos_exchange::{
     package::{self, ClipDownload, Download, PackageError, Request, Sink, Source},
 };
 use custos_gateway::GatewayError;
+use custos_ledger::preview::{Preview, PreviewImport};
 use custos_ledger::{
     Command, Envelope, ListEvidence, ProveInclusion, ViewRequest,
     proofs::{EndorsementProof, GetEndorsements, GetHistory, Publication},
@@ -42,7 +43,7 @@ use crate::rig::{CHUNK, Rig, footage, officer};
 type Result<T, E = GatewayError> = std::result::Result<T, E>;
 
 const ORIGIN: &str = "custos.test/00000000";
-const MEMBER: &str = "custos.test/00000000/ledger";
+pub(crate) const MEMBER: &str = "custos.test/00000000/ledger";
 
 /// A gateway that acts for a person. Lists have one page here.
 struct Local {
@@ -51,11 +52,11 @@ struct Local {
     requests: AtomicU8,
 }
 
-fn member_key() -> SigningKey {
+pub(crate) fn member_key() -> SigningKey {
     SigningKey::new(&[7; 32])
 }
 
-fn key_set() -> KeySet {
+pub(crate) fn key_set() -> KeySet {
     let (origin, keys) =
         (ORIGIN.to_owned(), vec![member_key().verifier_key(MEMBER, KeyType::Note)]);
     KeySet { origin, number: 1, previous: None, restored: None, recovery: None, keys }
@@ -205,6 +206,10 @@ impl Records for Local {
         let parts = CommandParts { request_id: self.request_id(), expected_revision, command };
         self.rig.gateway.execute(&self.actor, parts).await
     }
+
+    async fn preview(&self, query: PreviewImport) -> Result<Preview> {
+        self.rig.gateway.preview_import(&self.actor, query).await
+    }
 }
 
 /// A package in memory. It accepts only what an archive that is sent at once could.
@@ -311,9 +316,11 @@ async fn i7_a_package_fails_if_its_sink_has_damaged_it() {
 #[tokio::test]
 async fn a_gateway_previews_and_executes_an_import() {
     let (local, kind) = (Local::new(), ImportKind::Units);
-    let lines = import::plan(kind, "id,title,parent,active\nb,B,a,\na,A,,\nc,C,x,\n").commands;
+    let lines = import::plan(kind, b"id,title,parent,active\nb,B,a,\na,A,,\nc,C,x,\n", None)
+        .expect("a table")
+        .commands;
     let task = tokio::spawn(async move {
-        use Outcome::{Added, Cannot, Rejected, Same};
+        use Outcome::{Added, Rejected, Same, WouldBeRejected};
         let mut runs = [Mode::Preview, Mode::Execute, Mode::Execute].map(|it| (it, Vec::new()));
         for (mode, outcomes) in &mut runs {
             let mut importer = Importer::new(&local, kind, &lines, "", *mode);
@@ -322,7 +329,10 @@ async fn a_gateway_previews_and_executes_an_import() {
             }
         }
         let [preview, first, second] = runs.map(|it| it.1);
-        assert!(matches!(preview[..], [Added(None), Added(None), Cannot(_)]), "{preview:?}");
+        assert!(
+            matches!(preview[..], [Added(None), Added(None), WouldBeRejected(_)]),
+            "{preview:?}"
+        );
         assert!(matches!(first[..], [Added(Some(_)), Added(Some(_)), Rejected(_)]), "{first:?}");
         assert!(matches!(second[..], [Same, Same, Rejected(_)]), "{second:?}");
     });

@@ -8,7 +8,7 @@ use custos_core::{
         rules::Signature,
     },
 };
-use custos_verify::approval::Approval;
+use custos_verify::approval::{self, Approval};
 use custos_wire::statement::{self, Statement};
 
 use super::keys::{self, Credential};
@@ -18,7 +18,7 @@ use crate::{
         checks::reject,
         context::{find_grant, sealed},
     },
-    maintenance::MaintenanceCommand,
+    maintenance::{MaintenanceCommand, PROTOCOL_2},
     repair::RepairCommand,
     stored::{clock::Clock, cluster, signatures, uploads},
     tokens::{CreateLink, TokenCommand},
@@ -158,9 +158,15 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     if approval.request != statement
         && Some(&approval.request) != variant(kv, command, &approval.request).as_ref()
     {
-        let mut expected = statement.to_string();
-        expected.truncate(expected.floor_char_boundary(1024));
-        return Err(invalid(format!("is for another request than {expected}")));
+        if Some(&approval.request) != approval::digest(&statement).as_ref() {
+            let mut expected = statement.to_string();
+            expected.truncate(expected.floor_char_boundary(1024));
+            return Err(invalid(format!("is for another request than {expected}")));
+        }
+        if cluster::protocol(kv) < PROTOCOL_2 {
+            let reason = "can cover more than 24 KiB only when all servers are upgraded";
+            return Err(invalid(reason.to_owned()));
+        }
     }
     let origin = signatures::origin(kv).0;
     if approval.audience != origin {
@@ -169,6 +175,12 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     // The clock of a development cluster is moved by days.
     if !is_development && approval.expires < clock.time.as_millis() / 1000 {
         return Err(invalid(format!("has expired; cluster time is {}", clock.time)));
+    }
+    if !is_development && clock.is_from_before_correction(approval.expires) {
+        return Err(invalid(format!(
+            "was made before cluster time was set back to {}",
+            clock.time
+        )));
     }
     // An abort is not remembered by its request ID, and has no second effect.
     if !matches!(command, Command::AbortUpload { .. }) && !cluster::use_signature(kv, &approval.id)

@@ -339,6 +339,9 @@ fn check_endpoint(key: &str, endpoint: &str) -> Result<(), String> {
 
 fn path(dir: &Path, key: &str, path: &Path) -> Result<PathBuf, String> {
     ensure(!path.as_os_str().is_empty(), key, &path, "a path")?;
+    // A directory of this name can have the data of an earlier start.
+    let means_home = path.starts_with("~") && !dir.join("~").exists();
+    ensure(!means_home, key, &path, "a path without `~`, which only a shell expands; use ${HOME}")?;
     Ok(dir.join(path))
 }
 

@@ -297,7 +297,7 @@ fn peer_tls(files: &TlsFiles) -> Result<PeerTls, ServerError> {
 }
 
 fn read(path: &Path) -> Result<String, ServerError> {
-    durable_file::read_text(path)?.ok_or_else(|| {
+    durable_file::read_text(path)?.map(|pem| custos_core::text::tidy(&pem)).ok_or_else(|| {
         let message = format!("TLS file {} does not exist", path.display());
         ServerError::new(ErrorKind::Invalid, message)
     })

@@ -1,4 +1,4 @@
-//! Imports directory entries and cases from CSV files.
+//! Imports directory entries and cases from CSV files and workbooks.
 
 mod outcome;
 
@@ -20,9 +20,11 @@ pub(super) async fn run<'a>(
     console: &'a Console,
     connect: impl FnOnce() -> Result<Session<'a>>,
 ) -> Result<()> {
-    let text = input_file::read_csv(&args.file, FILE_BYTES_MAX)?;
-    let Plan { commands, faults } = import::plan(args.kind, &text);
+    let file = input_file::read_bytes(&args.file, FILE_BYTES_MAX, "; divide it")?;
+    let Plan { commands, faults, warnings } = import::plan(args.kind, &file, args.sheet.as_deref())
+        .map_err(|error| input_file::invalid(&args.file, error.to_string()))?;
     let mut outcomes = Outcomes::new(args, console);
+    warnings.iter().for_each(|warning| outcomes.warn(warning));
     if !faults.is_empty() {
         return outcomes.invalid(faults);
     }

@@ -2,7 +2,7 @@ use std::path::Path;
 
 use custos_client::ClientError;
 use custos_core::{LogIndex, records::RecordKind, text};
-use custos_exchange::import::{Fault, Outcome, Planned};
+use custos_exchange::import::{Difference, Fault, Outcome, Planned};
 use serde::Serialize;
 
 use crate::{
@@ -21,6 +21,8 @@ struct LineObject {
     outcome: &'static str,
     /// Columns that change.
     columns: Vec<&'static str>,
+    /// Their old and new values.
+    differences: Vec<Difference>,
     /// The invalid column.
     column: Option<String>,
     rule: Option<&'static str>,
@@ -61,6 +63,10 @@ impl<'a> Outcomes<'a> {
             would: if dry_run { "would be " } else { "" },
             summary: Summary { file, dry_run, ..Summary::default() },
         }
+    }
+
+    pub(super) fn warn(&self, what: &str) {
+        self.console.warn(&printable::line(&format!("{}: {what}", self.summary.file)));
     }
 
     /// Prints all errors of an invalid file.
@@ -108,16 +114,25 @@ impl<'a> Outcomes<'a> {
                 (object.outcome, object.log_index) = ("added", entry);
                 Some(format!("{would}added{}", entry_text(entry)))
             }
-            Outcome::Changed { columns, entry } => {
+            Outcome::Changed { differences, entry } => {
                 summary.changed += 1;
-                let text = format!("{would}changed: {}{}", columns.join(", "), entry_text(entry));
-                (object.outcome, object.columns, object.log_index) = ("changed", columns, entry);
-                Some(text)
+                object.columns = differences.iter().map(|it| it.column).collect();
+                (object.outcome, object.differences, object.log_index) =
+                    ("changed", differences, entry);
+                Some(format!("{would}changed: {}{}", object.columns.join(", "), entry_text(entry)))
             }
-            Outcome::Proposed { change, entry } => {
+            Outcome::Proposed { differences, change, obstacle } => {
                 summary.proposed += 1;
-                (object.outcome, object.log_index) = ("proposed", Some(entry));
-                Some(format!("proposed as {change}; custody entry {entry}"))
+                let (name, entry) = change.map(|(id, entry)| (format!(" as {id}"), entry)).unzip();
+                (object.outcome, object.differences, object.log_index) =
+                    ("proposed", differences, entry);
+                object.reason = obstacle.map(|it| format!("its approval would fail: {it}"));
+                let end =
+                    object.reason.as_ref().map_or(entry_text(entry), |it| format!(", but {it}"));
+                Some(format!("{would}proposed{}{end}", name.unwrap_or_default()))
+            }
+            Outcome::WouldBeRejected(rejection) => {
+                return self.add(planned, Outcome::Rejected(ClientError::Server(rejection.into())));
             }
             Outcome::Same => {
                 summary.same += 1;
@@ -138,9 +153,19 @@ impl<'a> Outcomes<'a> {
                 object.column = error.field().map(str::to_owned);
                 object.rule = error.rule().map(|rule| rule.name());
                 object.reason = Some(error.to_string());
-                object.reason.clone()
+                let is_plain = summary.dry_run && !error.kind().is_rejection();
+                Some(format!("{would}{}{error}", if is_plain { "rejected: " } else { "" }))
             }
         };
+        for Difference { column, old, .. } in
+            object.differences.iter().filter(|it| it.has_lost_zeros())
+        {
+            self.warn(&format!(
+                "line {}: {column}: {old} has lost its leading zeros; if a spreadsheet has removed \
+                 them, format the column as text, correct it and import the file again",
+                planned.line
+            ));
+        }
         let subject = format!("line {}: {} {}", planned.line, self.kind, planned.id);
         self.print(&object, text.map(|text| format!("{subject}: {text}")))
     }
@@ -170,14 +195,15 @@ impl<'a> Outcomes<'a> {
         );
         if let count @ 1.. = self.summary.proposed {
             line = format!(
-                "{line}, {count} proposed; another administrator must run `custos approve --all`"
+                "{line}, {count} {would}proposed; another administrator must run `custos approve --all`"
             );
         }
         self.console.print(&self.summary, [printable::line(&line)])
     }
 
     fn print(&self, object: &LineObject, text: Option<String>) -> Result<()> {
-        match self.console.print(object, text.map(|text| printable::line(&text))) {
+        let lines = text.into_iter().chain(object.differences.iter().map(|it| format!("  {it}")));
+        match self.console.print(object, lines.map(|text| printable::line(&text))) {
             // Nobody reads the outcomes, but the other lines must be imported.
             Err(CliError::StdoutClosed) if !self.summary.dry_run => Ok(()),
             printed => printed,

@@ -108,7 +108,7 @@ fn id_of(key: String) -> Result<String> {
 }
 
 fn read_certificate(path: &Path) -> Result<AddKey> {
-    let parsed = parse_certificate(input_file::read(path, CERTIFICATE_BYTES_MAX)?.as_bytes());
+    let parsed = parse_certificate(input_file::read_tidy(path, CERTIFICATE_BYTES_MAX)?.as_bytes());
     parsed.map_err(|reason| CliError::InputFile { path: path.to_owned(), reason: reason.into() })
 }
 

@@ -1,6 +1,15 @@
-//! Formats sizes, numbers and time spans for people.
+//! Text for people and from people: formats sizes and numbers, decodes files, splits typed lists,
+//! and escapes what could disturb a terminal or a page.
+
+mod encoding;
+pub mod printable;
+mod typed;
 
 use std::time::Duration;
+
+pub use encoding::{NotText, decode, decode_gb18030, tidy};
+pub use printable::quoted;
+pub use typed::{NotAParty, narrow, split_list, split_parties};
 
 const STEPS: [&str; 5] = ["KiB", "MiB", "GiB", "TiB", "PiB"];
 
