@@ -18,7 +18,23 @@ impl DirectoryLock {
     /// If the file cannot be opened or locked.
     pub fn try_acquire(directory: &Path) -> io::Result<Option<Self>> {
         let path = directory.join("lock");
-        let file = File::options().create(true).truncate(false).write(true).open(path)?;
+        Self::lock(File::options().create(true).truncate(false).write(true).open(path)?)
+    }
+
+    /// Like [`try_acquire`](Self::try_acquire), for a directory that cannot be written.
+    ///
+    /// # Errors
+    /// If the file cannot be opened or locked.
+    pub fn try_acquire_read_only(directory: &Path) -> io::Result<Option<Self>> {
+        match File::open(directory.join("lock")) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                Self::lock(File::open(directory)?)
+            }
+            file => Self::lock(file?),
+        }
+    }
+
+    fn lock(file: File) -> io::Result<Option<Self>> {
         match file.try_lock() {
             Ok(()) => Ok(Some(Self { file })),
             Err(TryLockError::WouldBlock) => Ok(None),

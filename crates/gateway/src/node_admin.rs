@@ -12,6 +12,17 @@ pub trait NodeAdmin: Send + Sync {
     /// `Unavailable`, or `NotFound` for an unknown node.
     async fn node_status(&self, node: NodeId) -> Result<NodeReport, WireError>;
 
+    /// Also returns a text for each directory, which is equal for those on one file system.
+    ///
+    /// # Errors
+    /// As [`node_status`](Self::node_status).
+    async fn node_status_with_file_systems(
+        &self,
+        node: NodeId,
+    ) -> Result<(NodeReport, Vec<(DiskId, String)>), WireError> {
+        Ok((self.node_status(node).await?, Vec::new()))
+    }
+
     /// Changes the scrub settings of one disk of a node, or of all its disks in service.
     ///
     /// # Errors

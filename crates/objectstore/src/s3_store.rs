@@ -71,6 +71,31 @@ impl S3Store {
         Ok(Self { disk, identity: Mutex::new(identity), generation, count_task, scrub_bytes_max })
     }
 
+    /// Reads the identity under a prefix, if there is one. Changes nothing.
+    ///
+    /// # Errors
+    /// If the bucket does not respond, or the identity is damaged or has a newer format.
+    pub async fn read_identity(options: &S3Options) -> Result<Option<DiskIdentity>, OpenError> {
+        let names = opening::check(options)?;
+        let found = opening::load(&opening::connect(options).await, &names).await?;
+        Ok(found.map(|found| found.identity))
+    }
+
+    /// Records `cluster` as the cluster of the disk, unless it has one. Returns its cluster.
+    ///
+    /// # Errors
+    /// As [`begin_opening`](Self::begin_opening).
+    pub async fn join_cluster(&self, cluster: &str) -> Result<String, OpenError> {
+        let mut identity = self.identity.lock().await;
+        if let Some(known) = &identity.cluster {
+            return Ok(known.clone());
+        }
+        let joined = DiskIdentity { cluster: Some(cluster.to_owned()), ..identity.clone() };
+        self.replace_identity(&joined, |found| *found == *identity || *found == joined).await?;
+        *identity = joined;
+        Ok(cluster.to_owned())
+    }
+
     /// Payload bytes that one scrub pass may download.
     #[must_use]
     pub fn scrub_budget(&self) -> u64 {
@@ -144,11 +169,11 @@ impl S3Store {
         let mut identity = self.identity.lock().await;
         if let Some(DiskOpening { generation, .. }) = identity.opening {
             let opened = identity.finish_opening();
-            let unclaimed = DiskIdentity { opening: None, ..*identity };
+            let unclaimed = DiskIdentity { opening: None, ..identity.clone() };
             let fits = |found: &DiskIdentity| {
                 let is_same_claim =
                     found.opening.is_none_or(|claim| claim.generation == generation);
-                let is_unchanged = DiskIdentity { opening: None, ..*found } == unclaimed;
+                let is_unchanged = DiskIdentity { opening: None, ..found.clone() } == unclaimed;
                 *found == opened || is_same_claim && is_unchanged
             };
             self.replace_identity(&opened, fits).await?;
@@ -174,7 +199,7 @@ impl S3Store {
                 Some(found) if fits(&found.identity) => found,
                 found => return Err(self.taken(found.map(|found| found.identity))),
             };
-            seen.push(found.identity);
+            seen.push(found.identity.clone());
             // With versioning, Ceph rejects every `If-Match`, although nobody has written.
             let is_unchanged = seen.iter().all(|it| *it == found.identity);
             let precondition = match attempt == IDENTITY_ATTEMPTS && is_unchanged {

@@ -4,10 +4,12 @@ use serde::{Deserialize, Serialize};
 const FORMAT: &str = "custos-disk";
 
 /// The identity file of a disk or bucket.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiskIdentity {
     /// Assigned when the disk is initialized.
     pub id: DiskId,
+    /// The origin of its cluster. A new disk and a disk of release 0.1.0 have none.
+    pub cluster: Option<String>,
     pub generation: DiskGeneration,
     /// A claim that the ledger has not accepted yet.
     pub opening: Option<DiskOpening>,
@@ -31,6 +33,8 @@ pub enum DiskIdentityError {
 
 #[derive(Serialize, Deserialize)]
 struct Stored {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cluster: Option<String>,
     disk_id: String,
     format: String,
     generation: u64,
@@ -59,28 +63,35 @@ impl DiskIdentity {
     /// The identity of a new disk, which was never in service.
     #[must_use]
     pub fn new(id: DiskId) -> Self {
-        Self { id, generation: DiskGeneration(0), opening: None }
+        Self { id, cluster: None, generation: DiskGeneration(0), opening: None }
+    }
+
+    /// Returns whether a cluster has taken the disk.
+    #[must_use]
+    pub fn is_used(&self) -> bool {
+        self.cluster.is_some() || self.generation.0 > 0
     }
 
     /// Claims the next generation. An unfinished claim remains, so that a registration whose
     /// response was lost can be retried.
     #[must_use]
-    pub fn begin_opening(self, run: RunId) -> (Self, DiskOpening) {
+    pub fn begin_opening(&self, run: RunId) -> (Self, DiskOpening) {
         let generation = DiskGeneration(self.generation.0.saturating_add(1));
         let opening = self.opening.unwrap_or(DiskOpening { generation, run });
-        (Self { opening: Some(opening), ..self }, opening)
+        (Self { opening: Some(opening), ..self.clone() }, opening)
     }
 
     /// Adopts the claimed generation, if any.
     #[must_use]
-    pub fn finish_opening(self) -> Self {
+    pub fn finish_opening(&self) -> Self {
         let generation = self.opening.map_or(self.generation, |opening| opening.generation);
-        Self { generation, opening: None, ..self }
+        Self { generation, opening: None, ..self.clone() }
     }
 
     #[must_use]
     pub fn encode(&self) -> String {
         let stored = Stored {
+            cluster: self.cluster.clone(),
             disk_id: self.id.to_string(),
             format: FORMAT.to_owned(),
             generation: self.generation.0,
@@ -108,13 +119,14 @@ impl DiskIdentity {
         if version > Self::VERSION {
             return Err(DiskIdentityError::Newer(version));
         }
-        let Stored { disk_id, generation, opening, .. } =
+        let Stored { cluster, disk_id, generation, opening, .. } =
             serde_json::from_slice(text).map_err(|error| damaged(error.to_string()))?;
         let opening = opening.map(|StoredOpening { generation, run }| {
             let run = run.parse().map_err(|error: ParseError| damaged(error.to_string()))?;
             Ok(DiskOpening { generation: DiskGeneration(generation), run })
         });
         Ok(Self {
+            cluster,
             id: disk_id.parse().map_err(|error: ParseError| damaged(error.to_string()))?,
             generation: DiskGeneration(generation),
             opening: opening.transpose()?,
@@ -132,9 +144,13 @@ mod tests {
     #[test]
     fn the_file_has_the_documented_format() {
         let new = DiskIdentity::new(ID);
-        let (claimed, _) = DiskIdentity { generation: DiskGeneration(7), ..new }.begin_opening(RUN);
+        let (claimed, _) =
+            DiskIdentity { generation: DiskGeneration(7), ..new.clone() }.begin_opening(RUN);
+        let joined =
+            DiskIdentity { cluster: Some("custos.test/0a1b2c3d".to_owned()), ..new.clone() };
         for (identity, golden) in [
             (new, include_str!("../tests/golden/disk-v1.json")),
+            (joined, include_str!("../tests/golden/disk-v1-cluster.json")),
             (claimed, include_str!("../tests/golden/disk-v1-opening.json")),
         ] {
             assert_eq!(identity.encode(), golden);
@@ -146,7 +162,7 @@ mod tests {
     fn an_unfinished_claim_remains() {
         let (claimed, claim) = DiskIdentity::new(ID).begin_opening(RUN);
         assert_eq!(claim, DiskOpening { generation: DiskGeneration(1), run: RUN });
-        assert_eq!(claimed.begin_opening(RunId::from_bytes([1; 16])), (claimed, claim));
+        assert_eq!(claimed.begin_opening(RunId::from_bytes([1; 16])), (claimed.clone(), claim));
         let opened = claimed.finish_opening();
         assert_eq!((opened.generation, opened.opening), (DiskGeneration(1), None));
         assert_eq!(opened.finish_opening(), opened);

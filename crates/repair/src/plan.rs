@@ -8,6 +8,7 @@ use std::{
 
 use custos_core::{
     DiskId, DiskState, ErasureProfile, Fullness, NodeId, PlacementGroupRecord, ShardSlot,
+    health::{FAILS_REPEATEDLY, READ_ONLY},
     placement::check_destination,
     repair::{MoveId, MoveReason, PlannedMove, SlotMove},
 };
@@ -85,13 +86,26 @@ impl Situation<'_> {
         let mut incomplete = self.counts.incomplete_of(group.placement_group_id);
         if group.move_of(slot).is_some() || !has_sources() {
             None
-        } else if self.is_lost(group, disk) {
+        } else if self.is_lost(group, disk) || (self.is_failing(disk) && self.is_served(group)) {
             Some(MoveReason::Repair)
         } else if self.is_full(disk) && incomplete.any(|it| it.slots.contains(slot)) {
             Some(MoveReason::Full)
         } else {
             self.map.repair.is_draining(disk).then_some(MoveReason::Drain)
         }
+    }
+
+    /// Returns whether a disk still serves its shards, but cannot be relied on to store any.
+    fn is_failing(&self, disk: DiskId) -> bool {
+        let suspect = self.seen.serving.get(&disk).and_then(|it| it.suspect.as_ref());
+        suspect.is_some_and(|why| why.starts_with(READ_ONLY) || why.starts_with(FAILS_REPEATEDLY))
+            && !self.is_in_maintenance(disk)
+    }
+
+    /// Returns whether all disks of a group serve. Until then, the slot of a failing disk must not
+    /// take the only disk on which a lost slot could be rebuilt.
+    fn is_served(&self, group: &PlacementGroupRecord) -> bool {
+        group.slots.iter().all(|disk| self.seen.serving.contains_key(disk))
     }
 
     fn is_full(&self, disk: DiskId) -> bool {
@@ -173,14 +187,16 @@ impl Situation<'_> {
             state.absence(it.to).map(|it| it.since).or(is_suspect.then_some(it.started_at));
         let has_waited = unusable_since
             .is_some_and(|since| since.plus_seconds(RECEIVER_WAIT_SECONDS) <= self.now);
-        let needs_repair =
-            |(slot, disk)| self.reason_to_leave(group, slot, disk) == Some(MoveReason::Repair);
-        if self.is_lost(group, it.to) || (is_repair && has_waited) {
+        let needs_repair = |(slot, disk)| {
+            state.is_absent(disk)
+                && self.reason_to_leave(group, slot, disk) == Some(MoveReason::Repair)
+        };
+        if self.is_lost(group, it.to) || self.is_failing(it.to) || (is_repair && has_waited) {
             Some("the receiving disk does not work")
         } else if state.is_draining(it.to) || self.map.disk(it.to)?.state != DiskState::InService {
             Some("the receiving disk is leaving")
         } else if !is_repair
-            && group.moves.len() >= group.profile.parity()
+            && (group.moves.len() >= group.profile.parity() || self.is_failing(from))
             && group.assignments().any(needs_repair)
         {
             Some("another slot needs repair")
@@ -188,7 +204,7 @@ impl Situation<'_> {
             None
         } else if self.is_full(it.to) {
             Some("the receiving disk is full")
-        } else if is_repair || state.is_draining(from) {
+        } else if is_repair || state.is_draining(from) || self.is_failing(from) {
             None
         } else {
             match it.reason {

@@ -16,7 +16,7 @@ use crate::disk::{DiskFile, FileAccess};
 use crate::engine::{Engine, Subject};
 use crate::extents::{EXTENTS_DIR, extent_name};
 use crate::index_entry::IndexEntry;
-use crate::open_extents::SpaceClass;
+use crate::open_extents::{SpaceClass, is_shortage};
 use crate::reader::{ReadFailure, read_record};
 use crate::record::{BLOCK_BYTES, RecordHead, bytes_of};
 use crate::scan::{ScanStart, scan};
@@ -105,6 +105,7 @@ impl Engine {
         let (survivors, is_end) = match self.look_on(&mut job) {
             Ok(found) => found,
             Err(Halt::Offline(error)) => return Err(error),
+            Err(Halt::Io(error)) if is_shortage(&error) => return Err(self.state.shortage(error)),
             Err(Halt::Io(error)) => {
                 self.state.count_io_error();
                 job.damage = Some(format!("it cannot be read: {error}"));
@@ -234,6 +235,7 @@ impl Engine {
                 job.damage.get_or_insert_with(|| damage.to_string());
                 Ok(None)
             }
+            Err(ReadFailure::Io(error)) if is_shortage(&error) => Err(Halt::Io(error)),
             Err(ReadFailure::Io(error)) => {
                 self.state.count_io_error();
                 job.damage.get_or_insert_with(|| format!("a record cannot be read: {error}"));

@@ -5,13 +5,17 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use custos_fsutil::{DirectoryLock, sync_directory, sync_parent};
-use rustix::fs::{Advice, FallocateFlags, OFlags, SeekFrom};
+use custos_ports::Fault;
+use rustix::fs::{Access, Advice, FallocateFlags, OFlags, SeekFrom};
 use rustix::io::{Errno, pwritev, retry_on_intr};
 
 use crate::aligned::AlignedBuffer;
 use crate::disk::{Disk, DiskFile, DiskSpace, FileAccess};
 use crate::error::OpenError;
 use crate::record::BLOCK_BYTES;
+
+/// A disk on which so much cannot be written could not open its index for writing either.
+const PROBE_BYTES: usize = 256 << 10;
 
 /// Whether the file system supports `O_DIRECT`, which avoids the page cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,6 +37,8 @@ struct Taken {
     /// Device and inode of the directory when it was locked.
     dir_inode: (u64, u64),
     io_mode: IoMode,
+    /// Why the directory could not be written then.
+    write_error: Option<String>,
 }
 
 impl DirectoryDisk {
@@ -41,18 +47,47 @@ impl DirectoryDisk {
         Self { dir: dir.to_owned(), taken: OnceLock::new() }
     }
 
-    /// Locks the directory for this process and detects the I/O mode.
+    /// Locks the directory for this process and detects whether and how it can be written.
     pub(crate) fn take(&self) -> Result<(), OpenError> {
-        let lock =
-            DirectoryLock::try_acquire(&self.dir).map_err(OpenError::io("lock", &self.dir))?;
+        let lock = match DirectoryLock::try_acquire(&self.dir) {
+            Err(error) if allows_reads(&error) => DirectoryLock::try_acquire_read_only(&self.dir),
+            lock => lock,
+        };
+        let lock = lock.map_err(OpenError::io("lock", &self.dir))?;
         let lock = lock.ok_or_else(|| OpenError::Locked { dir: self.dir.clone() })?;
         let found = fs::metadata(&self.dir).map_err(OpenError::io("read", &self.dir))?;
         let extents = self.dir.join("extents");
-        let io_mode = IoMode::probe(&extents).map_err(OpenError::io("use", &extents))?;
-        let taken = Taken { lock, dir_inode: (found.dev(), found.ino()), io_mode };
+        let (io_mode, write_error) = match self.try_write().and_then(|()| IoMode::probe(&extents)) {
+            Ok(io_mode) => (io_mode, None),
+            Err(error) if allows_reads(&error) => (IoMode::Buffered, Some(error.to_string())),
+            Err(error) => return Err(OpenError::io("use", &extents)(error)),
+        };
+        let taken = Taken { lock, dir_inode: (found.dev(), found.ino()), io_mode, write_error };
         assert!(self.taken.set(taken).is_ok(), "a disk is locked once");
         tracing::debug!(dir = %self.dir.display(), io = ?io_mode, "disk locked");
         Ok(())
+    }
+
+    /// Why the disk was opened for reading only.
+    pub(crate) fn write_error(&self) -> Option<&str> {
+        self.taken.get()?.write_error.as_deref()
+    }
+
+    /// Whether the mount or the permissions forbid writes now. Writes nothing.
+    pub(crate) fn forbids_writes(&self) -> bool {
+        self.check_access().is_err_and(|error| allows_reads(&error))
+    }
+
+    /// Writes a test file. After an error, a file system can reject writes that its mount allows.
+    pub(crate) fn try_write(&self) -> io::Result<()> {
+        self.check_access()?;
+        let path = self.dir.join("extents/.probe");
+        let written = fs::write(&path, vec![0xff; PROBE_BYTES]);
+        written.and(fs::remove_file(&path))
+    }
+
+    fn check_access(&self) -> io::Result<()> {
+        Ok(rustix::fs::access(&self.dir, Access::WRITE_OK)?)
     }
 
     fn io_mode(&self) -> IoMode {
@@ -76,6 +111,10 @@ impl Disk for DirectoryDisk {
             return Ok(());
         }
         Err(format!("its directory {} was removed", self.dir.display()))
+    }
+
+    fn is_read_only(&self) -> bool {
+        self.write_error().is_some()
     }
 
     fn create_dir(&self, name: &str) -> io::Result<()> {
@@ -147,7 +186,11 @@ impl IoMode {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
         }
-        Ok(if outcome.is_ok() { Self::Direct } else { Self::Buffered })
+        match outcome {
+            Ok(()) => Ok(Self::Direct),
+            Err(error) if Fault::of(&error) == Fault::Process => Err(error),
+            Err(_) => Ok(Self::Buffered),
+        }
     }
 
     fn try_direct(path: &Path) -> io::Result<()> {
@@ -166,6 +209,12 @@ impl IoMode {
         }
         options.open(path)
     }
+}
+
+/// Whether the error of a write says nothing against reading the disk.
+fn allows_reads(error: &io::Error) -> bool {
+    matches!(Fault::of(error), Fault::ReadOnly | Fault::Space)
+        || error.kind() == io::ErrorKind::PermissionDenied
 }
 
 /// Whether `found`, the current device and inode of the path, shows that the directory was removed

@@ -19,6 +19,11 @@ pub(crate) trait Disk: fmt::Debug + Send + Sync {
     /// writes to open files still succeed, but are lost. The error describes what happened.
     fn check_in_place(&self) -> Result<(), String>;
 
+    /// Whether the disk was opened for reading only.
+    fn is_read_only(&self) -> bool {
+        false
+    }
+
     /// Creates a directory and its parents, if missing.
     fn create_dir(&self, name: &str) -> io::Result<()>;
 

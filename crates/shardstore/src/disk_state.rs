@@ -1,5 +1,5 @@
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use custos_core::Fullness;
 use custos_ports::{Quarantined, ShardError, ShardKey};
@@ -29,6 +29,9 @@ pub(crate) struct DiskState {
     pub(crate) recycled_bytes: AtomicU64,
     /// The reason why the disk is out of service. It stays so until it is reopened.
     pub(crate) offline: RwLock<Option<String>>,
+    /// A lack of space or resources has failed a write to the index. RocksDB can then reject all
+    /// writes until it is reopened.
+    pub(crate) is_index_stalled: AtomicBool,
     /// Failed reads, writes and syncs since the disk was opened.
     pub(crate) io_errors: AtomicU64,
     /// Quarantined files, found when the disk was opened. Quarantined blocks are in the index.
@@ -49,6 +52,7 @@ impl DiskState {
             ahead_bytes: AtomicU64::new(0),
             recycled_bytes: AtomicU64::new(0),
             offline: RwLock::new(None),
+            is_index_stalled: AtomicBool::new(false),
             io_errors: AtomicU64::new(0),
             unknown_files: Mutex::default(),
             quarantined: AtomicU64::new(0),
@@ -91,11 +95,22 @@ impl DiskState {
         ShardError::Io { store: self.name.clone(), operation, reason: reason.to_string() }
     }
 
+    /// The error of a request for which the process lacks a resource. It does not count against the
+    /// disk.
+    pub(crate) fn shortage(&self, error: impl std::fmt::Display) -> ShardError {
+        let reason = format!("the server lacks a resource: {error}");
+        ShardError::Overloaded { store: self.name.clone(), reason }
+    }
+
     /// Converts an index error. A damaged index takes the disk out of service and is rebuilt when
     /// the disk is reopened.
     pub(crate) fn index_error(&self, error: &IndexError) -> ShardError {
-        if !matches!(error, IndexError::Damaged(_)) {
-            return self.io_error("index access", error);
+        match error {
+            IndexError::Damaged(_) => {}
+            IndexError::Shortage(_) => return self.shortage(error),
+            IndexError::NoSpace(_) | IndexError::Failed(_) => {
+                return self.io_error("index access", error);
+            }
         }
         if self.offline.read().is_none()
             && let Err(error) = index_marker::set(&*self.disk, &error.to_string())

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use custos_core::{Fullness, Timestamp};
-use custos_ports::{DeletionAuthorization, ShardError, ShardKey};
+use custos_ports::{DeletionAuthorization, ShardError, ShardKey, names_shortage};
 
 use crate::aligned::AlignedBuffer;
 use crate::commit::{CommitPlan, Fate, Latest, PlannedRecord};
@@ -19,7 +19,7 @@ use crate::index::{Index, IndexChange};
 use crate::index_entry::IndexEntry;
 use crate::index_marker;
 use crate::index_store::{IndexError, IndexMedium};
-use crate::open_extents::{OpenExtents, SpaceClass, is_no_space};
+use crate::open_extents::{OpenExtents, SpaceClass, is_no_space, is_shortage};
 use crate::operation::{CheckedShard, Operation};
 use crate::reader::{ReadFailure, read_record};
 use crate::record::{Location, RecordBody, RecordHead, Stamp};
@@ -32,8 +32,8 @@ const GATHER_BYTES: usize = 2 << 20;
 /// A disk in service: recovers it, then appends records to its extents. Has no thread.
 ///
 /// A group commit writes the records of all its operations, syncs each extent once, updates the
-/// index and then returns the outcomes. Any failure other than a lack of space takes the disk out
-/// of service, because its content is unknown after a failed write or sync.
+/// index and then returns the outcomes. Any failure other than a lack of space or of resources takes
+/// the disk out of service, because its content is unknown after a failed write or sync.
 pub(crate) struct Engine {
     pub(crate) state: Arc<DiskState>,
     pub(crate) extents: OpenExtents,
@@ -222,6 +222,7 @@ impl Engine {
                 tracing::warn!(disk = %self.state.name, ?key, %damage, "replacing a damaged shard");
                 Ok(false)
             }
+            Err(ReadFailure::Io(error)) if is_shortage(&error) => Err(self.state.shortage(error)),
             Err(ReadFailure::Io(error)) => Err(self.state.io_error("read", error)),
             Err(ReadFailure::Unlinked) => Err(self.state.lost_extent(entry.location.extent)),
             Err(ReadFailure::Offline(error)) => Err(error),
@@ -312,8 +313,8 @@ impl Engine {
     }
 
     /// Writes and syncs the records, checks that their files still exist, and updates the index.
-    /// Returns the error for each extent without space. Any other error takes the disk out of
-    /// service.
+    /// Returns the error for each extent that lacked space or resources. Any other error takes the
+    /// disk out of service.
     pub(crate) fn make_durable(
         &mut self,
         plan: &CommitPlan,
@@ -335,8 +336,9 @@ impl Engine {
             });
             match self.extents.append(extent, &mut self.buffer, records) {
                 Ok(()) => written.push((extent, indices)),
-                Err(error) if is_no_space(&error) => {
-                    failed.insert(extent, self.roll_back(extent)?);
+                Err(error) if is_no_space(&error) || is_shortage(&error) => {
+                    failed.insert(extent, self.failed("append", &error));
+                    self.roll_back(extent)?;
                 }
                 Err(error) => return Err(self.broken("append", &error)),
             }
@@ -354,9 +356,10 @@ impl Engine {
         match self.note_in_index(plan, &written) {
             Ok(()) => {}
             // These writes fail, so a later scan must not find their records.
-            Err(IndexError::NoSpace(_)) => {
+            Err(error @ (IndexError::NoSpace(_) | IndexError::Shortage(_))) => {
                 for (extent, _) in std::mem::take(&mut written) {
-                    failed.insert(extent, self.roll_back(extent)?);
+                    failed.insert(extent, self.index_failed("updating the index", &error));
+                    self.roll_back(extent)?;
                 }
             }
             Err(error) => return Err(self.index_failed("updating the index", &error)),
@@ -369,12 +372,10 @@ impl Engine {
         Ok(failed)
     }
 
-    /// Discards the new records of an extent for lack of space. Returns the error of their writes.
-    fn roll_back(&mut self, extent: u64) -> Result<ShardError, ShardError> {
-        let full = self.full();
+    /// Discards the new records of an extent.
+    fn roll_back(&mut self, extent: u64) -> Result<(), ShardError> {
         let rolled_back = self.extents.roll_back(extent);
-        rolled_back.map_err(|error| self.broken("rolling back", &error))?;
-        Ok(full)
+        rolled_back.map_err(|error| self.broken("rolling back", &error))
     }
 
     fn note_in_index(
@@ -396,22 +397,28 @@ impl Engine {
             }
             checkpoints.push((*extent, self.extents.checkpoint(*extent, sequence_max)));
         }
-        self.state.index.apply(changes, &checkpoints)
+        self.state.index.apply(changes, &checkpoints)?;
+        self.state.is_index_stalled.store(false, Ordering::Relaxed);
+        Ok(())
     }
 
-    /// A lack of space fails only the operation; any other error takes the disk out of service.
+    /// A lack of space or resources fails only the operation; other errors fail the disk.
     pub(crate) fn index_failed(&self, operation: &'static str, error: &IndexError) -> ShardError {
+        self.state.is_index_stalled.store(true, Ordering::Relaxed);
         match error {
             IndexError::NoSpace(_) => self.full(),
-            IndexError::Damaged(_) => self.state.index_error(error),
+            IndexError::Damaged(_) | IndexError::Shortage(_) => self.state.index_error(error),
             IndexError::Failed(_) => self.broken(operation, &io::Error::other(error.clone())),
         }
     }
 
-    /// A lack of space fails only the operation; any other error takes the disk out of service.
+    /// A lack of space or resources fails only the operation; other errors fail the disk.
     fn failed(&self, operation: &'static str, error: &io::Error) -> ShardError {
         if is_no_space(error) {
             return self.full();
+        }
+        if is_shortage(error) {
+            return self.state.shortage(error);
         }
         self.broken(operation, error)
     }
@@ -422,7 +429,9 @@ impl Engine {
     }
 
     pub(crate) fn broken(&self, operation: &'static str, error: &io::Error) -> ShardError {
-        self.state.count_io_error();
+        if !names_shortage(&error.to_string()) {
+            self.state.count_io_error();
+        }
         if injected!(StayInService) {
             return self.state.io_error(operation, error);
         }

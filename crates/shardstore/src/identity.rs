@@ -66,7 +66,7 @@ pub(crate) fn store(disk: &dyn Disk, identity: &DiskIdentity) -> Result<(), Open
         .map_err(OpenError::io("write", disk.locate(FILE_NAME)))
 }
 
-fn load(disk: &dyn Disk) -> Result<Option<DiskIdentity>, OpenError> {
+pub(crate) fn load(disk: &dyn Disk) -> Result<Option<DiskIdentity>, OpenError> {
     let file = disk.locate(FILE_NAME);
     let text = match disk.read_small(FILE_NAME, FILE_BYTES_MAX) {
         Ok(text) => text,

@@ -65,6 +65,7 @@ impl Index {
         match Self::open_existing(medium, id) {
             Ok(Some(index)) => return Ok(index),
             Ok(None) => tracing::info!(?medium, "no index; rebuilding it"),
+            Err(error @ IndexError::Shortage(_)) => return Err(error),
             Err(reason) => {
                 tracing::warn!(?medium, %reason, "index unusable; rebuilding it");
             }

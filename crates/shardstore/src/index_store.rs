@@ -9,6 +9,9 @@ pub(crate) enum IndexError {
     /// There was no space. Nothing was written.
     #[error("{0}")]
     NoSpace(String),
+    /// The process lacks a resource. Nothing was written.
+    #[error("{0}")]
+    Shortage(String),
     /// The file system or the database failed.
     #[error("{0}")]
     Failed(String),

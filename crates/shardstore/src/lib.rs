@@ -11,7 +11,7 @@
 //! Start reading at [`LocalDisk::open`]. `engine` contains the whole store without threads: it
 //! appends records, and `recover` scans the extents when a disk is opened. Both use the traits in
 //! `disk` and `index_store`, which the simulation implements too. `local_disk` and `writer` add the
-//! asynchronous interface.
+//! asynchronous interface. `read_only` opens a disk that cannot be written.
 
 /// Whether a test has injected this bug, or one of these. Always false outside of tests.
 macro_rules! injected {
@@ -54,6 +54,7 @@ mod operation;
 mod options;
 mod quarantine;
 mod read_files;
+mod read_only;
 mod reader;
 mod record;
 mod record_payload;
@@ -72,4 +73,4 @@ pub use custos_core::DiskId;
 pub use error::OpenError;
 pub use local_disk::LocalDisk;
 pub use options::{OpenMode, Options};
-pub use report::{Compacted, ScanReport};
+pub use report::{Compacted, Reopen, ScanReport};

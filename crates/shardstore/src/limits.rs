@@ -21,3 +21,6 @@ pub const READS_IN_FLIGHT_MAX: usize = 32;
 pub const BUFFERS_KEPT_BYTES_MAX: usize = 128 << 20;
 /// Most such buffers.
 pub const BUFFERS_KEPT_MAX: usize = 256;
+/// Most bytes of index entries that a read-only disk keeps in memory. It needs many only if its
+/// stored index is unusable.
+pub const MEMORY_INDEX_BYTES_MAX: usize = 512 << 20;

@@ -1,11 +1,15 @@
 use std::ops::Range;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread::JoinHandle;
 
 use async_trait::async_trait;
+use custos_core::health::READ_ONLY;
 use custos_core::limits::{DISK_QUEUE_ITEMS_MAX, PAGE_ITEMS_MAX};
-use custos_core::{ChunkIndex, DiskGeneration, DiskKind, EvidenceId, PlacementGroupId, RunId};
+use custos_core::{
+    ChunkIndex, DiskGeneration, DiskKind, EvidenceId, Fullness, PlacementGroupId, RunId,
+};
 use custos_ports::{
     DeletionAuthorization, DiskIdentity, DiskOpening, DiskReport, Quarantined, ShardEntry,
     ShardError, ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite,
@@ -27,7 +31,9 @@ use crate::operation::{CheckedShard, Operation};
 use crate::recover::RecoverError;
 use crate::rocks_index::RocksIndexDirectory;
 use crate::writer::{WriteJob, Writer};
-use crate::{Compacted, DiskId, OpenMode, Options, ScanReport, identity, reader};
+use crate::{
+    Compacted, DiskId, OpenMode, Options, Reopen, ScanReport, identity, read_only, reader,
+};
 
 /// Most keys per removal job; longer removals are split.
 const REMOVAL_KEYS_MAX: usize = COMMIT_JOBS_MAX * 16;
@@ -38,6 +44,7 @@ const REMOVAL_KEYS_MAX: usize = COMMIT_JOBS_MAX * 16;
 /// meanwhile; [`close`](Self::close) does not block.
 pub struct LocalDisk {
     state: Arc<DiskState>,
+    directory: Arc<DirectoryDisk>,
     identity: Mutex<DiskIdentity>,
     report: ScanReport,
     queue: Mutex<Option<mpsc::Sender<WriteJob>>>,
@@ -49,6 +56,7 @@ pub struct LocalDisk {
 impl LocalDisk {
     /// Opens a disk and scans the extents that its index does not cover. Blocks the thread: for
     /// milliseconds after a clean stop, or until all record heads are read if the index is missing.
+    /// A directory that cannot be written is opened for reading only.
     ///
     /// # Errors
     /// If the directory is missing, contains no disk or another one, is in use, or has a newer
@@ -73,39 +81,118 @@ impl LocalDisk {
         let id = identity.id;
         let index =
             RocksIndexDirectory { dir: dir.join("index"), cache_bytes: options.index_cache_bytes };
-        let opened = Engine::open(&options, id, disk.clone(), &index);
-        let (engine, report) = opened.map_err(|error| match error {
+        let opened = match disk.is_read_only() {
+            true => read_only::open(&options, id, disk.clone(), &index)
+                .map(|(state, report)| (state, None, report)),
+            false => Engine::open(&options, id, disk.clone(), &index)
+                .map(|(engine, report)| (engine.state.clone(), Some(engine), report)),
+        };
+        let (state, engine, report) = opened.map_err(|error| match error {
             RecoverError::Index(error) => {
                 OpenError::Index { dir: dir.to_owned(), reason: error.to_string() }
             }
             RecoverError::Io(error) => OpenError::io("scan", disk.locate(EXTENTS_DIR))(error),
         })?;
-        let state = engine.state.clone();
         tracing::info!(
             disk = %state.name, %id, generation = %identity.generation,
             shards = state.index.counters().shards, "disk open"
         );
-        let (queue, jobs) = mpsc::channel(DISK_QUEUE_ITEMS_MAX);
-        let thread = std::thread::Builder::new().name("shard-writer".into());
-        let writer = Writer { engine };
-        let thread = thread.spawn(move || writer.run(jobs));
-        let thread = thread.map_err(OpenError::io("start the writer thread of", dir))?;
-        let compactor = match options.compaction_bytes_per_second {
-            0 => None,
-            rate => {
-                let started = Compactor::start(queue.clone(), rate);
-                Some(started.map_err(OpenError::io("start the compactor thread of", dir))?)
-            }
-        };
-        Ok(Self {
+        let opened = Self {
             state,
+            directory: disk,
             identity: Mutex::new(identity),
             report,
-            queue: Mutex::new(Some(queue)),
-            writer: Mutex::new(Some(thread)),
-            compactor: Mutex::new(compactor),
+            queue: Mutex::default(),
+            writer: Mutex::default(),
+            compactor: Mutex::default(),
             reads: Arc::new(Semaphore::new(READS_IN_FLIGHT_MAX)),
-        })
+        };
+        if let Some(engine) = engine {
+            opened.start_threads(engine)?;
+        }
+        Ok(opened)
+    }
+
+    fn start_threads(&self, engine: Engine) -> Result<(), OpenError> {
+        let Options { dir, compaction_bytes_per_second: rate, .. } = &self.state.options;
+        let (queue, jobs) = mpsc::channel(DISK_QUEUE_ITEMS_MAX);
+        let thread = std::thread::Builder::new().name("shard-writer".into());
+        let thread = thread.spawn(move || Writer { engine }.run(jobs));
+        *self.writer.lock() =
+            Some(thread.map_err(OpenError::io("start the writer thread of", dir))?);
+        if *rate > 0 {
+            let started = Compactor::start(queue.clone(), *rate);
+            *self.compactor.lock() =
+                Some(started.map_err(OpenError::io("start the compactor thread of", dir))?);
+        }
+        *self.queue.lock() = Some(queue);
+        Ok(())
+    }
+
+    /// Reads the identity in a directory, if there is one. Changes nothing; blocks the thread.
+    ///
+    /// # Errors
+    /// If the identity cannot be read, is damaged or has a newer format.
+    pub fn read_identity(dir: &Path) -> Result<Option<DiskIdentity>, OpenError> {
+        identity::load(&DirectoryDisk::at(dir))
+    }
+
+    /// The stored identity.
+    #[must_use]
+    pub fn identity(&self) -> DiskIdentity {
+        self.identity.lock().clone()
+    }
+
+    /// Whether the disk serves only reads.
+    #[must_use]
+    pub fn is_read_only(&self) -> bool {
+        self.directory.is_read_only()
+    }
+
+    /// Records `cluster` as the cluster of the disk, unless it has one or is read-only. Returns its
+    /// cluster. Blocks the thread for one small write.
+    ///
+    /// # Errors
+    /// `Io`: the cluster may or may not be stored; call it again.
+    pub fn join_cluster(&self, cluster: &str) -> Result<String, OpenError> {
+        let mut identity = self.identity.lock();
+        if identity.cluster.is_none() && !self.is_read_only() {
+            let joined = DiskIdentity { cluster: Some(cluster.to_owned()), ..identity.clone() };
+            identity::store(&*self.state.disk, &joined)?;
+            *identity = joined;
+        }
+        Ok(identity.cluster.as_deref().unwrap_or(cluster).to_owned())
+    }
+
+    /// Checks whether the disk would serve better after it was closed and opened again.
+    pub async fn needs_reopening(&self) -> Option<Reopen> {
+        let directory = self.directory.clone();
+        let checked = self.blocking(move |state| {
+            if let Err(ShardError::Offline { reason, .. }) = state.check_in_service() {
+                let has_failed = state.io_errors.load(Ordering::Relaxed) > 0
+                    && directory.check_in_place().is_ok();
+                return Ok(Some(if has_failed {
+                    Reopen::Failed(reason)
+                } else {
+                    Reopen::Lost(reason)
+                }));
+            }
+            let is_stalled =
+                state.is_index_stalled.load(Ordering::Relaxed) && state.fullness() < Fullness::Full;
+            let has_changed = match directory.is_read_only() || is_stalled {
+                true => directory.try_write().is_ok(),
+                false => directory.forbids_writes(),
+            };
+            Ok(has_changed.then_some(Reopen::AccessChanged))
+        });
+        checked.await.ok().flatten()
+    }
+
+    fn read_only_reason(&self) -> Option<String> {
+        let (error, dir) = (self.directory.write_error()?, self.state.options.dir.display());
+        Some(format!(
+            "{READ_ONLY}: cannot write {dir}: {error}; make it writable, or replace the disk"
+        ))
     }
 
     /// The disk ID.
@@ -216,6 +303,9 @@ impl LocalDisk {
         &self,
         job: impl FnOnce(oneshot::Sender<Result<T, ShardError>>) -> WriteJob,
     ) -> Result<T, ShardError> {
+        if let Some(reason) = self.read_only_reason() {
+            return Err(self.offline(&reason));
+        }
         let stopped = || self.offline("the writer thread has stopped");
         let queue = self.queue.lock().clone().ok_or_else(stopped)?;
         let (reply, outcome) = oneshot::channel();
@@ -346,6 +436,7 @@ impl ShardStore for LocalDisk {
         DiskReport {
             kind: Some(DiskKind::Local),
             offline: self.state.offline.read().clone(),
+            suspect: self.read_only_reason(),
             shards: counters.shards,
             payload_bytes: counters.payload_bytes,
             stored_bytes: holdings.held_bytes + holdings.ahead_bytes,

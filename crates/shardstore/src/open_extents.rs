@@ -2,6 +2,8 @@ use std::collections::HashMap;
 use std::io;
 use std::sync::Arc;
 
+use custos_ports::Fault;
+
 use crate::aligned::AlignedBuffer;
 use crate::block_writer::BlockWriter;
 use crate::disk::{DiskFile, FileAccess};
@@ -393,5 +395,10 @@ impl OpenExtents {
 
 /// Whether an error means a lack of space, and not a broken disk.
 pub(crate) fn is_no_space(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+    Fault::of(error) == Fault::Space
+}
+
+/// Whether an error means that the process lacks a resource. It says nothing about the disk.
+pub(crate) fn is_shortage(error: &io::Error) -> bool {
+    Fault::of(error) == Fault::Process
 }

@@ -7,6 +7,7 @@ use custos_ports::{ShardError, ShardKey, ShardRead};
 use crate::aligned::PooledBuffer;
 use crate::disk_state::DiskState;
 use crate::index_entry::IndexEntry;
+use crate::open_extents::is_shortage;
 use crate::record::{BLOCK_BYTES, CHECK_BYTES, RecordBody, RecordHead};
 use crate::record_payload::{Damage, verified_range, verify_payload};
 
@@ -58,6 +59,7 @@ pub(crate) fn read(
     outcome.map_err(|failure| match failure {
         ReadFailure::Unlinked => state.lost_extent(entry.location.extent),
         ReadFailure::Offline(error) => error,
+        ReadFailure::Io(error) if is_shortage(&error) => state.shortage(error),
         ReadFailure::Io(error) => {
             tracing::warn!(disk = %state.name, %error, ?key, "read failed");
             state.count_io_error();

@@ -17,7 +17,7 @@ use crate::extents::{EXTENTS_DIR, extent_name, list_extents};
 use crate::index::IndexChange;
 use crate::index_entry::IndexEntry;
 use crate::index_store::IndexError;
-use crate::open_extents::is_no_space;
+use crate::open_extents::{is_no_space, is_shortage};
 use crate::quarantine::UnknownBlocks;
 use crate::reader::{ReadFailure, read_record};
 use crate::record::{BLOCK_BYTES, RecordHead, Stamp, bytes_of};
@@ -58,7 +58,7 @@ pub(crate) enum RecoverError {
 pub(crate) fn recover(state: &DiskState) -> Result<Recovered, RecoverError> {
     let mut recovery = Recovery::new(state, state.index.checkpoints());
     // A killed process may have created an extent whose name is not durable yet.
-    if !injected!(TrustNames) {
+    if !injected!(TrustNames) && !state.disk.is_read_only() {
         state.disk.sync_dir(EXTENTS_DIR)?;
     }
     let listing = list_extents(&*state.disk)?;
@@ -122,10 +122,13 @@ impl<'a> Recovery<'a> {
     fn extent(&mut self, number: u64) -> Result<(), RecoverError> {
         self.recovered.next_extent = self.recovered.next_extent.max(number.saturating_add(1));
         let known = self.known.get(&number).copied();
-        let opened = self.state.disk.open(&extent_name(number), FileAccess::Append);
+        let access =
+            if self.state.disk.is_read_only() { FileAccess::Read } else { FileAccess::Append };
+        let opened = self.state.disk.open(&extent_name(number), access);
         let opened = opened.and_then(|file| Ok((file.byte_len()?, file)));
         let (file_len, file) = match opened {
             Ok(opened) => opened,
+            Err(error) if is_shortage(&error) => return Err(error.into()),
             Err(error) => {
                 self.damaged_extent(number, &format!("it cannot be read: {error}"));
                 return Ok(());
@@ -152,7 +155,9 @@ impl<'a> Recovery<'a> {
         // Records of a killed process may exist only in the page cache. After a failed sync, the
         // cache can even contain data that will never reach the disk. If the sync fails here, the
         // disk is not opened.
-        file.sync_data()?;
+        if access == FileAccess::Append {
+            file.sync_data()?;
+        }
         if !injected!(KeepCache) {
             file.forget_cached()?;
         }
@@ -171,10 +176,10 @@ impl<'a> Recovery<'a> {
                 self.scanned.push(scanned);
             }
             // A bad sector must not make other extents unavailable.
-            Err(RecoverError::Io(error)) => {
+            Err(RecoverError::Io(error)) if !is_shortage(&error) => {
                 self.damaged_extent(number, &format!("it cannot be read: {error}"));
             }
-            Err(error @ RecoverError::Index(_)) => return Err(error),
+            Err(error) => return Err(error),
         }
         self.accept_confirmed()?;
         Ok(())
@@ -285,7 +290,10 @@ impl<'a> Recovery<'a> {
         let mut torn_blocks: HashMap<u64, u64> = HashMap::new();
         for (key, stamp, entry) in std::mem::take(&mut self.unconfirmed) {
             let whole = 0..entry.payload_len as usize;
-            let read = read_record(self.state, &key, &entry, whole);
+            let read = match read_record(self.state, &key, &entry, whole) {
+                Err(ReadFailure::Io(error)) if is_shortage(&error) => return Err(error.into()),
+                read => read,
+            };
             // An unreadable record may be complete. Reads of it will report the error.
             if read.is_err() {
                 self.recovered.watermark.add_unconfirmed(stamp.sequence);
@@ -347,7 +355,7 @@ impl<'a> Recovery<'a> {
         }
         let before = watermark.up_to();
         watermark.extend(next_sequence.saturating_sub(1));
-        if watermark.up_to() == before {
+        if watermark.up_to() == before || self.state.disk.is_read_only() {
             return Ok(());
         }
         match watermark.store(&*self.state.disk, self.state.id) {
@@ -363,7 +371,7 @@ impl<'a> Recovery<'a> {
     fn free_tail(&mut self, scanned: &ScannedExtent) -> io::Result<()> {
         let Some(month) = scanned.month else { return Ok(()) };
         let end = bytes_of(scanned.end.end_block);
-        if scanned.file_len > end {
+        if scanned.file_len > end && !self.state.disk.is_read_only() {
             scanned.file.set_len(end)?;
         }
         self.resume(month, scanned.number, scanned.end.end_block);

@@ -27,3 +27,14 @@ pub struct Compacted {
     /// Bytes of live records that were copied to other extents.
     pub bytes_moved: u64,
 }
+
+/// Why a disk should be closed and opened again.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Reopen {
+    /// It is out of service after an error of its device. Has the reason.
+    Failed(String),
+    /// It is out of service because its files are gone or its index is damaged. Has the reason.
+    Lost(String),
+    /// It has become read-only, or can be written again.
+    AccessChanged,
+}

@@ -1,13 +1,13 @@
 use std::io;
 use std::path::PathBuf;
 
+use custos_ports::Fault;
 use custos_rocksdb::{
     BlockBasedOptions, Cache, DB, DBCompressionType, Direction, ErrorKind, InspectError,
     Inspection, IteratorMode, LogLevel, ReadOptions, SyncMark, Synced, WriteBatch,
 };
 
 use crate::index_store::{IndexBatch, IndexError, IndexMedium, IndexPair, IndexStore};
-use crate::open_extents::is_no_space;
 
 /// Says how far the index was flushed. An index that ends before that is damaged: it can name
 /// extents that no longer exist.
@@ -25,20 +25,22 @@ impl RocksIndexDirectory {
         let db = DB::open(&options(self.cache_bytes), &self.dir)?;
         let synced = Synced { owner: 0, sequence: db.latest_sequence_number() };
         let mark = SyncMark::create(self.dir.join(SYNC_MARK_FILE), synced).map_err(mark_error)?;
-        Ok(Box::new(RocksIndex { db, mark }))
+        Ok(Box::new(RocksIndex { db, mark: Some(mark) }))
     }
-}
 
-fn mark_error(error: io::Error) -> IndexError {
-    let reason = format!("cannot write {SYNC_MARK_FILE}: {error}");
-    if is_no_space(&error) { IndexError::NoSpace(reason) } else { IndexError::Failed(reason) }
-}
-
-impl IndexMedium for RocksIndexDirectory {
-    fn open(&self) -> Result<Option<Box<dyn IndexStore>>, IndexError> {
+    /// Opens the index, if it exists, without changing a file. Writes to it fail.
+    pub(crate) fn open_read_only(&self) -> Result<Option<Box<dyn IndexStore>>, IndexError> {
         if !self.dir.exists() {
             return Ok(None);
         }
+        self.check_log()?;
+        let mut options = options(self.cache_bytes);
+        options.create_if_missing(false);
+        let db = DB::open_for_read_only(&options, &self.dir, false)?;
+        Ok(Some(Box::new(RocksIndex { db, mark: None })))
+    }
+
+    fn check_log(&self) -> Result<(), IndexError> {
         let synced = Synced::read(&self.dir.join(SYNC_MARK_FILE)).map_or(0, |it| it.sequence);
         match Inspection::check_log(&self.dir, options(self.cache_bytes), synced) {
             Ok(None) => {}
@@ -47,9 +49,32 @@ impl IndexMedium for RocksIndexDirectory {
                 "the log of the index {}; reading the rest from the extents",
                 if tail.later_records == 0 { "has an incomplete last record" } else { "is damaged" }
             ),
-            Err(InspectError::Failed(reason)) => return Err(IndexError::Failed(reason)),
+            Err(InspectError::Failed(reason)) => return Err(failure(reason)),
             Err(damage) => return Err(IndexError::Damaged(damage.to_string())),
         }
+        Ok(())
+    }
+}
+
+fn mark_error(error: io::Error) -> IndexError {
+    failure(format!("cannot write {SYNC_MARK_FILE}: {error}"))
+}
+
+/// RocksDB has the cause of an error only in its message.
+fn failure(reason: String) -> IndexError {
+    match Fault::of_message(&reason) {
+        Fault::Space => IndexError::NoSpace(reason),
+        Fault::Process => IndexError::Shortage(reason),
+        Fault::ReadOnly | Fault::Device => IndexError::Failed(reason),
+    }
+}
+
+impl IndexMedium for RocksIndexDirectory {
+    fn open(&self) -> Result<Option<Box<dyn IndexStore>>, IndexError> {
+        if !self.dir.exists() {
+            return Ok(None);
+        }
+        self.check_log()?;
         self.open_db().map(Some)
     }
 
@@ -66,19 +91,16 @@ impl IndexMedium for RocksIndexDirectory {
 /// Its write-ahead log is not synced, so a crash can lose the latest batches.
 struct RocksIndex {
     db: DB,
-    mark: SyncMark,
+    /// `None` if the index is open for reading only.
+    mark: Option<SyncMark>,
 }
 
 impl From<custos_rocksdb::Error> for IndexError {
     fn from(error: custos_rocksdb::Error) -> Self {
         let kind = error.kind();
-        let reason = error.into_string();
-        // RocksDB reports a lack of space only in the error message.
-        let lacks_space = ["No space left", "Disk quota exceeded"];
-        match kind {
-            ErrorKind::Corruption => Self::Damaged(reason),
-            _ if lacks_space.iter().any(|words| reason.contains(words)) => Self::NoSpace(reason),
-            _ => Self::Failed(reason),
+        match failure(error.into_string()) {
+            Self::Failed(reason) if kind == ErrorKind::Corruption => Self::Damaged(reason),
+            other => other,
         }
     }
 }
@@ -111,7 +133,7 @@ impl IndexStore for RocksIndex {
     fn flush(&self) -> Result<(), IndexError> {
         let sequence = self.db.latest_sequence_number();
         self.db.flush()?;
-        self.mark.advance(sequence).map_err(mark_error)
+        self.mark.iter().try_for_each(|mark| mark.advance(sequence)).map_err(mark_error)
     }
 }
 

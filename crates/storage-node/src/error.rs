@@ -2,6 +2,9 @@ use std::{io, path::PathBuf};
 
 use custos_core::{DiskId, ErrorKind, NodeId, Rejection, RunId};
 
+use crate::DiskSpec;
+use crate::disk::{OpenFailure, Problem};
+
 /// Why a storage node could not start.
 #[allow(missing_docs, reason = "the messages describe the variants and their fields")]
 #[derive(Debug, thiserror::Error)]
@@ -97,7 +100,7 @@ impl NodeFailure {
 }
 
 /// Why a disk could not be added or detached at runtime.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum DiskChangeError {
     #[error("disk {disk_id} is not in service on this node")]
     NotInService { disk_id: DiskId },
@@ -105,8 +108,8 @@ pub(crate) enum DiskChangeError {
     InService { location: String, disk_id: DiskId },
     #[error("this node has {limit} disks, which is the limit")]
     TooMany { limit: usize },
-    #[error("{location}: {reason}")]
-    Open { location: String, reason: String, kind: ErrorKind },
+    #[error("{location}: {}", failure.reason)]
+    Open { location: String, failure: OpenFailure },
     #[error("{location}: {rejection}")]
     Rejected { location: String, rejection: Rejection },
     #[error("{location}: the ledger did not respond: {reason}")]
@@ -116,12 +119,29 @@ pub(crate) enum DiskChangeError {
 }
 
 impl DiskChangeError {
+    pub(crate) fn open(spec: &DiskSpec) -> impl FnOnce(OpenFailure) -> Self {
+        |failure| Self::Open { location: spec.location.text(), failure }
+    }
+
+    /// The message for a report that names the location itself.
+    pub(crate) fn reason(&self) -> String {
+        match self {
+            Self::Open { failure, .. } => failure.reason.clone(),
+            Self::Rejected { rejection, .. } => rejection.to_string(),
+            other => other.to_string(),
+        }
+    }
+
     pub(crate) fn kind(&self) -> ErrorKind {
         match self {
             Self::NotInService { .. } => ErrorKind::NotFound,
             Self::InService { .. } => ErrorKind::Invalid,
             Self::TooMany { .. } => ErrorKind::Exhausted,
-            Self::Open { kind, .. } => *kind,
+            // At the start a missing disk may still appear. A request names a path without a disk.
+            Self::Open { failure, .. } if failure.problem == Problem::Missing => {
+                ErrorKind::NotFound
+            }
+            Self::Open { failure, .. } => failure.kind,
             Self::Rejected { rejection, .. } => rejection.kind(),
             Self::Ledger { .. } | Self::Stopping => ErrorKind::Unavailable,
         }

@@ -38,11 +38,11 @@ impl StorageNode {
     ) -> Result<StorageNodeHandle, StartError> {
         let node = node::start(options, deps).await?;
         let (stop, stopped) = watch::channel(());
-        // A hanging disk in `reopen` must not delay the supervision.
+        // A hanging disk must not delay the supervision.
         let tasks = [
             tokio::spawn(supervise(node.clone(), stopped.clone())),
             tokio::spawn(follow_ledger(node.clone(), stopped.clone())),
-            tokio::spawn(reopen(node.clone(), stopped)),
+            tokio::spawn(node.clone().run_reopening(stopped)),
         ];
         Ok(StorageNodeHandle { node, supervision: Some(Supervision { stop, tasks }) })
     }
@@ -73,17 +73,6 @@ async fn follow_ledger(node: Arc<Node>, mut stopped: watch::Receiver<()>) {
     }
     // The ledger may have stopped first.
     let _ = timeout(LAST_CHECKPOINT_TIMEOUT, follow()).await;
-}
-
-async fn reopen(node: Arc<Node>, mut stopped: watch::Receiver<()>) {
-    let mut looks = tokio::time::interval(node.options.reopen_period);
-    looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    loop {
-        tokio::select! {
-            _ = looks.tick() => node.reopen().await,
-            _ = stopped.changed() => return,
-        }
-    }
 }
 
 /// The background tasks of a node. They end when `stop` is dropped.

@@ -26,7 +26,7 @@ mod service;
 mod supervision;
 mod tiered;
 
-pub use disk::HealthLimits;
+pub use disk::{HealthLimits, UsedDisk, used_disks};
 pub use duplicate_node::NodePeers;
 pub(crate) use error::DiskChangeError;
 pub use error::{NodeFailure, SameIdentity, StartError};

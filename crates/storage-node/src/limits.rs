@@ -44,3 +44,13 @@ pub const REPORT_PAUSES: ExponentialBuilder = ExponentialBuilder::new()
     .with_min_delay(Duration::from_millis(200))
     .with_max_delay(Duration::from_secs(30))
     .without_max_times();
+/// The pause between two attempts to open a disk doubles at most this many times.
+pub const REOPEN_DOUBLINGS_MAX: u32 = 4;
+/// A disk whose device has failed this many times still returns, but is suspect.
+pub const DEVICE_FAILURES_MAX: u32 = 3;
+/// The failures of a device are forgotten after this time without one.
+pub const DEVICE_FAILURES_VALID_FOR: Duration = Duration::from_hours(24);
+/// Longest wait for the other disks of a placement group before an empty directory is judged.
+pub const SURVEY_TIMEOUT: Duration = Duration::from_secs(3);
+/// Most disks that are asked concurrently for that.
+pub const SURVEY_CALLS_MAX: usize = 64;

@@ -1,4 +1,8 @@
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
 
 use custos_core::Labels;
 use custos_objectstore::S3Options;
@@ -34,7 +38,8 @@ pub struct StorageOptions {
     pub in_flight_bytes_max: usize,
     /// Interval at which the cluster map is checked. 1 s by default.
     pub supervision_period: Duration,
-    /// Interval at which the node tries to open missing disks. 30 s by default.
+    /// Interval at which the node checks its disks, and first pause between attempts to open one
+    /// that is out of service. 1 s by default.
     pub reopen_period: Duration,
     /// How old shards are moved to buckets.
     pub moving: MovingOptions,
@@ -55,7 +60,7 @@ impl StorageOptions {
             health: HealthLimits::default(),
             in_flight_bytes_max: IN_FLIGHT_BYTES_DEFAULT,
             supervision_period: Duration::from_secs(1),
-            reopen_period: Duration::from_secs(30),
+            reopen_period: Duration::from_secs(1),
             moving: MovingOptions::default(),
         }
     }
@@ -116,6 +121,13 @@ impl DiskLocation {
         }
     }
 
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        match self {
+            Self::Folder(folder) | Self::Tiered { folder, .. } => Some(folder),
+            Self::Bucket(_) => None,
+        }
+    }
+
     /// The location of the bucket of a tiered disk.
     pub(crate) fn cold_text(&self) -> Option<String> {
         match self {
@@ -126,7 +138,7 @@ impl DiskLocation {
 }
 
 /// What to do if a location contains no disk. Where a disk was before, a new one is created only
-/// in an empty directory with the same mount point, because the disk may not be mounted.
+/// in an empty directory that cannot be a missing mount (ADR 37).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WhenAbsent {
     /// Create one, if the directory is missing or empty.

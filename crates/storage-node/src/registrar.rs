@@ -2,8 +2,8 @@ use std::sync::Arc;
 
 use backon::Retryable;
 use custos_core::{Actor, ClusterMap, DiskGeneration, Epoch, NodeId, RunId};
-use custos_ledger::{Command, DiskClaim, Envelope};
-use custos_ports::{Cluster, Entropy, Ledger, LedgerError};
+use custos_ledger::{Command, DiskClaim, Envelope, GetCluster};
+use custos_ports::{Cluster, DiskIdentity, Entropy, Ledger, LedgerError, LedgerExt};
 use parking_lot::Mutex;
 
 use crate::StorageOptions;
@@ -51,6 +51,15 @@ impl Registrar {
         self.retry(&format!("node {name}"), || cluster.refresh()).await
     }
 
+    /// Returns the origin of the cluster. Waits for the ledger without a time limit.
+    pub(crate) async fn cluster_origin(&self) -> Result<String, NotRegistered> {
+        let read = || async {
+            let reason = "the cluster is not initialized yet".to_owned();
+            self.ledger.read(GetCluster).await?.ok_or(LedgerError::Unavailable { reason })
+        };
+        Ok(self.retry("the disks", read).await?.origin)
+    }
+
     /// Registers this process. Waits for the ledger without a time limit.
     pub(crate) async fn node(
         &self,
@@ -78,14 +87,21 @@ impl Registrar {
         name: &str,
         weight: u32,
         backend: &Arc<dyn Backend>,
+        map: &ClusterMap,
     ) -> Result<Registered, NotRegistered> {
         let opening = RunId(self.entropy.array());
-        let (generation, opening) = backend.clone().begin_opening(opening).await?;
+        let read_only = backend.read_only_identity();
+        let (generation, opening) = match &read_only {
+            Some(identity) => last_claim(identity, map, opening),
+            None => backend.clone().begin_opening(opening).await?,
+        };
         let (disk_id, name) = (backend.id(), name.to_owned());
         let claim = DiskClaim { disk_id, name, weight, generation, opening };
         let command = Command::RegisterDisks { node_id, disks: vec![claim] };
         let epoch = self.change_map(command, backend.name()).await?;
-        backend.clone().finish_opening().await?;
+        if read_only.is_none() {
+            backend.clone().finish_opening().await?;
+        }
         Ok(Registered { generation, epoch })
     }
 
@@ -120,5 +136,14 @@ impl Registrar {
             })
             .await;
         Ok(done?)
+    }
+}
+
+/// Returns the claim that a read-only disk has made last. The ledger accepts it again from the same
+/// node, unless the disk was opened since. `new` serves for a restored ledger that lacks the claim.
+fn last_claim(identity: &DiskIdentity, map: &ClusterMap, new: RunId) -> (DiskGeneration, RunId) {
+    match identity.opening {
+        Some(unfinished) => (unfinished.generation, unfinished.run),
+        None => (identity.generation, map.disk(identity.id).map_or(new, |it| it.opening)),
     }
 }

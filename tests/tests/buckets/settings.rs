@@ -115,3 +115,22 @@ fn disks_and_backups_take_credentials_from_a_process() {
     let run = cluster.cli.with_environment(variables).run(BACKUP);
     run.expect_exit(6).expect_message(&["no credentials", "the card is missing"]);
 }
+
+#[test]
+fn buckets_name_their_cluster_and_stay_with_their_directories_when_paths_are_swapped() {
+    let Some(server) = Server::start(Make::Minio, Protection::None) else { return };
+    let mut cluster =
+        Setup { is_tiered: true, ..Setup::new(server.address) }.start(&server.scratch);
+    let id = cluster.cli.put(&server.scratch.source_file("clip.bin", CONTENT)).evidence_id;
+    cluster.node.terminate();
+    for (from, to) in [("d0", "aside"), ("d1", "d0"), ("d2", "d1"), ("aside", "d2")] {
+        std::fs::rename(cluster.dir.join(from), cluster.dir.join(to)).expect("moved");
+    }
+    cluster.node.restart();
+    cluster.cli.expect_content(CONTENT, &id);
+    cluster.wait_for("all disks", |it| it.is_whole() && it.disks().count() == DISKS);
+
+    let found = server.runtime.block_on(S3Store::read_identity(&options(server.address, "d0")));
+    let named = found.expect("read").expect("an identity").cluster;
+    assert_eq!(json!(named), cluster.cli.run_json(&["cluster", "status"])["origin"]);
+}

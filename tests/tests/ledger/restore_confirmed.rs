@@ -31,6 +31,8 @@ fn restore(data_dir: &Path, location: &str) {
 fn issues(cli: &Cli) -> Vec<String> {
     let status = cli.run_json(&["cluster", "status"]);
     let issues = status["health_issues"].as_array().expect("a list").iter();
+    // All disks of the test are on one file system.
+    let issues = issues.filter(|issue| issue["kind"] != "shared-file-system");
     issues.map(|issue| text(issue, "kind").to_owned()).collect()
 }
 

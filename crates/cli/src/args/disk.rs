@@ -26,10 +26,10 @@ Examples:
 
 PATH is a directory on the node, preferably a mount point. Without --create it must
 contain a disk of this cluster, so that a missing mount is not taken for an empty
-disk. Copies of a disk that is in service elsewhere are rejected.
+disk. Disks of another cluster and copies of a disk are rejected. --create also
+confirms that an empty directory replaces the disk that was there.
 
-Add the directory to the configuration of the node too; otherwise the disk is out of
-service after a restart. Slots move to the disk until it has its share.
+The node remembers the directory. Slots move to the disk until it has its share.
 
 JSON, one object: node, path, id.";
 

@@ -1,5 +1,6 @@
 use std::num::NonZeroU32;
 
+use custos_client::ClientError;
 use custos_core::{
     ClusterStatus, ErasureProfile, FailureDomain,
     continuity::Length,
@@ -9,7 +10,7 @@ use custos_core::{
 };
 use custos_wire::{
     ProtoField,
-    v1::{CreatePlacementGroupsRequest, ListKeysRequest},
+    v1::{CreatePlacementGroupsRequest, GetClusterStatusRequest, ListKeysRequest},
 };
 use futures::TryStreamExt;
 use serde_json::json;
@@ -44,9 +45,12 @@ async fn status(session: &Session<'_>) -> Result<()> {
     let context = session.client.signing_context().await?;
     let (unsigned, of_keys) = tokio::join!(signing_issue(session), key_issues(session, &context));
     // Last, so that its figures are current.
-    let status = session.client.cluster_status().await?;
+    let mut response = session.client.call(GetClusterStatusRequest {}).await?;
+    let shared = std::mem::take(&mut response.shared_file_systems);
+    let status = ClusterStatus::from_proto(response).map_err(ClientError::from)?;
     let mut health_issues = HealthIssue::all_of(&status);
     health_issues.extend(unsigned.into_iter().chain(of_keys));
+    health_issues.extend(shared.iter().map(|it| HealthIssue::of_shared_file_system(&it.disks)));
     let object = json!({
         "origin": status.origin,
         "epoch": status.epoch,
@@ -148,15 +152,23 @@ async fn show_clock(session: &Session<'_>) -> Result<()> {
     let confirmed = clock.confirmed_by.as_ref().map(|it| {
         format!("by {} ({}) at {}; needs a second person of another role", it.actor, it.role, it.at)
     });
+    let doubtful = session.client.doubtful_times().await?;
+    let entries = doubtful.0.iter().map(|it| match it.end_index {
+        Some(end) => format!("entries {} to {}", it.start_index, end.0.saturating_sub(1)),
+        None => format!("entries from {} on", it.start_index),
+    });
     let fields = [
-        ("cluster time", clock.time.to_string()),
+        ("cluster time", super::session::marked(clock.time, doubtful.is_ongoing())),
         ("compliance time", clock.compliance_time.to_string()),
         ("unconfirmed", Length(clock.unconfirmed_ms).to_string()),
         ("proposed time", clock.proposed_time.or_dash()),
         ("restored from", clock.restored.as_ref().map(|restored| &restored.reason).or_dash()),
         ("confirmed", confirmed.or_dash()),
+        ("doubtful times", joined(entries, "\n")),
     ];
-    session.console.print(&clock, table::fields(&fields))
+    let mut object = json!(clock);
+    object["doubtful_entries"] = json!(doubtful);
+    session.console.print(&object, table::fields(&fields))
 }
 
 async fn confirm_clock(session: &Session<'_>, reason: String) -> Result<()> {

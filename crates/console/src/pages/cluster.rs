@@ -69,7 +69,9 @@ impl ClusterScreen {
 }
 
 pub(crate) async fn show(Visit { console, page, .. }: Visit) -> Result<Response, Failure> {
-    let status = console.gateway.cluster_status().await?;
+    let (status, shared) = console.gateway.cluster_status_with_shared_disks().await?;
+    let mut issues = HealthIssue::all_of(&status);
+    issues.extend(shared.iter().map(|disks| HealthIssue::of_shared_file_system(disks)));
     let titles = [
         page.t("Uploads to this gateway", "本网关上传"),
         page.t("Playback from this gateway", "本网关回放"),
@@ -77,5 +79,5 @@ pub(crate) async fn show(Visit { console, page, .. }: Visit) -> Result<Response,
     ];
     let plots = titles.into_iter().zip(console.throughput.series());
     let plots = plots.map(|(title, rates)| Plot::new(title, &rates)).collect();
-    Ok(render(&ClusterScreen { page, issues: HealthIssue::all_of(&status), status, plots }))
+    Ok(render(&ClusterScreen { page, issues, status, plots }))
 }

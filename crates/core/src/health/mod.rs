@@ -1,5 +1,6 @@
 //! Finds what is wrong in the status of a cluster, for the command line and the console.
 
+mod clock;
 mod keys;
 mod ledger;
 
@@ -8,14 +9,17 @@ use serde::Serialize;
 use self::Severity::{Error, Notice};
 pub use self::ledger::entries_behind;
 use crate::{
-    ClusterStatus, DiskId, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus, QuotaUse,
-    continuity::Length, records::ClockState, text,
+    ClusterStatus, DiskId, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus, QuotaUse, text,
 };
 
 /// A storage node that has seen more of the custody log than the ledger has reports all its disks
 /// as [suspect](DiskReport::suspect), with a reason that begins with these words. Clients of all
 /// releases show that as an error.
 pub const LEDGER_BEHIND: &str = "the ledger is behind";
+/// Begins the reason of a [suspect](DiskReport::suspect) disk that serves only reads.
+pub const READ_ONLY: &str = "it is read-only";
+/// Begins the reason of a [suspect](DiskReport::suspect) disk that fails again after each return.
+pub const FAILS_REPEATEDLY: &str = "it fails repeatedly";
 
 /// Whether an administrator must act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -45,10 +49,21 @@ impl HealthIssue {
         Self { severity, kind, node: None, disk: None, message: message.into() }
     }
 
+    /// Creates the notice that the disks with these names are on one file system.
+    #[must_use]
+    pub fn of_shared_file_system(disks: &[String]) -> Self {
+        let message = format!(
+            "disks that count as independent share one file system, so one failure loses all of \
+             them: {}; give each its own device",
+            disks.join(", ")
+        );
+        Self::new(Notice, "shared-file-system", message)
+    }
+
     /// Returns all issues of a cluster, errors first.
     pub fn all_of(status: &ClusterStatus) -> Vec<Self> {
         let id_digits = status.id_digits();
-        let mut issues = of_clock(&status.clock);
+        let mut issues = clock::health_issues(status);
         issues.extend(of_cluster(status));
         issues.extend(ledger::health_issues(status));
         issues.extend(
@@ -76,34 +91,6 @@ fn of_quota(QuotaUse { record, bytes, bytes_max }: &QuotaUse) -> Option<HealthIs
     let (used, max) = (text::size(*bytes), text::size(*bytes_max));
     let message = format!("{record} has uploaded {used} today; its quota is {max}");
     (*bytes >= bytes_max / 10 * 9).then(|| HealthIssue::new(Notice, "quota-nearly-used", message))
-}
-
-/// Returns everything that two persons must confirm.
-fn of_clock(clock: &ClockState) -> Vec<HealthIssue> {
-    const CONFIRM: &str =
-        "two people with different roles run `custos cluster clock confirm --reason TEXT`";
-    let mut issues = Vec::new();
-    if let Some(restored) = &clock.restored {
-        let message = format!(
-            "views, grants and dispositions are suspended because the ledger was restored from {}: \
-             repeat what was done since, then {CONFIRM}",
-            restored.reason
-        );
-        issues.push(HealthIssue::new(Error, "restore-unconfirmed", message));
-    }
-    if let Some(proposed) = clock.proposed_time {
-        let message = format!(
-            "cluster time does not follow the clock of the ledger, which is at {proposed}: correct \
-             this clock, or {CONFIRM}"
-        );
-        issues.push(HealthIssue::new(Error, "clock-ahead", message));
-    }
-    if clock.unconfirmed_ms > 0 {
-        let step = Length(clock.unconfirmed_ms);
-        let message = format!("{step} of cluster time do not count for retention until {CONFIRM}");
-        issues.push(HealthIssue::new(Error, "clock-unconfirmed", message));
-    }
-    issues
 }
 
 fn of_cluster(status: &ClusterStatus) -> Vec<HealthIssue> {
@@ -186,7 +173,8 @@ fn of_disk(node: &NodeStatus, disk: &DiskStatus) -> Vec<(Severity, &'static str,
     let mut issues = Vec::new();
     if let Some(why) = report.suspect.as_ref().filter(|why| !why.starts_with(LEDGER_BEHIND)) {
         let predicate = format!("is suspect and gets no new shards: {why}");
-        issues.push((Error, "disk-suspect", predicate));
+        let kind = if why.starts_with(READ_ONLY) { "disk-read-only" } else { "disk-suspect" };
+        issues.push((Error, kind, predicate));
     } else if report.io_errors > 0 {
         let count = text::count(report.io_errors, "I/O error", "I/O errors");
         issues.push((Notice, "disk-errors", format!("had {count} since it was opened")));

@@ -1,5 +1,5 @@
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     time::Duration,
 };
 
@@ -24,12 +24,26 @@ const STATUS_DEADLINE: Duration = Duration::from_secs(3);
 /// What each node reports of itself, or why it does not respond.
 pub(super) type NodeReports = HashMap<NodeId, Result<NodeReport, String>>;
 
+/// For each directory, a text that is equal for those on one file system.
+type FileSystems = BTreeMap<(NodeId, DiskId), String>;
+
 impl Gateway {
     /// Combines the cluster map with what each node reports of itself.
     ///
     /// # Errors
     /// If the ledger does not respond.
     pub async fn cluster_status(&self) -> Result<ClusterStatus, GatewayError> {
+        Ok(self.cluster_status_with_shared_disks().await?.0)
+    }
+
+    /// Also returns the names of disks that count as independent but share a file system, with one
+    /// list for each file system.
+    ///
+    /// # Errors
+    /// If the ledger does not respond.
+    pub async fn cluster_status_with_shared_disks(
+        &self,
+    ) -> Result<(ClusterStatus, Vec<Vec<String>>), GatewayError> {
         let Some(info) = self.read(GetCluster).await? else {
             return Err(GatewayError::internal("the cluster is not initialized"));
         };
@@ -37,13 +51,14 @@ impl Gateway {
         let counts = self.read(GetRepairCounts { with_usage: true }).await?;
         let MaintenanceStatus { keys, quotas, .. } = self.read(GetMaintenance).await?;
         let ids = map.nodes.iter().map(|node| node.node_id).collect();
-        let (reports, members) = tokio::join!(self.node_reports(ids), self.members_now());
+        let ((reports, file_systems), members) =
+            tokio::join!(self.ask_nodes(ids), self.members_now());
         let (ledger_members, ledger_unreachable) = match members {
             Ok(members) => (members, None),
             Err(reason) => (Vec::new(), Some(reason)),
         };
         let seen = Observations::new(&map, reports.values().flatten());
-        Ok(ClusterStatus {
+        let status = ClusterStatus {
             repair: seen.status(&map, &counts, self.inner.deps.clock.now()),
             origin: info.origin,
             protocol: info.protocol,
@@ -56,7 +71,8 @@ impl Gateway {
             ledger_unreachable,
             keys,
             quotas,
-        })
+        };
+        Ok((status, shared_disks(&map, &file_systems)))
     }
 
     pub(super) async fn members_now(&self) -> Result<Vec<LedgerMemberStatus>, String> {
@@ -67,15 +83,28 @@ impl Gateway {
     }
 
     pub(super) async fn node_reports(&self, nodes: Vec<NodeId>) -> NodeReports {
-        let reports = nodes.into_iter().map(|id| async move { (id, self.node_report(id).await) });
-        stream::iter(reports).buffer_unordered(CONCURRENT_NODES_MAX).collect().await
+        self.ask_nodes(nodes).await.0
     }
 
-    async fn node_report(&self, node: NodeId) -> Result<NodeReport, String> {
-        let status = self.inner.deps.node_admin.node_status(node);
+    async fn ask_nodes(&self, nodes: Vec<NodeId>) -> (NodeReports, FileSystems) {
+        let answers = nodes.into_iter().map(|id| async move { (id, self.ask_node(id).await) });
+        let mut answers = stream::iter(answers).buffer_unordered(CONCURRENT_NODES_MAX);
+        let (mut reports, mut file_systems) = (NodeReports::new(), FileSystems::new());
+        while let Some((node, answer)) = answers.next().await {
+            let report = answer.map(|(report, own)| {
+                file_systems.extend(own.into_iter().map(|(disk, it)| ((node, disk), it)));
+                report
+            });
+            reports.insert(node, report);
+        }
+        (reports, file_systems)
+    }
+
+    async fn ask_node(&self, node: NodeId) -> Result<(NodeReport, Vec<(DiskId, String)>), String> {
+        let status = self.inner.deps.node_admin.node_status_with_file_systems(node);
         match timeout(STATUS_DEADLINE, status).await {
-            Ok(Ok(report)) if report.id == node => Ok(report),
-            Ok(Ok(other)) => Err(format!("node {} responds in its place", other.id)),
+            Ok(Ok(answer)) if answer.0.id == node => Ok(answer),
+            Ok(Ok((other, _))) => Err(format!("node {} responds in its place", other.id)),
             Ok(Err(error)) => Err(error.message),
             Err(_) => Err(no_response()),
         }
@@ -84,6 +113,26 @@ impl Gateway {
 
 fn no_response() -> String {
     format!("no response within {} s", STATUS_DEADLINE.as_secs())
+}
+
+/// Two disks count as independent if they have slots of the same placement group.
+fn shared_disks(map: &ClusterMap, file_systems: &FileSystems) -> Vec<Vec<String>> {
+    let of_disk = |disk: &DiskId| file_systems.get(&(map.disk(*disk)?.node_id, *disk));
+    let mut shared: BTreeMap<&String, BTreeSet<DiskId>> = BTreeMap::new();
+    for group in &map.placement_groups {
+        let known: Vec<_> = group.slots.iter().filter_map(|it| Some((*it, of_disk(it)?))).collect();
+        for (disk, own) in &known {
+            if known.iter().any(|(other, its)| other != disk && its == own) {
+                shared.entry(own).or_default().insert(*disk);
+            }
+        }
+    }
+    let names = |disks: BTreeSet<DiskId>| {
+        let mut names: Vec<_> = disks.into_iter().map(|it| map.disk_name(it)).collect();
+        names.sort();
+        names
+    };
+    shared.into_values().map(names).collect()
 }
 
 fn node_statuses(map: &ClusterMap, mut reports: NodeReports) -> Vec<NodeStatus> {

@@ -22,9 +22,9 @@ use custos_wire::{
         LostEvidence, RecoverEvidenceRequest, RecoverEvidenceResponse, ReleaseDiskRequest,
         ReleaseDiskResponse, RemoveLedgerMemberRequest, RemoveLedgerMemberResponse,
         RemoveNodeRequest, RemoveNodeResponse, RevokeNodeRequest, RevokeNodeResponse,
-        SetNodeMaintenanceRequest, SetNodeMaintenanceResponse, TransferLeadershipRequest,
-        TransferLeadershipResponse, UpdateRepairSettingsRequest, UpdateRepairSettingsResponse,
-        UpdateScrubSettingsRequest, UpdateScrubSettingsResponse,
+        SetNodeMaintenanceRequest, SetNodeMaintenanceResponse, SharedFileSystem,
+        TransferLeadershipRequest, TransferLeadershipResponse, UpdateRepairSettingsRequest,
+        UpdateRepairSettingsResponse, UpdateScrubSettingsRequest, UpdateScrubSettingsResponse,
         cluster_service_server::ClusterService,
     },
 };
@@ -56,8 +56,10 @@ impl ClusterService for Api {
         request: Request<GetClusterStatusRequest>,
     ) -> Reply<GetClusterStatusResponse> {
         actor_of(&request)?;
-        let status = self.gateway.cluster_status().await?;
-        Ok(Response::new(status.to_proto()))
+        let (status, shared) = self.gateway.cluster_status_with_shared_disks().await?;
+        let shared_file_systems =
+            shared.into_iter().map(|disks| SharedFileSystem { disks }).collect();
+        Ok(Response::new(GetClusterStatusResponse { shared_file_systems, ..status.to_proto() }))
     }
 
     async fn create_placement_groups(
@@ -300,7 +302,8 @@ impl ClusterService for Api {
     async fn get_clock(&self, request: Request<GetClockRequest>) -> Reply<GetClockResponse> {
         let reader = actor_of(&request)?;
         let clock = self.gateway.read_as(&reader, ClockQuery { limit: 0 }).await?;
-        Ok(Response::new(GetClockResponse { clock: Some(clock.to_proto()) }))
+        let doubtful_entries = self.gateway.doubtful_times().await?.0.to_proto();
+        Ok(Response::new(GetClockResponse { clock: Some(clock.to_proto()), doubtful_entries }))
     }
 
     async fn confirm_clock(

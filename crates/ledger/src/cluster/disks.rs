@@ -13,7 +13,8 @@ use super::operation::{
 use crate::{
     DISKS_MAX, DISKS_PER_COMMAND_MAX, DISKS_PER_NODE_MAX, DiskClaim, Envelope, Kv, KvRead, Outcome,
     apply::checks::reject,
-    stored::{cluster_map, damage, group_items},
+    repair::Readmission,
+    stored::{cluster, cluster_map, damage, group_items},
 };
 
 /// Includes removed disks, because those that a node replaces are removed automatically.
@@ -40,7 +41,7 @@ pub(crate) fn register(
         return reject(RejectionCode::NotFound, Rule::R14, "node_id", reason);
     };
     let mut claimed = BTreeSet::new();
-    let mut changes = Vec::new();
+    let (mut changes, mut draining) = (Vec::new(), Vec::new());
     for claim in claims {
         if !claimed.insert(claim.disk_id) {
             let reason = format!("disk {} is listed twice; one is a copy", claim.disk_id);
@@ -49,6 +50,11 @@ pub(crate) fn register(
         check_fields(claim)?;
         let before = cluster_map::disk(kv, claim.disk_id);
         if let Some(before) = &before {
+            if before.state == DiskState::Removed
+                && readmit(kv, node_id, claim)? == Readmission::Draining
+            {
+                draining.push(claim.disk_id);
+            }
             check_claim(kv, node_id, claim, before)?;
         }
         let after = DiskRecord {
@@ -98,19 +104,25 @@ pub(crate) fn register(
     if parameters.0.len() > 1 {
         enter_change(kv, envelope, now, "register_disks", parameters);
     }
-    for (before, after) in &changes {
+    for (_, after) in &changes {
         cluster_map::save_disk(kv, after);
-        if before.as_ref().is_some_and(|before| before.state == DiskState::Removed) {
+        if draining.contains(&after.disk_id) {
             cluster_map::update_repair_state(kv, |state| state.draining.push(after.disk_id));
         }
     }
     Ok(Outcome::MapChanged(cluster_map::advance_epoch(kv)))
 }
 
-fn has_unreadable_evidence(kv: &impl KvRead) -> bool {
-    group_items::incomplete_totals(kv).iter().any(|it| {
-        cluster_map::placement_group(kv, it.placement_group)
-            .is_some_and(|group| it.missing > group.profile.parity())
+/// Accepts a decommissioned disk that is needed. Otherwise one gateway could destroy evidence by
+/// decommissioning disks (invariant I8).
+fn readmit(kv: &impl KvRead, node_id: NodeId, claim: &DiskClaim) -> Result<Readmission, Rejection> {
+    let (map, incomplete) = (cluster_map::load(kv), group_items::incomplete_totals(kv));
+    let DiskClaim { disk_id, name, .. } = claim;
+    Readmission::of(&map, &incomplete, cluster::protocol(kv), node_id, name).ok_or_else(|| {
+        let reason = format!(
+            "disk {disk_id} was decommissioned; wipe it, and it can be added with a new identity"
+        );
+        Rejection::new(RejectionCode::InvalidState, Rule::R14, "disk", reason)
     })
 }
 
@@ -144,13 +156,6 @@ fn check_claim(
 ) -> Result<(), Rejection> {
     let disk_id = claim.disk_id;
     let is_same_node = node_id == recorded.node_id;
-    // Otherwise one gateway could destroy evidence by decommissioning disks (invariant I8).
-    if recorded.state == DiskState::Removed && !has_unreadable_evidence(kv) {
-        let reason = format!(
-            "disk {disk_id} was decommissioned; wipe it, and it can be added with a new identity"
-        );
-        return reject(RejectionCode::InvalidState, Rule::R14, "disk", reason);
-    }
     let node = || node_name(kv, recorded.node_id);
     if claim.generation > recorded.generation {
         if is_same_node || recorded.state == DiskState::Released {

@@ -13,6 +13,7 @@ pub(crate) mod moves;
 pub(crate) mod operation;
 pub(crate) mod placement_groups;
 pub(crate) mod queries;
+mod readmission;
 pub(crate) mod register_node;
 pub mod repair;
 pub(crate) mod repair_handlers;

@@ -7,6 +7,8 @@ use custos_core::{
     repair::{Absence, MoveId, PlannedMove},
 };
 
+pub use super::readmission::Readmission;
+
 /// Most moves, disks or evidence items in one command.
 pub const REPAIR_ITEMS_MAX: usize = 256;
 /// Longest delay of repair, and longest maintenance: 7 days.

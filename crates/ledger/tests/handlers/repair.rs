@@ -1,9 +1,10 @@
 //! Slot moves, drains, and the evidence that repair must complete.
 
 use custos_core::{
-    Actor, DiskId, PlacementGroupId,
+    Actor, DiskId, FailureDomain, PlacementGroupId,
     RejectionCode::{self, *},
     ShardSlot,
+    records::RecordsPolicy,
     repair::{Absence, MoveId, MoveReason, PlannedMove},
 };
 use custos_ledger::{
@@ -249,6 +250,45 @@ fn i8_a_decommissioned_disk_can_return_to_drain_while_evidence_is_unreadable() {
     done(&mut world, report(6, 5, SlotCondition::Unreadable));
     world.execute(&developer(), again).expect("registered");
     assert!(map(&world.kv).repair.is_draining(disk_id(7)));
+}
+
+#[test]
+fn i1_a_decommissioned_disk_returns_in_an_outage_or_for_its_absent_successor() {
+    // Disk 7 is decommissioned. Disk 8 is on its node, and has its name if it is its successor.
+    for (protocol, name, absent, expected) in [
+        (2, "disk 8", &[1, 2][..], None),
+        (2, "disk 8", &[1, 2, 3], Some(Readmission::Draining)),
+        (2, "disk 7", &[1], None),
+        (2, "disk 7", &[8], Some(Readmission::InPlace)),
+        (1, "disk 7", &[1, 2, 3, 8], None),
+    ] {
+        let mut world = World::begun_with(RecordsPolicy::standard(), protocol);
+        let nodes =
+            (1..=7).flat_map(|it| [register_node(it), register_disks(it, vec![claim(it, 1)])]);
+        let other = DiskClaim { name: name.to_owned(), ..claim(8, 1) };
+        for command in nodes.chain([register_disks(7, vec![other]), remove_disk(7)]) {
+            world.execute(&developer(), command).expect("done");
+        }
+        let group = cluster_world::new_placement_group(FailureDomain::Host, &[1, 2, 3, 4, 5, 6]);
+        let create = cluster_world::create(&world, vec![group]);
+        world.execute(&developer(), create).expect("created");
+        let absence = |it: &u8| Absence {
+            disk: disk_id(*it),
+            since: world.now,
+            failed: false,
+            confirmed: false,
+        };
+        let report =
+            ReportAbsence { absent: absent.iter().map(absence).collect(), returned: vec![] };
+        done(&mut world, RepairCommand::ReportAbsence(report));
+
+        let returned = world.execute(&developer(), register_disks(7, vec![claim(7, 2)]));
+        let found = returned.ok().map(|_| match map(&world.kv).repair.is_draining(disk_id(7)) {
+            true => Readmission::Draining,
+            false => Readmission::InPlace,
+        });
+        assert_eq!(found, expected, "{protocol} {name} {absent:?}");
+    }
 }
 
 #[test]

@@ -32,17 +32,31 @@ impl NodeClient {
     /// # Errors
     /// If the node does not respond within [`STATUS_DEADLINE`], or another node responds.
     pub async fn status(&self) -> Result<NodeReport, PeerError> {
+        Ok(self.status_with_file_systems().await?.0)
+    }
+
+    /// Also returns a text for each directory, which is equal for those on one file system.
+    ///
+    /// # Errors
+    /// As [`status`](Self::status).
+    pub async fn status_with_file_systems(
+        &self,
+    ) -> Result<(NodeReport, Vec<(DiskId, String)>), PeerError> {
         let request = timed(GetStatusRequest {}, STATUS_DEADLINE);
         let call = Call::Control(Instant::now() + STATUS_DEADLINE);
         let expected = self.node_id;
         let response = self.peer.call(call, |channel| async move {
             let response = ShardServiceClient::new(channel).get_status(request).await?.into_inner();
+            let listed = response.file_systems.iter();
+            let file_systems = listed
+                .filter_map(|it| Some((it.disk.parse().ok()?, it.file_system.clone())))
+                .collect();
             let node = NodeReport::from_proto(response)?;
             if node.id != expected {
                 let reason = format!("node {} responds instead of node {expected}", node.id);
                 return Err(RpcError::UnexpectedResponse(reason));
             }
-            Ok(node)
+            Ok((node, file_systems))
         });
         response.await.map_err(|error| self.peer.error(error))
     }

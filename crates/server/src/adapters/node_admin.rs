@@ -24,10 +24,18 @@ impl ClusterAdmin {
 #[async_trait]
 impl NodeAdmin for ClusterAdmin {
     async fn node_status(&self, node: NodeId) -> Result<NodeReport, WireError> {
-        match self.own(node) {
-            Some(own) => Ok(own.status().await),
-            None => self.peers.node_client(node).map_err(failed)?.status().await.map_err(failed),
+        Ok(self.node_status_with_file_systems(node).await?.0)
+    }
+
+    async fn node_status_with_file_systems(
+        &self,
+        node: NodeId,
+    ) -> Result<(NodeReport, Vec<(DiskId, String)>), WireError> {
+        if let Some(own) = self.own(node) {
+            return Ok((own.status().await, own.file_systems()));
         }
+        let client = self.peers.node_client(node).map_err(failed)?;
+        client.status_with_file_systems().await.map_err(failed)
     }
 
     async fn update_scrub(

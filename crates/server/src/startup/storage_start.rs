@@ -4,7 +4,9 @@ use std::{env, net::SocketAddr, path::Path};
 
 use custos_core::ErrorKind;
 use custos_objectstore::{Addressing, OpenMode, S3Credentials, S3Options};
-use custos_storage_node::{DiskLocation, DiskSpec, ScrubSettings, StorageOptions, WhenAbsent};
+use custos_storage_node::{
+    DiskLocation, DiskSpec, ScrubSettings, StorageOptions, UsedDisk, WhenAbsent,
+};
 
 use crate::{
     ServerError,
@@ -44,6 +46,12 @@ pub(crate) fn options(
         options.disks.push(DiskSpec { name, location, weight, absent: WhenAbsent::Create });
     }
     Ok(options)
+}
+
+/// Returns the configured disks that belong to a cluster. Changes nothing.
+pub(crate) async fn used_disks(config: &StorageConfig) -> Result<Vec<UsedDisk>, ServerError> {
+    let locations = config.disks.iter().map(location).collect::<Result<_, _>>()?;
+    Ok(custos_storage_node::used_disks(locations).await?)
 }
 
 fn location(disk: &DiskConfig) -> Result<DiskLocation, ServerError> {

@@ -3,8 +3,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use custos_core::{DiskGeneration, DiskId, DiskKind, RunId};
 use custos_objectstore::S3Store;
-use custos_ports::ShardStore;
-use custos_shardstore::{LocalDisk, OpenError};
+use custos_ports::{DiskIdentity, ShardStore};
+use custos_shardstore::{LocalDisk, OpenError, Reopen};
 
 /// Writing the identity of a disk failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -39,8 +39,18 @@ pub(crate) trait Backend: ShardStore {
         None
     }
 
-    /// The stored generation.
-    fn generation(&self) -> DiskGeneration;
+    /// The identity of a disk that serves only reads, and can therefore store no claim.
+    fn read_only_identity(&self) -> Option<DiskIdentity> {
+        None
+    }
+
+    /// Checks whether the disk should be closed and opened again. A bucket recovers while it is open.
+    async fn needs_reopening(&self) -> Option<Reopen> {
+        None
+    }
+
+    /// Durably records `cluster` as the cluster of the disk, unless it has one. Returns its cluster.
+    async fn join_cluster(self: Arc<Self>, cluster: String) -> Result<String, OpeningError>;
 
     /// Durably stores and returns a claim to the next generation under the ID `opening`. Returns an
     /// existing claim unchanged.
@@ -70,8 +80,16 @@ impl Backend for LocalDisk {
         self.scan_report().damaged_extents > 0
     }
 
-    fn generation(&self) -> DiskGeneration {
-        Self::generation(self)
+    fn read_only_identity(&self) -> Option<DiskIdentity> {
+        self.is_read_only().then(|| self.identity())
+    }
+
+    async fn needs_reopening(&self) -> Option<Reopen> {
+        Self::needs_reopening(self).await
+    }
+
+    async fn join_cluster(self: Arc<Self>, cluster: String) -> Result<String, OpeningError> {
+        blocking(move || Self::join_cluster(&self, &cluster)).await
     }
 
     async fn begin_opening(
@@ -104,8 +122,9 @@ impl Backend for S3Store {
         Some(self)
     }
 
-    fn generation(&self) -> DiskGeneration {
-        Self::generation(self)
+    async fn join_cluster(self: Arc<Self>, cluster: String) -> Result<String, OpeningError> {
+        let joined = Self::join_cluster(&self, &cluster).await;
+        joined.map_err(|error| OpeningError { reason: error.to_string() })
     }
 
     async fn begin_opening(

@@ -165,8 +165,8 @@ impl Backend for MemoryDisk {
         self.kind
     }
 
-    fn generation(&self) -> DiskGeneration {
-        DiskGeneration(1)
+    async fn join_cluster(self: Arc<Self>, cluster: String) -> Result<String, OpeningError> {
+        Ok(cluster)
     }
 
     async fn begin_opening(

@@ -14,6 +14,7 @@ use custos_ports::{
     ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite, has_shard, held_runs, remains_key,
 };
 use custos_repair::OwnStore;
+use custos_shardstore::Reopen;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinError;
@@ -56,6 +57,7 @@ pub(crate) struct NodeStore {
     payload_guess: AtomicUsize,
     /// See [`Backend::was_damaged`].
     pub(crate) was_damaged: bool,
+    pub(crate) is_read_only: bool,
     /// The last corrupt shard that another node has tried to read.
     pub(crate) last_corrupt: watch::Sender<Option<ShardKey>>,
 }
@@ -75,6 +77,7 @@ impl NodeStore {
             disk_id: backend.id(),
             kind: backend.kind(),
             was_damaged: backend.was_damaged(),
+            is_read_only: backend.read_only_identity().is_some(),
             last_corrupt: watch::Sender::new(None),
             backend: RwLock::new(Some(backend)),
             generation,
@@ -102,6 +105,11 @@ impl NodeStore {
 
     pub(crate) fn kind(&self) -> DiskKind {
         self.kind
+    }
+
+    /// See [`Backend::needs_reopening`].
+    pub(crate) async fn needs_reopening(&self) -> Option<Reopen> {
+        self.in_service().ok()?.needs_reopening().await
     }
 
     /// Takes the disk out of service permanently. The first reason is kept.

@@ -1,5 +1,4 @@
 use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -30,13 +29,24 @@ pub(crate) enum Problem {
     Missing,
     /// The disk cannot be used. The node starts without it.
     Unusable,
+    /// Opening the disk again would not help, for example because it is a copy.
+    Rejected,
     /// The configuration is wrong, so the node does not start.
     Misconfigured,
 }
 
 impl OpenFailure {
+    pub(crate) fn unusable(kind: ErrorKind, reason: String) -> Self {
+        Self { reason, kind, problem: Problem::Unusable }
+    }
+
     /// `expected` is the recorded disk of the location.
-    fn new(reason: String, kind: ErrorKind, problem: Problem, expected: Option<DiskId>) -> Self {
+    pub(crate) fn new(
+        reason: String,
+        kind: ErrorKind,
+        problem: Problem,
+        expected: Option<DiskId>,
+    ) -> Self {
         let reason = match expected {
             Some(id) if problem == Problem::Missing => {
                 format!("disk {id} was here and is not mounted or was wiped: {reason}")
@@ -47,41 +57,12 @@ impl OpenFailure {
     }
 }
 
-/// The recorded state of a location. If there is one, no other disk is opened there, and one is
-/// created only after a wipe.
+/// The disk that a location must contain. If there is one, no other disk is opened or created there.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Expected {
-    /// The last disk at this location.
     pub(crate) disk_id: Option<DiskId>,
     /// The bucket of that disk, if it was tiered.
     pub(crate) cold_location: Option<String>,
-    /// The mount point of the file system of that disk.
-    pub(crate) mount_point: Option<String>,
-}
-
-impl Expected {
-    /// Returns whether a configured directory is empty although its file system is mounted.
-    pub(crate) async fn is_wiped(&self, spec: &DiskSpec) -> bool {
-        let (DiskLocation::Folder(folder), WhenAbsent::Create, Some(recorded)) =
-            (spec.location.clone(), spec.absent, self.mount_point.clone())
-        else {
-            return false;
-        };
-        let check = move || {
-            mount_point(&folder) == Some(recorded)
-                && is_empty(&folder)
-                && is_empty(&folder.join("extents"))
-        };
-        tokio::task::spawn_blocking(check).await.unwrap_or(false)
-    }
-}
-
-/// Returns the mount point of the file system of an existing directory. Blocks the thread.
-pub(crate) fn mount_point(folder: &Path) -> Option<String> {
-    let folder = folder.canonicalize().ok()?;
-    let device = |dir: &Path| fs::metadata(dir).ok().map(|it| it.dev());
-    let top = folder.ancestors().take_while(|dir| device(dir) == device(&folder)).last()?;
-    Some(top.display().to_string())
 }
 
 #[derive(Clone)]
@@ -105,13 +86,6 @@ impl Opener {
         spec: &DiskSpec,
         expected: &Expected,
     ) -> Result<OpenDisk, OpenFailure> {
-        let expected = match expected.is_wiped(spec).await {
-            true => {
-                tracing::warn!(disk = spec.name, "the disk was wiped; creating a new one");
-                &Expected::default()
-            }
-            false => expected,
-        };
         let new_id = match (expected.disk_id, spec.absent) {
             (None, WhenAbsent::Create) => Some(DiskId(self.entropy.array())),
             _ => None,
@@ -197,7 +171,7 @@ fn open_folder(
 }
 
 /// Whether a disk can be created in this directory. Creating it also checks for existing extents.
-fn is_empty(folder: &Path) -> bool {
+pub(super) fn is_empty(folder: &Path) -> bool {
     match fs::read_dir(folder) {
         Err(error) => error.kind() == std::io::ErrorKind::NotFound,
         Ok(mut entries) => entries.all(|entry| {
@@ -206,7 +180,7 @@ fn is_empty(folder: &Path) -> bool {
     }
 }
 
-fn folder_failure(error: &OpenError, expected: Option<DiskId>) -> OpenFailure {
+pub(super) fn folder_failure(error: &OpenError, expected: Option<DiskId>) -> OpenFailure {
     let problem = match error {
         OpenError::Missing { .. } | OpenError::NoIdentity { .. } => Problem::Missing,
         OpenError::Locked { .. } | OpenError::NewerFormat { .. } => Problem::Misconfigured,
@@ -233,14 +207,18 @@ async fn bucket(
         }
         (opened, _) => opened,
     };
-    opened.map(Arc::new).map_err(|error| {
-        let problem = match &error {
-            BucketError::NoIdentity { .. } => Problem::Missing,
-            BucketError::Option { .. } | BucketError::NewerFormat { .. } => Problem::Misconfigured,
-            _ => Problem::Unusable,
-        };
-        OpenFailure::new(error.to_string(), error.kind(), problem, expected)
-    })
+    opened.map(Arc::new).map_err(|error| bucket_failure(&error, expected))
+}
+
+pub(super) fn bucket_failure(error: &BucketError, expected: Option<DiskId>) -> OpenFailure {
+    let problem = match error {
+        BucketError::NoIdentity { .. } => Problem::Missing,
+        // The storage class is an archive. Each further attempt would store another probe there.
+        BucketError::Bucket { kind: ErrorKind::FailedPrecondition, .. } => Problem::Rejected,
+        BucketError::Option { .. } | BucketError::NewerFormat { .. } => Problem::Misconfigured,
+        _ => Problem::Unusable,
+    };
+    OpenFailure::new(error.to_string(), error.kind(), problem, expected)
 }
 
 /// Opens the bucket of a tiered disk. It has the identity of the directory, so that buckets cannot

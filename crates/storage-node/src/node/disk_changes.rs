@@ -1,27 +1,44 @@
 use std::sync::Arc;
 
-use custos_core::{DiskId, ErrorKind};
-use custos_ports::{LedgerError, ShardStore};
+use custos_core::{DiskId, DiskState};
 use tokio::time::timeout;
 
-use super::start::{added_spec, expected};
+use super::admission::Admission;
+use super::reopening::Attempts;
+use super::start::added_spec;
 use super::{Node, Retry, Slot};
-use crate::disk::{Backend, Expected, Problem};
+use crate::disk::{Backend, Expected, inspect};
 use crate::limits::{ADD_DISK_TIMEOUT, DISK_STOP_TIMEOUT, DISKS_MAX};
 use crate::node_folder::Origin;
-use crate::registrar::{NotRegistered, Registered};
+use crate::registrar::Registered;
 use crate::{DiskChangeError, DiskSpec, WhenAbsent};
 
 impl Node {
     /// Puts the disk in a directory into service, and creates a disk there if `absent` allows it.
-    /// Also accepts a disk that was out of service, or another disk than before, because the
-    /// administrator has requested it.
+    /// Also accepts a disk that was out of service, another disk of the cluster than before, or a
+    /// directory that could be a missing mount, because the administrator has requested it.
     pub(crate) async fn add_disk(
         &self,
         folder: &str,
         absent: WhenAbsent,
     ) -> Result<DiskId, DiskChangeError> {
-        let _alone = self.changing.lock().await;
+        let attempts = self.attempts_at(folder);
+        let mut attempts = attempts.lock().await;
+        self.close_if_needed(folder, &mut attempts).await;
+        let added = self.open_requested(folder, absent).await;
+        if added.is_ok() {
+            *attempts = Attempts::default();
+        } else if self.slot(folder).is_none() {
+            self.attempts.lock().remove(folder);
+        }
+        added
+    }
+
+    async fn open_requested(
+        &self,
+        folder: &str,
+        absent: WhenAbsent,
+    ) -> Result<DiskId, DiskChangeError> {
         if *self.stopping.borrow() {
             return Err(DiskChangeError::Stopping);
         }
@@ -34,47 +51,32 @@ impl Node {
         {
             return Err(DiskChangeError::TooMany { limit: DISKS_MAX });
         }
+        let found = inspect(&spec.location).await.map_err(DiskChangeError::open(&spec))?;
+        self.refresh_map().await;
+        let admitted = self.admission().await.admit(&spec, &found);
+        let (spec, _) = admitted.map_err(DiskChangeError::open(&spec))?;
         self.bring_in(&spec, &Expected::default(), Origin::Added).await
     }
 
-    /// Tries to open disks that were missing, and replaces those that were wiped.
-    pub(crate) async fn reopen(&self) {
-        let _alone = self.changing.lock().await;
-        if self.failure.borrow().is_some() {
-            return;
-        }
-        for disk in self.serving() {
-            if disk.store.status().await.offline.is_some() {
-                let spec = self.spec(&disk.location);
-                let expected = expected(&spec, &*self.locations.lock().await);
-                if expected.is_wiped(&spec).await {
-                    self.retire(&disk, "it was wiped", Retry::Later);
-                }
-            }
-        }
-        let waiting = |slot: &Slot| match slot {
-            Slot::Out(out) if out.retry == Retry::Later => Some(out.location.clone()),
-            _ => None,
-        };
-        let waiting: Vec<String> = self.slots.read().iter().filter_map(waiting).collect();
-        for location in waiting {
-            let spec = self.spec(&location);
-            let expected = expected(&spec, &*self.locations.lock().await);
-            if let Err(error) = self.bring_in(&spec, &expected, Origin::Configured).await {
-                tracing::debug!(%error, "disk is still out of service");
-            }
+    pub(super) async fn admission(&self) -> Admission<'_> {
+        Admission {
+            origin: &self.origin,
+            node_id: self.own.node_id,
+            configured: &self.options.disks,
+            locations: self.locations.lock().await.clone(),
+            map: self.deps.cluster.map(),
         }
     }
 
     /// The configured disk at a location, or the options of an added one.
-    fn spec(&self, location: &str) -> DiskSpec {
+    pub(super) fn spec(&self, location: &str) -> DiskSpec {
         let mut disks = self.options.disks.iter();
         let configured = disks.find(|spec| spec.location.text() == location);
         configured.cloned().unwrap_or_else(|| added_spec(location))
     }
 
     /// Aborts `work` when the node stops.
-    async fn unless_stopping<T>(
+    pub(super) async fn unless_stopping<T>(
         &self,
         work: impl Future<Output = Result<T, DiskChangeError>>,
     ) -> Result<T, DiskChangeError> {
@@ -85,7 +87,7 @@ impl Node {
         }
     }
 
-    async fn bring_in(
+    pub(super) async fn bring_in(
         &self,
         spec: &DiskSpec,
         expected: &Expected,
@@ -94,18 +96,10 @@ impl Node {
         let location = spec.location.text();
         let opening = async {
             self.until_free(&location).await;
-            self.opener.open(spec, expected).await.map_err(|failure| DiskChangeError::Open {
-                location: location.clone(),
-                reason: failure.reason,
-                // At the start a missing disk may still appear. This request names a path without
-                // a disk.
-                kind: match failure.problem {
-                    Problem::Missing => ErrorKind::NotFound,
-                    _ => failure.kind,
-                },
-            })
+            self.opener.open(spec, expected).await.map_err(DiskChangeError::open(spec))
         };
         let disk = self.unless_stopping(opening).await?;
+        let _alone = self.changing.lock().await;
         if let Some(other) = self.serving_disk(disk.backend.id()) {
             close_in_time(disk.backend).await;
             let (location, disk_id) = (other.location.clone(), other.store.disk_id());
@@ -123,6 +117,8 @@ impl Node {
         let disk_id = serving.store.disk_id();
         self.remember(spec, &serving, origin).await;
         self.put(Slot::Serving(serving));
+        self.follow_moved_disks().await;
+        self.publish();
         self.refresh_map().await;
         Ok(disk_id)
     }
@@ -132,31 +128,34 @@ impl Node {
         spec: &DiskSpec,
         backend: &Arc<dyn Backend>,
     ) -> Result<Registered, DiskChangeError> {
-        let location = spec.location.text();
-        let reason = match timeout(ADD_DISK_TIMEOUT, self.register_disk(spec, backend)).await {
-            Ok(Ok(registered)) => return Ok(registered),
-            Ok(Err(NotRegistered::Ledger(LedgerError::Rejected(rejection)))) => {
-                return Err(DiskChangeError::Rejected { location, rejection });
-            }
-            Ok(Err(error)) => error.to_string(),
-            Err(_) => {
-                let last_error = self.registrar.last_error();
-                last_error.unwrap_or_else(|| "no response in time".to_owned())
-            }
-        };
-        Err(DiskChangeError::Ledger { location, reason })
+        timeout(ADD_DISK_TIMEOUT, self.register_disk(spec, backend)).await.unwrap_or_else(|_| {
+            let reason =
+                self.registrar.last_error().unwrap_or_else(|| "no response in time".to_owned());
+            Err(DiskChangeError::Ledger { location: spec.location.text(), reason })
+        })
     }
 
     /// Replaces the slot of the same location.
     fn put(&self, slot: Slot) {
-        {
-            let mut slots = self.slots.write();
-            match slots.iter_mut().find(|other| other.location() == slot.location()) {
-                Some(other) => *other = slot,
-                None => slots.push(slot),
+        let mut slots = self.slots.write();
+        match slots.iter_mut().find(|other| other.location() == slot.location()) {
+            Some(other) => *other = slot,
+            None => slots.push(slot),
+        }
+    }
+
+    /// A location whose disk serves elsewhere now stands for the disk that this one has displaced.
+    pub(super) async fn follow_moved_disks(&self) {
+        let locations = self.locations.lock().await;
+        let serving: Vec<_> = self.serving().iter().map(|it| it.store.disk_id()).collect();
+        for slot in self.slots.write().iter_mut() {
+            if let Slot::Out(out) = slot
+                && out.disk_id.is_some_and(|id| serving.contains(&id))
+            {
+                let recorded = locations.at(&out.location).map(|it| it.disk_id);
+                out.disk_id = recorded.filter(|id| !serving.contains(id));
             }
         }
-        self.publish();
     }
 
     /// Takes a disk out of service and closes it. It stays in the cluster map. A disk that was
@@ -165,13 +164,34 @@ impl Node {
         if *self.stopping.borrow() {
             return Err(DiskChangeError::Stopping);
         }
-        let disk = self.serving_disk(disk_id).ok_or(DiskChangeError::NotInService { disk_id })?;
         let reason = "an administrator detached it: add it again to use it";
+        let Some(disk) = self.serving_disk(disk_id) else {
+            return self.detach_absent(disk_id, reason).await;
+        };
         disk.store.take_offline(reason);
         // Forget the location before another disk can use it.
         self.forget(&disk.location).await;
-        self.retire(&disk, reason, Retry::Never);
+        self.retire(&disk, reason, Retry::Never, None);
         disk.closed_within(DISK_STOP_TIMEOUT).await;
+        Ok(())
+    }
+
+    /// Ends the attempts to open a disk, unless it was decommissioned and may be needed again.
+    async fn detach_absent(&self, disk_id: DiskId, reason: &str) -> Result<(), DiskChangeError> {
+        self.refresh_map().await;
+        let map = self.deps.cluster.map();
+        let is_removed = map.disk(disk_id).is_some_and(|it| it.state == DiskState::Removed);
+        let location = self.slots.write().iter_mut().find_map(|slot| match slot {
+            Slot::Out(out) if out.disk_id == Some(disk_id) && out.retry == Retry::Later => {
+                if !is_removed {
+                    (out.retry, out.reason) = (Retry::Never, reason.to_owned());
+                }
+                Some(out.location.clone())
+            }
+            _ => None,
+        });
+        self.forget(&location.ok_or(DiskChangeError::NotInService { disk_id })?).await;
+        self.publish();
         Ok(())
     }
 

@@ -1,14 +1,21 @@
 //! A running node: its identity and its disks.
 
+mod admission;
 mod disk_changes;
+mod reopening;
 mod repair;
+mod replacement;
 mod resolve_target;
 mod serving_disk;
 mod start;
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
-use custos_core::{ClusterMap, ConfiguredDisk, DiskId, DiskReport, NodeReport, RunId, ScrubChange};
+use custos_core::{
+    ClusterMap, ConfiguredDisk, DiskGeneration, DiskId, DiskKind, DiskReport, NodeReport, RunId,
+    ScrubChange,
+};
 use custos_ports::{Cluster, OfflineStore, ShardStore};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Semaphore, watch};
@@ -34,6 +41,8 @@ pub(crate) struct Node {
     pub(crate) options: StorageOptions,
     pub(crate) deps: StorageDeps,
     folder: NodeFolder,
+    /// The origin of the cluster.
+    origin: String,
     run: RunId,
     /// The registration of this process.
     own: OwnNode,
@@ -51,7 +60,9 @@ pub(crate) struct Node {
     retired: Mutex<Vec<Arc<ServingDisk>>>,
     /// The locations of the disks.
     locations: Arc<tokio::sync::Mutex<Locations>>,
-    /// Held while a disk is added, and during shutdown.
+    /// By location. Each is locked while its location is checked or opened.
+    attempts: Mutex<HashMap<String, Arc<tokio::sync::Mutex<reopening::Attempts>>>>,
+    /// Held while a disk is registered, and during shutdown.
     changing: tokio::sync::Mutex<()>,
     /// True during shutdown.
     stopping: watch::Sender<bool>,
@@ -77,13 +88,17 @@ struct OutDisk {
     location: String,
     reason: String,
     retry: Retry,
+    /// Set if the disk has failed in service. Repair does not wait for such a directory.
+    failed_kind: Option<DiskKind>,
 }
 
 /// Whether a disk can return to service without an administrator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Retry {
-    /// The disk was missing. The node tries to open it periodically.
+    /// The node tries to open it periodically.
     Later,
+    /// This state of a disk was rejected. The node waits for something else at the location.
+    Unless(DiskId, DiskGeneration),
     /// An administrator must act first.
     Never,
 }
@@ -117,6 +132,16 @@ impl Node {
 
     pub(crate) fn serving_disk(&self, disk_id: DiskId) -> Option<Arc<ServingDisk>> {
         self.serving().into_iter().find(|disk| disk.store.disk_id() == disk_id)
+    }
+
+    pub(crate) fn file_systems(&self) -> Vec<(DiskId, String)> {
+        let known =
+            |disk: &Arc<ServingDisk>| Some((disk.store.disk_id(), disk.file_system.get()?.clone()));
+        self.serving().iter().filter_map(known).collect()
+    }
+
+    fn slot(&self, location: &str) -> Option<Slot> {
+        self.slots.read().iter().find(|slot| slot.location() == location).cloned()
     }
 
     /// Returns the name of a disk that is out of service, and the reason.
@@ -173,7 +198,7 @@ impl Node {
             };
             if let Some(reason) = supervision::lost(&map, self.own, own) {
                 disk.store.take_offline(&reason);
-                self.retire(&disk, &reason, Retry::Never);
+                self.retire(&disk, &reason, Retry::Never, None);
             }
         }
         // The store of a disk that is out of service must not hide the disk on another node.
@@ -185,13 +210,20 @@ impl Node {
     }
 
     /// Takes a disk out of service and starts to close it.
-    fn retire(&self, disk: &Arc<ServingDisk>, reason: &str, retry: Retry) {
+    fn retire(
+        &self,
+        disk: &Arc<ServingDisk>,
+        reason: &str,
+        retry: Retry,
+        failed_kind: Option<DiskKind>,
+    ) {
         let out = OutDisk {
             disk_id: Some(disk.store.disk_id()),
             name: disk.store.name().to_owned(),
             location: disk.location.clone(),
             reason: reason.to_owned(),
             retry,
+            failed_kind,
         };
         {
             // Must be visible before the location becomes free.
@@ -243,7 +275,11 @@ impl Node {
                 Slot::Out(out) => ConfiguredDisk {
                     id: out.disk_id,
                     name: out.name,
-                    report: DiskReport { offline: Some(out.reason), ..DiskReport::default() },
+                    report: DiskReport {
+                        kind: out.failed_kind,
+                        offline: Some(out.reason),
+                        ..DiskReport::default()
+                    },
                     ..ConfiguredDisk::default()
                 },
             }

@@ -27,7 +27,8 @@ impl Node {
         let workers = Workers::new(RepairDeps { ledger, cluster, entropy, actor });
         let (mut changes, mut tasks) = (self.stores(), JoinSet::new());
         loop {
-            for disk in self.serving() {
+            // The workers of other disks read the shards of a read-only disk.
+            for disk in self.serving().into_iter().filter(|disk| !disk.store.is_read_only) {
                 let interval = match disk.store.kind() {
                     DiskKind::Local => SEARCH_INTERVAL,
                     DiskKind::S3 | DiskKind::Tiered => BUCKET_SEARCH_INTERVAL,

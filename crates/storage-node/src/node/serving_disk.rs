@@ -1,12 +1,13 @@
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use custos_core::health::FAILS_REPEATEDLY;
 use custos_core::{ConfiguredDisk, DiskReport, Epoch};
 use custos_ports::ShardStore;
 use custos_repair::DiskWorker;
 use parking_lot::Mutex;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use crate::disk::NodeStore;
 use crate::limits::TASKS_STOP_TIMEOUT;
@@ -24,6 +25,10 @@ pub(crate) struct ServingDisk {
     pub(crate) location: String,
     /// First map epoch that contains the disk.
     pub(crate) registered: Epoch,
+    /// Identifies the file system of its directory.
+    pub(crate) file_system: OnceLock<String>,
+    /// If its device has failed too often: the last error, and the end of the suspicion.
+    pub(crate) unreliable: OnceLock<(String, Instant)>,
     stage: watch::Sender<Stage>,
 }
 
@@ -50,6 +55,8 @@ impl ServingDisk {
             repair: Mutex::default(),
             location,
             registered,
+            file_system: OnceLock::new(),
+            unreliable: OnceLock::new(),
             stage,
         })
     }
@@ -111,7 +118,10 @@ impl ServingDisk {
     }
 
     pub(crate) async fn report(&self) -> ConfiguredDisk {
-        let report = self.store.status().await;
+        let mut report = self.store.status().await;
+        if let Some((error, _)) = self.unreliable.get().filter(|it| it.1 > Instant::now()) {
+            report.suspect = Some(format!("{FAILS_REPEATEDLY} ({error}); replace it"));
+        }
         let scrub = Some(self.scrub.status(report.shards));
         let repair = self.repair.lock().upgrade().map(|worker| worker.report());
         ConfiguredDisk {

@@ -1,16 +1,20 @@
-use std::collections::HashMap;
+use std::cmp::Reverse;
 use std::sync::Arc;
 
-use custos_core::{Actor, DiskId, Epoch, ErrorKind, RunId};
+use custos_core::{Actor, ClusterMap, DiskId, ErrorKind, NodeId, RunId};
+use custos_ledger::repair::Readmission;
 use custos_ports::{LedgerError, ShardStore};
 use futures::future::join_all;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Semaphore, watch};
 
+use super::admission::{self, Admission};
+use super::reopening::Attempts;
+use super::replacement::decommissioned;
 use super::{Node, OutDisk, Retry, ServingDisk, Slot};
 use crate::disk::{
-    Authorizer, Backend, ByteBudget, Expected, NodeStore, OpenDisk, OpenFailure, Opener, Problem,
-    Signer, mount_point,
+    Authorizer, Backend, ByteBudget, Found, NodeStore, OpenDisk, OpenFailure, Opener, Problem,
+    Signer, file_system_id, inspect,
 };
 use crate::duplicate_node;
 use crate::error::address_of;
@@ -22,8 +26,8 @@ use crate::scrub::{DamageReporter, RETRY_PAUSE, Scrubber};
 use crate::supervision::OwnNode;
 use crate::tiered::Mover;
 use crate::{
-    DiskLocation, DiskSpec, MovingOptions, SameIdentity, StartError, StorageDeps, StorageOptions,
-    WhenAbsent,
+    DiskChangeError, DiskLocation, DiskSpec, MovingOptions, SameIdentity, StartError, StorageDeps,
+    StorageOptions, WhenAbsent,
 };
 
 /// Opens the directory and the disks of the node and registers them. Waits for the ledger without a
@@ -48,17 +52,24 @@ pub(crate) async fn start(
         entropy: deps.entropy.clone(),
         clock: deps.clock.clone(),
     };
-    let opened = open_all(&opener, &specs, &locations).await?;
-
     let actor = Actor { name: options.name.clone(), ..Actor::system() };
     let registrar = Registrar::new(deps.ledger.clone(), deps.entropy.clone(), actor.clone());
+    let rejected = |error| node_rejected(&options.name, error);
+    let origin = registrar.cluster_origin().await.map_err(rejected)?;
+    let map = registrar.newest_map(&*deps.cluster, &options.name).await.map_err(rejected)?;
+    let node_id = identify(&options, &deps, &map, &mut folder).await?;
+    let admission =
+        Admission { origin: &origin, node_id, configured: &options.disks, map, locations };
+    let opened = open_all(&opener, &specs, &admission).await?;
+    let locations = admission.locations;
+
     let run = RunId(deps.entropy.array());
     let signer = Arc::new(Signer::new(&deps.entropy.array()));
-    let registered = match register(&registrar, &options, &deps, &mut folder, run, &signer).await {
+    let registered = match registrar.node(&options, node_id, run, signer.public_key()).await {
         Ok(registered) => registered,
         Err(error) => {
             close_all(&opened).await;
-            return Err(error);
+            return Err(rejected(error));
         }
     };
     tracing::info!(node = options.name, id = %folder.node_id(), %run, "node registered");
@@ -67,6 +78,7 @@ pub(crate) async fn start(
 
     let node = Arc::new(Node {
         own: OwnNode { node_id: folder.node_id(), run, registered },
+        origin,
         run,
         registrar,
         signer,
@@ -88,6 +100,7 @@ pub(crate) async fn start(
         slots: RwLock::new(Vec::new()),
         retired: Mutex::default(),
         locations: Arc::new(tokio::sync::Mutex::new(locations)),
+        attempts: Mutex::default(),
         changing: tokio::sync::Mutex::default(),
         stopping: watch::Sender::new(false),
         last_failed_refresh: tokio::sync::Mutex::new(None),
@@ -97,14 +110,19 @@ pub(crate) async fn start(
         options,
         deps,
     });
-    // The node and its callers find the disks only after they have read a map that contains them.
-    let taking =
-        specs.iter().zip(opened).map(|(spec, opened)| node.take_into_service(spec, opened));
-    let slots = join_all(taking).await;
+    let is_vacant = |it: &&Opened| it.disk.is_err() && it.found == Some(Found::Nothing);
+    let vacant: Vec<_> =
+        opened.iter().filter(is_vacant).map(|it| it.spec.location.text()).collect();
+    let slots = join_all(opened.into_iter().map(|it| node.take_into_service(it))).await;
     *node.slots.write() = slots;
+    node.follow_moved_disks().await;
+    // The node and its callers find the disks only after they have read a map that contains them.
     if let Err(error) = node.deps.cluster.refresh().await {
         tracing::warn!(%error, "cannot refresh the cluster map; retrying later");
     }
+    // Whether an empty directory replaces a disk depends on the other disks.
+    join_all(vacant.iter().map(|it| async { node.reopen(it, &mut Attempts::default()).await }))
+        .await;
     node.publish();
     Ok(node)
 }
@@ -131,34 +149,34 @@ pub(super) fn added_spec(folder: &str) -> DiskSpec {
     DiskSpec { name, location, weight: None, absent: WhenAbsent::Reject }
 }
 
-/// An open disk, or the failure with the expected disk ID.
-type Opened = Result<OpenDisk, (Option<DiskId>, OpenFailure)>;
-
-/// What the node has recorded for a location.
-pub(super) fn expected(spec: &DiskSpec, locations: &Locations) -> Expected {
-    let location = spec.location.text();
-    let disk_id = locations.at(&location).map(|location| location.disk_id);
-    let cold_location =
-        disk_id.and_then(|id| locations.cold_location(id, &location)).map(str::to_owned);
-    let mount_point = locations.at(&location).and_then(|it| it.mount_point.clone());
-    Expected { disk_id, cold_location, mount_point }
+/// The result of opening a location.
+struct Opened {
+    spec: DiskSpec,
+    /// `None` if the location cannot be read.
+    found: Option<Found>,
+    /// The disk that should be there.
+    expected: Option<DiskId>,
+    disk: Result<OpenDisk, OpenFailure>,
 }
 
 async fn open_all(
     opener: &Opener,
     specs: &[DiskSpec],
-    locations: &Locations,
+    admission: &Admission<'_>,
 ) -> Result<Vec<Opened>, StartError> {
-    let opening = specs.iter().map(|spec| {
-        let expected = expected(spec, locations);
-        async move {
-            let opened = opener.open(spec, &expected).await;
-            opened.map_err(|failure| (expected.disk_id, failure))
-        }
+    let all = &join_all(specs.iter().map(|spec| inspect(&spec.location))).await;
+    let opening = specs.iter().zip(all).enumerate().map(|(number, (spec, found))| async move {
+        let admitted = check_original(number, specs, all, admission)
+            .and_then(|()| admission.admit(spec, &found.clone()?));
+        let (spec, disk) = match admitted {
+            Ok((spec, expected)) => (spec.clone(), opener.open(&spec, &expected).await),
+            Err(failure) => (spec.clone(), Err(failure)),
+        };
+        Opened { found: found.clone().ok(), expected: admission.predecessor(&spec), spec, disk }
     });
-    let mut opened: Vec<Opened> = join_all(opening).await;
-    let fatal = specs.iter().zip(&opened).find_map(|(spec, opened)| match opened {
-        Err((_, failure)) if failure.problem == Problem::Misconfigured => Some(StartError::Disk {
+    let opened = join_all(opening).await;
+    let fatal = opened.iter().find_map(|Opened { spec, disk, .. }| match disk {
+        Err(failure) if failure.problem == Problem::Misconfigured => Some(StartError::Disk {
             disk: format!("{} ({})", spec.name, spec.location.text()),
             reason: failure.reason.clone(),
             kind: failure.kind,
@@ -169,26 +187,44 @@ async fn open_all(
         close_all(&opened).await;
         return Err(error);
     }
-    reject_copies(specs, &mut opened).await;
     Ok(opened)
 }
 
-async fn close_all(opened: &[Opened]) {
-    join_all(opened.iter().flatten().map(|disk| disk.backend.close())).await;
+/// If several locations contain the same disk, accepts only the one with the highest generation, and
+/// among those the one where the disk was before.
+fn check_original(
+    number: usize,
+    specs: &[DiskSpec],
+    all: &[Result<Found, OpenFailure>],
+    admission: &Admission<'_>,
+) -> Result<(), OpenFailure> {
+    let Ok(Found::Disk(own)) = &all[number] else { return Ok(()) };
+    let ranks = all.iter().enumerate().filter_map(|(other, found)| match found {
+        Ok(Found::Disk(it)) if it.id == own.id => {
+            Some((it.generation, admission.recorded(&specs[other]) == Some(it.id), Reverse(other)))
+        }
+        _ => None,
+    });
+    match ranks.max() {
+        Some((.., Reverse(best))) if best != number => {
+            Err(admission::copy(own.id, &specs[best].location.text()))
+        }
+        _ => Ok(()),
+    }
 }
 
-/// Registers the node, unless another process with the same identity runs at another address.
-async fn register(
-    registrar: &Registrar,
+async fn close_all(opened: &[Opened]) {
+    join_all(opened.iter().flat_map(|it| &it.disk).map(|disk| disk.backend.close())).await;
+}
+
+/// Returns the ID of the node, unless another process with that ID runs at another address.
+async fn identify(
     options: &StorageOptions,
     deps: &StorageDeps,
+    map: &ClusterMap,
     folder: &mut NodeFolder,
-    run: RunId,
-    signer: &Signer,
-) -> Result<Epoch, StartError> {
+) -> Result<NodeId, StartError> {
     let StorageOptions { name, endpoint, .. } = options;
-    let rejected = |error| node_rejected(name, error);
-    let map = registrar.newest_map(&*deps.cluster, name).await.map_err(rejected)?;
     // A node that has lost its directory continues under the identity of its name and address.
     // Another address could be a second machine that was given the name by mistake.
     let named = || {
@@ -198,7 +234,7 @@ async fn register(
     };
     let node_id =
         map.node(folder.node_id()).or_else(named).map_or(folder.node_id(), |it| it.node_id);
-    if let Some(other) = duplicate_node::running(&map, node_id, endpoint, &deps.peers).await {
+    if let Some(other) = duplicate_node::running(map, node_id, endpoint, &deps.peers).await {
         return Err(StartError::SameIdentity(Box::new(SameIdentity {
             node_id,
             name: name.clone(),
@@ -213,69 +249,47 @@ async fn register(
         tracing::warn!(node = name, id = %node_id, "new directory; continuing as the known node");
         folder.adopt(node_id)?;
     }
-    registrar.node(options, node_id, run, signer.public_key()).await.map_err(rejected)
-}
-
-/// If several locations contain the same disk, keeps the one with the highest generation.
-async fn reject_copies(specs: &[DiskSpec], opened: &mut [Opened]) {
-    let mut newest: HashMap<DiskId, usize> = HashMap::new();
-    for number in 0..opened.len() {
-        let Ok(disk) = &opened[number] else { continue };
-        let id = disk.backend.id();
-        let Some(other) = newest.insert(id, number) else { continue };
-        let generation =
-            |number: usize| opened[number].as_ref().ok().map(|disk| disk.backend.generation());
-        let (keeps, copy) = match generation(number) > generation(other) {
-            true => (number, other),
-            false => (other, number),
-        };
-        newest.insert(id, keeps);
-        let failure = OpenFailure {
-            reason: format!(
-                "it contains disk {id}, which is also at {}: one of the two is a copy; remove the \
-                 copy",
-                specs[keeps].location.text()
-            ),
-            kind: ErrorKind::Integrity,
-            problem: Problem::Unusable,
-        };
-        // The ID belongs to the other location.
-        if let Ok(disk) = std::mem::replace(&mut opened[copy], Err((None, failure))) {
-            disk.backend.close().await;
-        }
-    }
+    Ok(node_id)
 }
 
 impl Node {
     /// Registers an open disk and puts it into service.
-    async fn take_into_service(&self, spec: &DiskSpec, opened: Opened) -> Slot {
+    async fn take_into_service(&self, Opened { spec, found, expected, disk }: Opened) -> Slot {
         let location = spec.location.text();
-        let name = format!("{} ({location})", spec.name);
-        let out = |disk_id: Option<DiskId>, reason: String, retry: Retry| {
-            tracing::error!(disk = name, reason, "disk is not put into service");
-            let (name, location) = (name.clone(), location.clone());
-            Slot::Out(OutDisk { disk_id, name, location, reason, retry })
+        let (disk_id, error) = match disk {
+            Err(failure) => (expected, DiskChangeError::open(&spec)(failure)),
+            Ok(disk) => match self.register_disk(&spec, &disk.backend).await {
+                Ok(registered) => {
+                    let serving = self.serve(disk, location, registered);
+                    self.remember(&spec, &serving, Origin::Configured).await;
+                    return Slot::Serving(serving);
+                }
+                Err(error) => {
+                    disk.backend.close().await;
+                    (Some(disk.backend.id()), error)
+                }
+            },
         };
-        let disk = match opened {
-            Ok(disk) => disk,
-            Err((disk_id, failure)) => {
-                let retry = match failure.kind {
-                    ErrorKind::Unavailable => Retry::Later,
-                    _ => Retry::Never,
-                };
-                return out(disk_id, failure.reason, retry);
-            }
-        };
-        match self.register_disk(spec, &disk.backend).await {
-            Ok(registered) => {
-                let serving = self.serve(disk, location.clone(), registered);
-                self.remember(spec, &serving, Origin::Configured).await;
-                Slot::Serving(serving)
-            }
-            Err(error) => {
-                disk.backend.close().await;
-                out(Some(disk.backend.id()), error.to_string(), Retry::Never)
-            }
+        let (name, reason) = (format!("{} ({location})", spec.name), error.reason());
+        tracing::error!(disk = name, reason, "disk is not put into service");
+        let retry = Retry::after(&error, found.as_ref());
+        Slot::Out(OutDisk { disk_id, name, location, reason, retry, failed_kind: None })
+    }
+
+    /// Records the cluster on a disk, unless the disk must stay out of it.
+    async fn join_cluster(
+        &self,
+        spec: &DiskSpec,
+        backend: &Arc<dyn Backend>,
+    ) -> Result<(), OpenFailure> {
+        let readmission = self.readmission(spec, backend.id()).await?;
+        if readmission == Some(Readmission::Draining) && backend.status().await.shards == 0 {
+            return Err(decommissioned(backend.id(), Problem::Rejected));
+        }
+        match backend.clone().join_cluster(self.origin.clone()).await {
+            Ok(cluster) if cluster == self.origin => Ok(()),
+            Ok(cluster) => Err(admission::foreign(backend.id(), &cluster, &self.origin)),
+            Err(error) => Err(OpenFailure::unusable(ErrorKind::Unavailable, error.to_string())),
         }
     }
 
@@ -283,7 +297,8 @@ impl Node {
         &self,
         spec: &DiskSpec,
         backend: &Arc<dyn Backend>,
-    ) -> Result<Registered, NotRegistered> {
+    ) -> Result<Registered, DiskChangeError> {
+        self.join_cluster(spec, backend).await.map_err(DiskChangeError::open(spec))?;
         let weight = match spec.weight {
             Some(weight) => weight.max(1),
             None => match backend.status().await.total_bytes {
@@ -291,7 +306,21 @@ impl Node {
                 bytes => u32::try_from(bytes >> 30).unwrap_or(u32::MAX).max(1),
             },
         };
-        self.registrar.disk(self.own.node_id, &spec.name, weight, backend).await
+        let (map, location) = (self.deps.cluster.map(), spec.location.text());
+        let registered =
+            self.registrar.disk(self.own.node_id, &spec.name, weight, backend, &map).await;
+        registered.map_err(|error| match error {
+            NotRegistered::Ledger(LedgerError::Rejected(rejection)) => {
+                DiskChangeError::Rejected { location, rejection }
+            }
+            NotRegistered::Ledger(error) => {
+                DiskChangeError::Ledger { location, reason: error.to_string() }
+            }
+            NotRegistered::Opening(error) => {
+                let failure = OpenFailure::unusable(ErrorKind::Unavailable, error.to_string());
+                DiskChangeError::Open { location, failure }
+            }
+        })
     }
 
     /// Creates the store of a registered disk and starts its background tasks.
@@ -320,10 +349,10 @@ impl Node {
             retry_pause: RETRY_PAUSE,
         };
         let (name, id) = (store.name(), store.disk_id());
-        tracing::info!(disk = name, %id, %generation, "disk in service");
+        tracing::info!(disk = name, %id, %generation, read_only = store.is_read_only, "disk in service");
         let scrub = scrubber.start(self.options.scrub);
         let MovingOptions { bytes_per_second, pause } = self.options.moving;
-        let mover = disk.tiered.map(|store| {
+        let mover = disk.tiered.filter(|_| !store.is_read_only).map(|store| {
             let (ledger, authorizer) = (self.deps.ledger.clone(), self.authorizer.clone());
             Mover { store, ledger, authorizer, bytes_per_second, pause }.start()
         });
@@ -333,16 +362,29 @@ impl Node {
     /// Records the location of a disk. Without the record, the next start cannot detect a swapped
     /// disk.
     pub(super) async fn remember(&self, spec: &DiskSpec, disk: &ServingDisk, origin: Origin) {
+        let mut mount = None;
+        if let Some(folder) = spec.location.folder().map(ToOwned::to_owned) {
+            mount = self.mount_of(&folder).await.ok();
+            if let Ok(Some(id)) = tokio::task::spawn_blocking(move || file_system_id(&folder)).await
+            {
+                disk.file_system.get_or_init(|| id);
+            }
+        }
         let mut locations = self.locations.clone().lock_owned().await;
         let disk_id = disk.store.disk_id();
         let location = spec.location.text();
         let origin = locations.at(&location).map_or(origin, |known| known.origin);
-        let cold = spec.location.cold_text().map(|location| (location, Origin::Configured));
+        let mount = mount.or_else(|| Some(locations.at(&location)?.mount.clone()));
+        let cold = spec.location.cold_text().map(|location| (location, Origin::Configured, None));
         let saving = tokio::task::spawn_blocking(move || {
-            let mut all = [(location, origin)].into_iter().chain(cold);
-            all.try_for_each(|(location, origin)| {
-                let mount_point = mount_point(location.as_ref());
-                locations.record(Location { location, disk_id, origin, mount_point })
+            let mut all = [(location, origin, mount)].into_iter().chain(cold);
+            all.try_for_each(|(location, origin, mount)| {
+                locations.record(Location {
+                    location,
+                    disk_id,
+                    origin,
+                    mount: mount.unwrap_or_default(),
+                })
             })
         });
         if let Err(error) = saving.await.expect("recording a location does not panic") {

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::{Unreadable, VERSION, parse_versioned};
 use crate::StartError;
+use crate::disk::Mount;
 
 const FORMAT: &str = "custos-node-disks";
 
@@ -34,12 +35,18 @@ pub(crate) struct Location {
     pub(crate) location: String,
     pub(crate) disk_id: DiskId,
     pub(crate) origin: Origin,
-    /// Mount point of the file system of a directory.
-    pub(crate) mount_point: Option<String>,
+    /// How a directory was mounted.
+    pub(crate) mount: Mount,
+}
+
+impl Location {
+    fn is_bucket(&self) -> bool {
+        self.location.starts_with("s3://")
+    }
 }
 
 /// The disks by location. They distinguish swapped, wiped or unmounted disks from new ones.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Locations {
     file: PathBuf,
     items: Vec<Location>,
@@ -59,6 +66,15 @@ impl Locations {
         self.items.iter().find(|item| item.location == location)
     }
 
+    /// The directories that disks of this node have or had.
+    pub(crate) fn folders(&self) -> impl Iterator<Item = &Location> {
+        self.items.iter().filter(|item| !item.is_bucket())
+    }
+
+    pub(crate) fn contains(&self, disk: DiskId) -> bool {
+        self.items.iter().any(|item| item.disk_id == disk)
+    }
+
     /// The bucket of a tiered disk.
     pub(crate) fn cold_location(&self, disk: DiskId, location: &str) -> Option<&str> {
         let cold = |item: &&Location| item.disk_id == disk && item.location != location;
@@ -67,7 +83,7 @@ impl Locations {
 
     /// The buckets that disks of this node have or had.
     pub(crate) fn buckets(&self) -> impl Iterator<Item = &Location> {
-        self.items.iter().filter(|item| item.location.starts_with("s3://"))
+        self.items.iter().filter(|item| item.is_bucket())
     }
 
     /// Disks that were added at runtime.
@@ -75,10 +91,18 @@ impl Locations {
         self.items.iter().filter(|item| item.origin == Origin::Added)
     }
 
-    /// Records the disk at a location. Durable on return; blocks the thread.
+    /// Records the disk at a location. If it comes from another directory, the disk that it
+    /// displaces is expected there. Durable on return; blocks the thread.
     pub(crate) fn record(&mut self, location: Location) -> Result<(), StartError> {
         if self.at(&location.location) == Some(&location) {
             return Ok(());
+        }
+        let displaced = self.at(&location.location).filter(|it| !it.is_bucket());
+        if let Some(displaced) = displaced.map(|it| it.disk_id) {
+            let folders = self.items.iter_mut().filter(|it| !it.is_bucket());
+            folders
+                .filter(|it| it.disk_id == location.disk_id)
+                .for_each(|it| it.disk_id = displaced);
         }
         self.items.retain(|item| item.location != location.location);
         self.items.push(location);
@@ -108,10 +132,12 @@ fn render(items: &[Location]) -> String {
                 "disk_id": item.disk_id.to_string(),
                 "origin": item.origin.name(),
                 "location": item.location,
+                "mount_point": item.mount.mount_point,
+                "exclusive": item.mount.is_exclusive,
+                "mounted": item.mount.is_mounted,
+                "depth": item.mount.depth,
             });
-            if let Some(mount_point) = &item.mount_point {
-                disk["mount_point"] = json!(mount_point);
-            }
+            disk.as_object_mut().expect("an object").retain(|_, value| !value.is_null());
             disk
         })
         .collect();
@@ -132,11 +158,18 @@ fn parse_location(item: &Value) -> Option<Location> {
         "added" => Origin::Added,
         _ => return None,
     };
+    // Release 0.1.0 has recorded only the mount point.
+    let was_mount_point = (item["mount_point"] == item["location"]).then_some(true);
     Some(Location {
         location: item["location"].as_str()?.to_owned(),
         disk_id: item["disk_id"].as_str()?.parse().ok()?,
         origin,
-        mount_point: item["mount_point"].as_str().map(str::to_owned),
+        mount: Mount {
+            mount_point: item["mount_point"].as_str().map(str::to_owned),
+            is_exclusive: item["exclusive"].as_bool().or(was_mount_point),
+            is_mounted: item["mounted"].as_bool(),
+            depth: item["depth"].as_u64(),
+        },
     })
 }
 
@@ -150,7 +183,7 @@ mod tests {
         let file = dir.path().join("disks.json");
         let mut locations = Locations::load(&file).expect("none yet");
         let location = |text: &str, id, origin| Location {
-            mount_point: None,
+            mount: Mount { is_exclusive: Some(false), depth: Some(2), ..Mount::default() },
             location: text.to_owned(),
             disk_id: DiskId([id; 16]),
             origin,

@@ -32,6 +32,12 @@ impl LocalNode {
         self.node.status().await
     }
 
+    /// Identifies the file system of each directory in service.
+    #[must_use]
+    pub fn file_systems(&self) -> Vec<(DiskId, String)> {
+        self.node.file_systems()
+    }
+
     /// Changes the scrub settings of one disk, or of all disks in service.
     ///
     /// # Errors

@@ -241,7 +241,15 @@ impl ShardService for ShardHandler {
     }
 
     async fn get_status(&self, _: Request<v1::GetStatusRequest>) -> Reply<v1::GetStatusResponse> {
-        Ok(Response::new(self.node.status().await.to_proto()))
+        let entry = |(disk, file_system): (DiskId, _)| v1::DiskFileSystem {
+            disk: disk.to_string(),
+            file_system,
+        };
+        let file_systems = self.node.file_systems().into_iter().map(entry).collect();
+        Ok(Response::new(v1::GetStatusResponse {
+            file_systems,
+            ..self.node.status().await.to_proto()
+        }))
     }
 
     async fn update_scrub_settings(

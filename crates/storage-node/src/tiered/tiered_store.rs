@@ -8,9 +8,10 @@ use custos_core::{
 };
 use custos_objectstore::S3Store;
 use custos_ports::{
-    Clock, DeletionAuthorization, DiskReport, Quarantined, RemovalReason, ShardEntry, ShardError,
-    ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite,
+    Clock, DeletionAuthorization, DiskIdentity, DiskReport, Quarantined, RemovalReason, ShardEntry,
+    ShardError, ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite,
 };
+use custos_shardstore::Reopen;
 use tokio::sync::{Mutex, Notify};
 use tokio::time::timeout;
 
@@ -283,8 +284,21 @@ impl Backend for TieredStore {
         self.cold.bucket()
     }
 
-    fn generation(&self) -> DiskGeneration {
-        self.hot.generation()
+    fn read_only_identity(&self) -> Option<DiskIdentity> {
+        self.hot.read_only_identity()
+    }
+
+    async fn needs_reopening(&self) -> Option<Reopen> {
+        self.hot.needs_reopening().await
+    }
+
+    async fn join_cluster(self: Arc<Self>, cluster: String) -> Result<String, OpeningError> {
+        let cluster = self.hot.clone().join_cluster(cluster).await?;
+        // The shards of a full bucket must stay readable.
+        if let Err(error) = self.cold.clone().join_cluster(cluster.clone()).await {
+            tracing::warn!(disk = self.name, %error, "cannot record the cluster in the bucket");
+        }
+        Ok(cluster)
     }
 
     async fn begin_opening(

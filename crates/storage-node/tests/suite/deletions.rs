@@ -7,8 +7,8 @@ use custos_codec::{
     ChunkEncoder, ChunkLayout, DataKey, EvidenceManifest, ManifestEntry, Sha256Midstate,
 };
 use custos_core::records::{
-    ApproveDisposition, Classification, ConfirmClock, CreateDisposition, ExecuteDisposition,
-    OrgUnit, Person, Record, RecordsCommand, UpdateOrgUnit, UpdatePerson,
+    AnyCommand, ApproveDisposition, Classification, ConfirmClock, CreateDisposition,
+    ExecuteDisposition, OrgUnit, Person, Record, UpdateOrgUnit, UpdatePerson,
 };
 use custos_core::{
     Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskGeneration, DiskId, ErasureProfile,
@@ -59,6 +59,7 @@ async fn open_upload(ledger: &MemoryLedger, evidence_id: EvidenceId) {
         placement_group: PlacementGroupId(0),
         wrapped_key: vec![0x5a; 60],
         gateway: String::new(),
+        recognition: None,
     };
     submit(ledger, &developer(), open).await;
 }
@@ -131,7 +132,7 @@ async fn signed_elsewhere(
 async fn execute(
     ledger: &MemoryLedger,
     actor: &Actor,
-    command: impl Into<RecordsCommand>,
+    command: impl Into<AnyCommand>,
 ) -> Option<Record> {
     let command = Box::new(command.into());
     let command = Command::Records { command, expected_revision: None };

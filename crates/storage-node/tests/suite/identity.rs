@@ -1,10 +1,12 @@
 //! Detection of copied and swapped disks and nodes.
 
 use std::fs;
+use std::path::Path;
 
 use custos_core::{DiskState, ErrorKind};
 use custos_ledger::Command;
-use custos_storage_node::{StartError, StorageNode, StorageOptions};
+use custos_storage_node::{StartError, StorageNode, StorageOptions, UsedDisk, used_disks};
+use serde_json::Value;
 
 use crate::rig::{Elsewhere, Rig, copy_dir, offline, shard, store, until_map};
 
@@ -94,6 +96,64 @@ async fn a_released_disk_can_return_to_its_node() {
     assert_eq!(added.expect("added"), id);
     assert_eq!(offline(&node, 0).await, None);
     assert_eq!(rig.ledger.records.map().disk(id).expect("known").state, DiskState::InService);
+    node.shutdown().await;
+}
+
+/// Replaces the cluster in the identity of a disk, and returns the previous one.
+fn set_cluster(disk: &Path, cluster: Option<&str>) -> Value {
+    let file = disk.join("disk.json");
+    let mut identity: Value =
+        serde_json::from_slice(&fs::read(&file).expect("read")).expect("JSON");
+    let before = std::mem::replace(&mut identity["cluster"], cluster.into());
+    fs::write(file, identity.to_string()).expect("written");
+    before
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disk_without_a_cluster_gets_its_own_and_a_used_disk_joins_no_other() {
+    let rig = Rig::new();
+    rig.start("a", 1).await.shutdown().await;
+    let dir = rig.disk_dir("a", 0);
+    let own = set_cluster(&dir, None);
+    assert!(own.is_string());
+    rig.start("a", 1).await.shutdown().await;
+    assert_eq!(set_cluster(&dir, None), own);
+
+    for (cluster, says) in [(None, "does not know it"), (Some("a/1"), "belongs to cluster a/1")] {
+        set_cluster(&dir, cluster);
+        let used = used_disks(vec![rig.disk("a", 0).location, rig.disk("a", 1).location]).await;
+        let (location, cluster) = (rig.disk_path("a", 0), cluster.map(str::to_owned));
+        assert_eq!(used.expect("readable"), [UsedDisk { location: location.clone(), cluster }]);
+
+        let modified = || {
+            ["", "extents", "index"]
+                .map(|it| dir.join(it).metadata().and_then(|it| it.modified()).ok())
+        };
+        let (other, before) = (Rig::new(), modified());
+        let mut options = other.options("b", 0);
+        options.disks = vec![rig.disk("a", 0)];
+        let node = other.start_with(options).await;
+        let added = node.local().add_disk(&location, true).await.expect_err("foreign");
+        for reason in [offline(&node, 0).await.expect("foreign"), added.to_string()] {
+            assert!(reason.contains(says), "{reason}");
+        }
+        node.shutdown().await;
+        assert_eq!((other.ledger.records.map().disks.len(), modified()), (0, before));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disk_that_moves_to_the_path_of_a_missing_one_does_not_replace_it() {
+    let rig = Rig::new();
+    let node = rig.start("a", 2).await;
+    let ids = [store(&node, 0).0, store(&node, 1).0];
+    node.shutdown().await;
+    fs::remove_dir_all(rig.disk_dir("a", 0)).expect("pulled");
+    fs::rename(rig.disk_dir("a", 1), rig.disk_dir("a", 0)).expect("moved up");
+    let node = rig.start("a", 2).await;
+    assert_eq!([store(&node, 1).0, store(&node, 0).0], ids);
+    assert_eq!(offline(&node, 0).await, None);
+    assert!(offline(&node, 1).await.expect("missing").contains(&ids[0].to_string()));
     node.shutdown().await;
 }
 

@@ -26,7 +26,7 @@ proto_enum!(RaftRole => v1::RaftRole { Leader, Follower, Candidate, Learner, Sto
 proto_message!(ClusterStatus => v1::GetClusterStatusResponse {
     origin, epoch, nodes, placement_groups, damaged_shards, ledger_members, ledger_unreachable,
     quotas, protocol,
-} required { clock, repair, keys });
+} required { clock, repair, keys } header { shared_file_systems });
 proto_message!(QuotaUse => v1::QuotaUse { record, bytes, bytes_max });
 proto_message!(KeyStatus => v1::KeyStatus {
     keks, rewrapped_keys, rotation_percent, processes, backup_days,
@@ -69,7 +69,7 @@ proto_message!(ClockState => v1::ClockStatus {
 } required { time, compliance_time });
 proto_message!(NodeReport => internal_v1::GetStatusResponse {
     id, run, name, version, epoch, disks,
-});
+} header { file_systems });
 proto_message!(ConfiguredDisk => internal_v1::ConfiguredDisk {
     id, generation, name,
 } required { report });
