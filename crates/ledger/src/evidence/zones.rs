@@ -4,6 +4,7 @@ use custos_core::{
     EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
     media::{FileProperties, TimeSource, UtcOffset, Zone, ZoneSource},
     records::{Record, RecordKind, RecordName, RecordsPolicy, SetZone},
+    reference::ReferenceKind,
 };
 
 use crate::{
@@ -14,6 +15,7 @@ use crate::{
         context::{find_recorder, find_station, known},
         dispatch::{RecordsContext, handlers},
     },
+    references::registered,
     retention::policy,
     stored::zones,
 };
@@ -78,7 +80,12 @@ fn of_agency(policy: &RecordsPolicy) -> Zone {
 }
 
 fn of_evidence(kv: &impl KvRead, policy: &RecordsPolicy, record: &EvidenceRecord) -> Zone {
-    let recorder = record.descriptor.recorder.as_deref().and_then(|it| find_recorder(kv, it));
+    let recorder = record.descriptor.recorder.as_deref().and_then(|serial| {
+        find_recorder(kv, serial).or_else(|| {
+            let [alike] = &registered(kv, ReferenceKind::Recorder, serial)[..] else { return None };
+            find_recorder(kv, alike)
+        })
+    });
     let station = (record.actor.role == Role::Station).then_some(&record.actor.name);
     recorder
         .and_then(|it| zones::load(kv, ZoneSource::Recorder, &it.id))
