@@ -17,8 +17,8 @@ const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
 /// A restart repeats the changes of this time.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(60);
 const VERIFY_INTERVAL: Duration = Duration::from_secs(3600);
-/// Longest pause before a rebuild, if they keep failing.
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(300);
+/// Longest pause after a failed update, and so between the end of a shortage and the next search.
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(15);
 /// The start of a member waits this long for its index.
 const OPEN_WAIT: Duration = Duration::from_secs(5);
 /// Concurrent searches, so that they cannot take all processors from commands.

@@ -110,7 +110,7 @@ impl Elections {
         let mut responses = vec![(view.me, view.pre_vote(now, LedgerMemberId(view.me)))];
         responses.extend(self.pre_votes(&view).await);
         if was_removed(&responses, &view.committed) {
-            self.fault.raise(format!("node {} was removed from the ledger's group", view.me));
+            self.fault.raise_removal(view.me);
         }
         if !view.voters().contains(&view.me) {
             return Ok(LOOK_PAUSE);

@@ -6,7 +6,7 @@ use tokio::sync::watch;
 use crate::{damage::SUSPECT_FILE, durable, error::StoreError};
 
 /// The first fatal error of the store. After a failed write or fsync, the state of the disk is
-/// unknown, so nothing is retried: all later calls fail and the process exits.
+/// unknown, so nothing is retried: all later calls fail until the store is opened again.
 #[derive(Debug, Clone)]
 pub(crate) struct Fault {
     reason: watch::Sender<Option<Arc<str>>>,
@@ -29,6 +29,19 @@ impl Fault {
             && let Err(error) = durable::replace_file(&dir.join(SUSPECT_FILE), reason.as_bytes())
         {
             tracing::error!(%error, "cannot record the damage for the next start");
+        }
+        self.raise(reason);
+    }
+
+    /// Raises the fault for a member that its group has removed or replaced.
+    pub(crate) fn raise_removal(&self, member: u64) {
+        let mut reason = format!("node {member} was removed from the ledger's group");
+        if let Some(dir) = &self.dir {
+            reason += &format!(
+                ", or has replaced itself while its volume was not mounted, so {} is outdated; to \
+                 join again, start it with an empty data directory",
+                dir.display()
+            );
         }
         self.raise(reason);
     }

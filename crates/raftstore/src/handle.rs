@@ -1,76 +1,69 @@
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use custos_core::{ClusterMap, LedgerMemberId, LedgerMemberStatus, RaftVote};
 use custos_ledger::{Envelope, KvRead, Outcome, Query, QueryResponse};
-use custos_ports::{Ledger, LedgerError, LedgerState, PeerFault, PeerInbox, RaftPeer};
-use parking_lot::RwLock;
-use tokio::{sync::Mutex, time};
+use custos_ports::{
+    Ledger, LedgerError, LedgerState, PeerFault, PeerInbox, RaftPeer, names_shortage,
+};
 
 use crate::{
-    damage::Scrub, dir_lock::LockEnd, error::unavailable, export::LedgerExport, fault::Fault,
-    members::MemberReply, network::MemberChange, services::Services, state::StateReader,
+    damage::Scrub,
+    dir_lock::LockEnd,
+    export::LedgerExport,
+    fault::Fault,
+    lifecycle::{Lifecycle, retryable_if_passing},
+    members::MemberReply,
+    network::MemberChange,
+    options::Options,
+    services::Services,
+    state::StateReader,
     status::RaftStoreStatus,
 };
 
-/// Longest wait until all files are closed after Raft has stopped.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
-
 /// A running raftstore. It stops on [`shutdown`](Self::shutdown), or when the last clone is
-/// dropped.
+/// dropped. During a shortage of space, descriptors or threads it is closed and calls fail with
+/// `Unavailable`; it then opens again by itself.
 #[derive(Clone)]
 pub struct RaftStoreHandle {
-    shared: Arc<Shared>,
-}
-
-struct Shared {
-    /// `None` after a shutdown.
-    running: RwLock<Option<Arc<Running>>>,
-    lock_end: Mutex<LockEnd>,
-    fault: Fault,
+    lifecycle: Arc<Lifecycle>,
 }
 
 pub(crate) struct Running {
     pub(crate) services: Services,
     pub(crate) reader: StateReader,
+    pub(crate) fault: Fault,
     pub(crate) _scrub: Scrub,
 }
 
 impl RaftStoreHandle {
-    pub(crate) fn new(running: Running, lock_end: LockEnd, fault: Fault) -> Self {
-        let running = RwLock::new(Some(Arc::new(running)));
-        Self { shared: Arc::new(Shared { running, lock_end: Mutex::new(lock_end), fault }) }
+    pub(crate) fn new(running: Running, lock_end: LockEnd, options: Options) -> Self {
+        Self { lifecycle: Lifecycle::start(running, lock_end, options) }
     }
 
-    /// Status of this member, or `None` after a shutdown.
+    /// Status of this member, or `None` while it is closed and after a shutdown.
     #[must_use]
     pub fn status(&self) -> Option<RaftStoreStatus> {
-        let running = self.shared.running.read();
-        running.as_ref().map(|running| running.services.inbox.status())
+        self.lifecycle.opened().map(|running| running.services.inbox.status())
     }
 
-    /// Waits for a fatal fault: a failed write or fsync, or damaged data. All later calls fail, and
-    /// the process should exit, because the state of the disk is unknown until the store is
-    /// reopened.
+    /// Returns whether the member was shut down.
+    #[must_use]
+    pub fn has_stopped(&self) -> bool {
+        self.lifecycle.has_stopped()
+    }
+
+    /// Waits for a fault that does not pass, such as a failed device or damaged data. All later
+    /// calls fail, and the process should exit.
     pub async fn failed(&self) -> LedgerError {
-        LedgerError::Fault { reason: self.shared.fault.wait().await.to_string() }
+        self.lifecycle.failed().await
     }
 
     /// Stops the member and waits until all its files are closed. Commands in flight fail with
     /// `Unknown`. Can be called repeatedly.
     pub async fn shutdown(&self) {
-        let running = self.shared.running.write().take();
-        if let Some(running) = running {
-            if let Err(error) = running.services.router.raft.shutdown().await {
-                tracing::error!(%error, "raft did not stop cleanly");
-            }
-            drop(running);
-        }
-        let mut lock_end = self.shared.lock_end.lock().await;
-        if time::timeout(CLOSE_TIMEOUT, lock_end.wait()).await.is_err() {
-            tracing::error!("files of the raftstore are still open after the shutdown");
-        }
+        self.lifecycle.stop().await;
     }
 
     /// Adds a member to the group as a learner, which receives the log and has no vote. Can be
@@ -94,7 +87,7 @@ impl RaftStoreHandle {
     /// leader. The map is empty after a shutdown, when all requests fail.
     #[must_use]
     pub fn revocations(&self) -> Arc<ClusterMap> {
-        self.shared.running.read().as_ref().map(|it| it.reader.revocations()).unwrap_or_default()
+        self.lifecycle.revocations()
     }
 
     /// Handles a message of a node whose certificate is revoked. The node can only learn that it
@@ -181,7 +174,7 @@ impl RaftStoreHandle {
     /// The request timeout has expired, or this member has stopped.
     pub async fn wait_until_current(&self) -> Result<(), LedgerError> {
         let router = self.running()?.services.router.clone();
-        router.wait_until_current().await
+        router.wait_until_current().await.map_err(retryable_if_passing)
     }
 
     /// Copies the ledger for a backup. The copy includes all commands acknowledged before the call.
@@ -201,9 +194,7 @@ impl RaftStoreHandle {
     }
 
     fn running(&self) -> Result<Arc<Running>, LedgerError> {
-        self.shared.fault.check()?;
-        let running = self.shared.running.read().clone();
-        running.ok_or_else(|| unavailable("the ledger has stopped"))
+        self.lifecycle.running()
     }
 }
 
@@ -211,22 +202,27 @@ impl RaftStoreHandle {
 impl Ledger for RaftStoreHandle {
     async fn submit(&self, envelope: Envelope) -> Result<Outcome, LedgerError> {
         let router = self.running()?.services.router.clone();
-        router.submit(envelope).await
+        router.submit(envelope).await.map_err(|error| match error {
+            LedgerError::Fault { reason } if names_shortage(&reason) => {
+                LedgerError::Unknown { reason }
+            }
+            error => error,
+        })
     }
 
     async fn query(&self, query: Query) -> Result<QueryResponse, LedgerError> {
         let running = self.running()?;
         let (router, reader) = (running.services.router.clone(), running.reader.clone());
         drop(running);
-        router.wait_until_current().await?;
-        reader.query(query).await
+        router.wait_until_current().await.map_err(retryable_if_passing)?;
+        reader.query(query).await.map_err(retryable_if_passing)
     }
 }
 
 impl LedgerState for RaftStoreHandle {
     fn with_snapshot<T>(&self, read: impl FnOnce(&dyn KvRead) -> T) -> Result<T, LedgerError> {
-        let reader = self.running()?.reader.clone();
-        reader.with_snapshot(read)
+        let reader = self.lifecycle.caught_up()?.reader.clone();
+        reader.with_snapshot(read).map_err(retryable_if_passing)
     }
 }
 

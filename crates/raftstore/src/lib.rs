@@ -14,6 +14,7 @@
 //! - `network` exchanges messages with other members, `members` changes the group's membership, and
 //!   `elections` decides when to become a candidate.
 //! - `damage` verifies the files, before the store opens and while it runs.
+//! - `shortage` opens the store again after a lack of space, descriptors or threads.
 //! - [`RaftStoreHandle::export`] takes a backup, and [`RestoreDraft`] restores one.
 
 mod cluster_time;
@@ -31,6 +32,7 @@ mod handle;
 mod heartbeats;
 mod identity;
 mod leadership;
+mod lifecycle;
 mod log;
 mod members;
 mod network;
@@ -45,6 +47,7 @@ mod restore;
 mod rocks;
 mod router;
 mod services;
+mod shortage;
 #[cfg(test)]
 mod simulation;
 mod state;

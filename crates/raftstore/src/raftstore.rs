@@ -13,7 +13,7 @@ use tokio::{sync::watch, task};
 
 use crate::{
     damage::{self, SUSPECT_FILE, Scrub},
-    dir_lock::DirLock,
+    dir_lock::{DirLock, LockEnd},
     durable,
     elections::LEADER_LEASE,
     error::OpenError,
@@ -52,21 +52,8 @@ impl RaftStore {
     /// # Errors
     /// See [`OpenError`]. The directory is unlocked again when this returns an error.
     pub async fn open(options: Options) -> Result<RaftStoreHandle, OpenError> {
-        let dir = options.dir.clone();
-        let (lock, mut lock_end) = blocking(move || {
-            durable::create_dir(&dir)?;
-            DirLock::acquire(&dir)
-        })
-        .await?;
-        let fault = Fault::of_store(&options.dir);
-        match start(options, lock, fault.clone()).await {
-            Ok(running) => Ok(RaftStoreHandle::new(running, lock_end, fault)),
-            Err(error) => {
-                // Other threads may still be closing files.
-                lock_end.wait().await;
-                Err(error)
-            }
-        }
+        let (running, lock_end) = open_running(options.clone()).await?;
+        Ok(RaftStoreHandle::new(running, lock_end, options))
     }
 
     /// Looks for damage in a directory, as [`open`](Self::open) does, but does not open it.
@@ -98,6 +85,25 @@ impl RaftStore {
     /// The identity is damaged or has a newer format.
     pub fn node_of(dir: &Path) -> Result<Option<LedgerMemberId>, OpenError> {
         Identity::node_of(dir)
+    }
+}
+
+/// Locks the directory and starts the member. The directory is unlocked again after an error.
+pub(crate) async fn open_running(options: Options) -> Result<(Running, LockEnd), OpenError> {
+    let dir = options.dir.clone();
+    let (lock, mut lock_end) = blocking(move || {
+        durable::create_dir(&dir)?;
+        DirLock::acquire(&dir)
+    })
+    .await?;
+    let fault = Fault::of_store(&options.dir);
+    match start(options, lock, fault).await {
+        Ok(running) => Ok((running, lock_end)),
+        Err(error) => {
+            // Other threads may still be closing files.
+            lock_end.wait().await;
+            Err(error)
+        }
     }
 }
 
@@ -135,9 +141,10 @@ async fn start(options: Options, lock: DirLock, fault: Fault) -> Result<Running,
             clock,
             limits,
             member.introduced,
-            fault,
+            fault.clone(),
         ),
         reader,
+        fault,
         _scrub: scrub,
     })
 }
@@ -158,7 +165,7 @@ impl PeerTransport for NoPeers {
     }
 }
 
-async fn blocking<T: Send + 'static>(
+pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, OpenError> + Send + 'static,
 ) -> Result<T, OpenError> {
     task::spawn_blocking(work).await.unwrap_or_else(|error| {

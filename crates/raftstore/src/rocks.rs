@@ -89,6 +89,8 @@ impl RocksSetup {
         options.set_max_write_buffer_number(BUFFERS_MAX);
         options.set_bytes_per_sync(BYTES_PER_SYNC);
         options.set_max_open_files(OPEN_FILES_MAX);
+        // RocksDB aborts the process if it cannot start a further thread.
+        options.set_max_file_opening_threads(1);
         options.set_max_background_jobs(2);
         options.set_paranoid_checks(true);
         // A crash can cut off the last record, which was then not synced. This mode also drops

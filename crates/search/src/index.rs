@@ -14,8 +14,9 @@ use custos_core::{
     statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
 };
 use custos_ledger::{KvRead, catalogue::Reader, feed};
-use custos_ports::{LedgerError, LedgerState};
+use custos_ports::{LedgerError, LedgerState, names_shortage};
 use parking_lot::{Mutex, MutexGuard, RwLock};
+use tantivy::TantivyError;
 use tracing::{info, warn};
 
 use crate::{
@@ -60,7 +61,8 @@ pub struct IndexStatus {
 
 /// The search index of one ledger member. All methods block the thread.
 ///
-/// Any error of the index discards it, and later updates rebuild it.
+/// After a shortage of space, descriptors or threads, or an error of the ledger, later updates
+/// continue from the last commit. Any other error discards the index, and they rebuild it.
 pub struct SearchIndex<S> {
     dir: PathBuf,
     state: S,
@@ -71,6 +73,9 @@ pub struct SearchIndex<S> {
     /// Shared by searches until they know that their reads of the state have succeeded.
     searching: RwLock<()>,
     built_percent: AtomicU64,
+    /// What is in memory cannot be trusted.
+    is_closed: AtomicBool,
+    /// Neither can the files.
     is_damaged: AtomicBool,
 }
 
@@ -84,6 +89,7 @@ impl<S: LedgerState> SearchIndex<S> {
             projection: Mutex::default(),
             searching: RwLock::default(),
             built_percent: AtomicU64::new(0),
+            is_closed: AtomicBool::new(false),
             is_damaged: AtomicBool::new(false),
         }
     }
@@ -91,19 +97,19 @@ impl<S: LedgerState> SearchIndex<S> {
     /// Applies some entries of the custody log. Returns whether they were the last ones.
     ///
     /// # Errors
-    /// The index or the ledger has failed. The next call starts a rebuild.
+    /// The index or the ledger has failed. The next call opens or rebuilds the index.
     pub fn update(&self, commit: Commit) -> Result<bool, LedgerError> {
         let mut store = self.store.lock();
-        if store.is_none() || self.is_damaged.load(SeqCst) {
+        if store.is_none() || self.is_closed.load(SeqCst) {
             store.take().into_iter().for_each(Store::close);
-            *store = Some(self.state.with_snapshot(|kv| self.guarded(|| self.open(&kv)))??);
+            *store = Some(self.with_state(|kv| self.open(&kv))??);
         }
         let mut locked = self.projection.lock();
         let (Some(store), Some(projection)) = (&mut *store, &mut *locked) else {
             unreachable!("both are opened together")
         };
         self.guarded(|| projection.view.check_files())?;
-        let size = self.state.with_snapshot(|kv| {
+        let size = self.with_state(|kv| {
             self.guarded(|| projection.advance(&kv).map(|()| feed::log_size(&kv)))
         })??;
         let (applied, bytes) = (projection.position.log_size, projection.recent_bytes);
@@ -123,7 +129,7 @@ impl<S: LedgerState> SearchIndex<S> {
         Ok(applied >= size)
     }
 
-    fn open(&self, kv: &impl KvRead) -> tantivy::Result<Store> {
+    fn open(&self, kv: &impl KvRead) -> Result<Store, LedgerError> {
         self.built_percent.store(0, SeqCst);
         let existing = || {
             let (store, position) = Store::open(&self.dir)?;
@@ -135,14 +141,16 @@ impl<S: LedgerState> SearchIndex<S> {
         let is_usable = self.dir.exists() && !self.is_damaged.load(SeqCst);
         let (projection, store) = match is_usable.then(|| self.guarded(existing)) {
             Some(Ok(opened)) => opened,
-            _ => {
+            Some(Err(error)) if !self.is_damaged.load(SeqCst) => return Err(error),
+            _ => self.guarded(|| {
                 let (mut store, start) = (Store::create(&self.dir)?, position_at(kv, 0));
                 store.commit(&[], std::iter::empty(), start, 0)?;
-                (Projection::new(Vec::new(), start), store)
-            }
+                Ok((Projection::new(Vec::new(), start), store))
+            })?,
         };
         *self.projection.lock() = Some(projection);
         self.is_damaged.store(false, SeqCst);
+        self.is_closed.store(false, SeqCst);
         Ok(store)
     }
 
@@ -155,8 +163,7 @@ impl<S: LedgerState> SearchIndex<S> {
             .map(|it| (it.view.clone(), it.replaced.clone(), it.position));
         // A search can have failed in the middle of a batch, or made documents from failed reads.
         drop(self.searching.write());
-        self.state.with_snapshot(|_| ()).map_err(|error| invalid(error.to_string()))?;
-        let Some((view, replaced, position)) = taken.filter(|_| !self.is_damaged.load(SeqCst))
+        let Some((view, replaced, position)) = taken.filter(|_| !self.is_closed.load(SeqCst))
         else {
             return Ok(());
         };
@@ -244,8 +251,8 @@ impl<S: LedgerState> SearchIndex<S> {
         }
         let _searching = self.searching.read();
         let mut locked = self.projection.lock();
-        self.state.with_snapshot(move |kv| {
-            let projection = locked.as_mut().filter(|_| !self.is_damaged.load(SeqCst));
+        self.with_state(move |kv| {
+            let projection = locked.as_mut().filter(|_| !self.is_closed.load(SeqCst));
             let projection = projection.ok_or_else(|| self.rebuilding())?;
             self.guarded(|| projection.view.check_files())?;
             let size = feed::log_size(&kv);
@@ -265,14 +272,30 @@ impl<S: LedgerState> SearchIndex<S> {
         })?
     }
 
-    /// Discards the index if `work` fails. Tantivy can panic on a damaged file.
+    /// Closes the index if a read of the state fails, because documents may then be incomplete.
+    fn with_state<T>(&self, read: impl FnOnce(&dyn KvRead) -> T) -> Result<T, LedgerError> {
+        self.state.with_snapshot(read).inspect_err(|_| self.close())
+    }
+
+    fn close(&self) {
+        self.is_closed.store(true, SeqCst);
+        self.built_percent.store(0, SeqCst);
+    }
+
+    /// Closes or discards the index if `work` fails. Tantivy can panic on a damaged file.
     fn guarded<T>(&self, work: impl FnOnce() -> tantivy::Result<T>) -> Result<T, LedgerError> {
         let result = catch_unwind(AssertUnwindSafe(work))
             .unwrap_or_else(|_| Err(invalid("it cannot be decoded")));
         result.map_err(|error| {
-            warn!(%error, dir = %self.dir.display(), "the search index is unusable and will be rebuilt");
-            self.is_damaged.store(true, SeqCst);
-            self.built_percent.store(0, SeqCst);
+            let dir = self.dir.display();
+            // Tantivy reports a thread that does not start as a `SystemError`, without the cause.
+            if matches!(error, TantivyError::SystemError(_)) || names_shortage(&error.to_string()) {
+                warn!(%error, %dir, "the search index is closed, and opens again by itself");
+            } else {
+                warn!(%error, %dir, "the search index is unusable and will be rebuilt");
+                self.is_damaged.store(true, SeqCst);
+            }
+            self.close();
             self.rebuilding()
         })
     }

@@ -56,7 +56,7 @@ pub struct StartingDaemon {
 pub struct FailedStart {
     status: ExitStatus,
     /// Standard error since this start.
-    log: String,
+    pub log: String,
 }
 
 impl FailedStart {

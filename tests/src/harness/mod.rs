@@ -15,6 +15,7 @@ mod metrics_page;
 mod node_bucket;
 mod node_cluster;
 mod port;
+mod preallocated;
 mod process;
 mod programs;
 mod s3_server;
@@ -27,6 +28,7 @@ mod tls_stream;
 pub use self::{
     authority::*, cli::*, client_config::*, cluster_status::*, code_blocks::*, content::*,
     daemon::*, daemon_config::*, deadline::*, dev_cluster::*, digests::*, faults::*,
-    ledger_group::*, metrics_page::*, node_bucket::*, node_cluster::*, port::*, process::*,
-    programs::*, s3_server::*, scratch::*, seed::*, small_disk::*, test_network::*, tls_stream::*,
+    ledger_group::*, metrics_page::*, node_bucket::*, node_cluster::*, port::*, preallocated::*,
+    process::*, programs::*, s3_server::*, scratch::*, seed::*, small_disk::*, test_network::*,
+    tls_stream::*,
 };

@@ -10,8 +10,8 @@ use std::{
 };
 
 use custos_tests::{
-    Cli, Content, LedgerGroup, Scratch, SeededRandom, SmallDisk, put_args, short_or_long, text,
-    wait_until,
+    Cli, Content, LedgerGroup, Scratch, SeededRandom, SmallDisk, put_args, release_preallocated,
+    short_or_long, text, wait_until,
 };
 
 /// Clients that upload at the same time.
@@ -177,7 +177,7 @@ fn i6_without_a_quorum_nothing_is_decided_and_lost_members_are_replaced() {
 }
 
 #[test]
-fn i1_a_member_with_a_full_disk_stops_with_a_message_and_the_others_continue() {
+fn i1_a_member_with_a_full_disk_says_so_and_returns_while_the_others_continue() {
     let scratch = Scratch::new("log-full");
     let full = 1;
     let data = scratch.folder("group/ledger-1/data");
@@ -185,29 +185,36 @@ fn i1_a_member_with_a_full_disk_stops_with_a_message_and_the_others_continue() {
     let mut group = LedgerGroup::start(&scratch, 3);
     let filler = disk.path().join("filler");
     let mut file = fs::File::create(&filler).expect("created");
+    group.member(full).pause();
+    release_preallocated(&data.join("ledger/log"));
     for piece in [1 << 20, 1 << 12, 1] {
         while file.write_all(&vec![0x5a; piece]).is_ok() {}
     }
+    group.member(full).resume();
     let (cli, stop) = (group.cli.clone(), AtomicBool::new(false));
     let uploads: usize = thread::scope(|scope| {
         let (cli, stop, scratch) = (&cli, &stop, &scratch);
         let clients: Vec<_> = (0..CLIENTS as u64)
             .map(|client| scope.spawn(move || put_long_notes_until(stop, cli, scratch, client)))
             .collect();
-        wait_until("the member to stop", Duration::from_secs(240), || {
+        wait_until("the member to close its ledger", Duration::from_secs(240), || {
             thread::sleep(Duration::from_millis(50));
-            group.member(full).has_ended()
+            group.member(full).log().contains("opens again by itself")
+                || group.member(full).has_ended()
         });
         stop.store(true, Ordering::Release);
         clients.into_iter().map(|client| client.join().expect("no upload failed")).sum()
     });
     let log = group.member(full).log();
     assert!(log.contains("No space left on device"), "{log}");
-    assert_eq!(cli.list_ids().len(), uploads);
+    cli.put(&scratch.source_file("meanwhile.bin", Content { seed: 6, size: 20_000 }));
+    assert_eq!(cli.list_ids().len(), uploads + 1);
+    assert!(!group.member(full).has_ended(), "{log}");
 
     // An open file keeps its space.
     drop(file);
     fs::remove_file(&filler).expect("removed");
+    group.wait_until_current(full);
     group.member(full).restart();
     group.wait_until_current(full);
     cli.put(&scratch.source_file("after.bin", Content { seed: 7, size: 20_000 }));
@@ -246,5 +253,9 @@ fn put_until(
 fn health_issue_kinds(cli: &Cli) -> Vec<String> {
     let status = cli.run_json(&["cluster", "status"]);
     let issues = status["health_issues"].as_array().expect("a list").iter();
-    issues.map(|issue| text(issue, "kind").to_owned()).collect()
+    // All disks of the test are on one file system.
+    issues
+        .map(|issue| text(issue, "kind").to_owned())
+        .filter(|kind| kind != "shared-file-system")
+        .collect()
 }

@@ -1,5 +1,6 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     path::{Path, PathBuf},
 };
 
@@ -116,13 +117,19 @@ impl StateDb {
                     .decode()
                     .map_err(|error| StoreError::damaged("command batch", error.to_string()))?;
                 let mut overlay = Overlay::new(&self.db, &self.cache);
-                let replies = commands
-                    .envelopes
-                    .iter()
-                    .map(|envelope| custos_ledger::apply(&mut overlay, envelope, commands.stamped))
-                    .collect();
+                // A failed read looks like a missing value, on which the ledger can panic. The
+                // error of the read tells whether the fault passes.
+                let replies = catch_unwind(AssertUnwindSafe(|| {
+                    commands
+                        .envelopes
+                        .iter()
+                        .map(|envelope| {
+                            custos_ledger::apply(&mut overlay, envelope, commands.stamped)
+                        })
+                        .collect()
+                }));
                 overlay.finish(&mut batch)?;
-                replies
+                replies.unwrap_or_else(|panic| resume_unwind(panic))
             }
         };
         let mut options = WriteOptions::default();
@@ -143,9 +150,9 @@ impl StateDb {
         read: impl FnOnce(&dyn KvRead) -> T,
     ) -> Result<T, StoreError> {
         let view = StateView::new(&self.db);
-        let result = read(&view);
+        let result = catch_unwind(AssertUnwindSafe(|| read(&view)));
         view.finish()?;
-        Ok(result)
+        Ok(result.unwrap_or_else(|panic| resume_unwind(panic)))
     }
 
     pub(super) fn cluster_map(&self) -> Result<ClusterMap, StoreError> {
