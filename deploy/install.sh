@@ -21,6 +21,7 @@ cp "$keys/$host.key.pem" "$files/tls/node.key.pem"
 for key in gateway-key backup-key; do
     if grep -q "^[^#]*/etc/custos/keys/$key" "$config"; then cp "$keys/$key" "$files/keys"; fi
 done
+if [ -e "$keys/recovery.pub" ]; then cp "$keys/recovery.pub" "$files"; fi
 printf '[Service]\nEnvironment=CUSTOS_NAME=%s\n' "$host" >"$files/name.conf"
 
 cat >"$files/run" <<'EOF'
@@ -37,6 +38,12 @@ if [ -e /etc/custos/tls/ca.pem ] && ! sed -n '/BEGIN/{n;p;}' /etc/custos/tls/ca.
     echo "error: /etc/custos/tls/ca.pem has another authority; use the key directory of this cluster" >&2
     exit 3
 fi
+if ! grep -q '^[^#]*/etc/custos/recovery\.pub' custosd.toml; then
+    rm -f recovery.pub
+elif [ ! -e recovery.pub ] && [ ! -e /etc/custos/recovery.pub ]; then
+    echo "error: the configuration needs /etc/custos/recovery.pub; put recovery.pub into the key directory" >&2
+    exit 2
+fi
 sed 's|/etc/custos/tls/|tls/|' custosd.toml >new.toml
 (
     set -a
@@ -49,6 +56,7 @@ mkdir -p /srv/custos
 find /srv/custos -maxdepth 1 -type d -exec chown custos: {} +
 install -C custosd custos /usr/bin
 install -D -m 0644 -t /etc/custos custosd.toml
+[ ! -e recovery.pub ] || install -C -m 0644 recovery.pub /etc/custos
 for file in $(find tls keys -type f); do install -C -D -o custos -m 0400 "$file" "/etc/custos/$file"; done
 install -m 0644 custosd.service /etc/systemd/system
 install -D -m 0644 -t /etc/systemd/system/custosd.service.d name.conf

@@ -77,6 +77,15 @@ def change_under_load(client):
         page.run("Replace a ledger member")
 
 
+def check_installed_files(origin: str) -> None:
+    assert origin in sh("ssh custos-1 cat /var/lib/custos-cluster/origin")
+    sh("""sed '1i recovery_key_file = "/etc/custos/recovery.pub"' deploy/cluster/all-roles.toml > recovery.toml""")
+    install = "deploy/install.sh custos-1 recovery.toml keys"
+    assert "put recovery.pub into the key directory" in sh(install, code=2)
+    sh(f"custos recovery init -o recovery && cp recovery/recovery.pub keys && {install}")
+    sh("ssh custos-1 cat /etc/custos/recovery.pub | cmp - keys/recovery.pub")
+
+
 def main():
     collector = Collector()
     page.run("First cluster on machines", "First people", "Prometheus")
@@ -86,6 +95,7 @@ def main():
     client.check_link("custos-1")
     if LONG:
         change_under_load(client)
+    check_installed_files(client.status()["origin"])
     for host in HOSTS:
         settings = "OTEL_EXPORTER_OTLP_ENDPOINT=http://workstation:4317 OTEL_METRIC_EXPORT_INTERVAL=3000"
         sh(f"printf '%s\\n' {settings} | ssh {host} tee /etc/custos/environment")

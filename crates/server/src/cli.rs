@@ -25,7 +25,8 @@ permitted, 5 stored data is damaged or inconsistent, 6 unavailable (address or d
 disk full).
 
 Environment: CUSTOS_LOG sets the log filter, such as `info` or `info,custos_gateway=debug`.
-OTEL_EXPORTER_OTLP_ENDPOINT sets the OTLP collector if no flag or file does.";
+OTEL_EXPORTER_OTLP_ENDPOINT sets the OTLP collector if no flag or file does. CUSTOS_CLUSTER_FILE
+names a file on the system disk that keeps a server without its volumes from founding a new cluster.";
 
 const RESTORE_NOTES: &str = "\
 Examples:
@@ -141,7 +142,7 @@ pub(crate) struct DevArgs {
     #[arg(long, value_name = "ADDR")]
     pub(crate) log_listen: Option<SocketAddr>,
     /// Run the clock of the cluster this many days ahead, to test retention. The time of a cluster
-    /// never moves back
+    /// moves back only if two people confirm it
     #[arg(long, value_name = "DAYS", default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=36_600))]
     pub(crate) days_ahead: u32,
     /// Format of the log on stderr

@@ -2,8 +2,9 @@
 
 use std::{fs, io, path::Path};
 
-use custos_core::ErrorKind;
+use custos_core::{ErrorKind, text};
 pub(crate) use custos_fsutil::Readers;
+use zeroize::Zeroizing;
 
 use crate::ServerError;
 
@@ -43,8 +44,13 @@ fn ignore_missing(removed: io::Result<()>) -> io::Result<()> {
 /// Reads a small text file. Returns `None` if it does not exist.
 pub(crate) fn read_text(path: &Path) -> Result<Option<String>, ServerError> {
     let bytes = custos_fsutil::read_small(path).map_err(ServerError::file("read", path))?;
-    bytes.map(String::from_utf8).transpose().map_err(|_| {
-        let message = format!("cannot read {}: it is not UTF-8 text", path.display());
+    bytes.map(|it| text::decode(&Zeroizing::new(it))).transpose().map_err(|error| {
+        let message = format!("cannot read {}: {error}", path.display());
         ServerError::new(ErrorKind::Unavailable, message)
     })
+}
+
+/// Reads a key that a person may have copied with any editor. Returns `None` if it does not exist.
+pub(crate) fn read_copied(path: &Path) -> Result<Option<Zeroizing<String>>, ServerError> {
+    Ok(read_text(path)?.map(Zeroizing::new).map(|it| Zeroizing::new(text::tidy(&it))))
 }

@@ -53,6 +53,11 @@ impl ServerError {
         }
     }
 
+    /// Adds what the administrator can do.
+    pub(crate) fn with_advice(self, advice: &str) -> Self {
+        Self::new(self.kind(), format!("{self}; {advice}"))
+    }
+
     pub(crate) fn kind(&self) -> ErrorKind {
         match self {
             Self::Failed { kind, .. } => *kind,

@@ -36,7 +36,7 @@ use std::{
 };
 
 use clap::{CommandFactory, Parser};
-use custos_core::with_causes;
+use custos_core::{text::printable, with_causes};
 use custos_ports::{Clock, Entropy};
 use tokio::runtime::{self, Runtime};
 
@@ -48,7 +48,7 @@ use crate::{
         sockets::{self, Sockets},
         tls,
     },
-    data_dir::{DataDir, ForeignFiles, Identity},
+    data_dir::{DataDir, ForeignFiles, Identity, Traces},
     error::ServerError,
     keys::provisioning,
     metrics::MetricsPage,
@@ -65,6 +65,8 @@ use crate::{
 const TASKS_PER_EVENT_POLL: u32 = 3;
 /// Threads for blocking reads. Each disk has a lower limit.
 const BLOCKING_THREADS_MAX: usize = 256;
+/// Such a thread ends when it has been idle for this long.
+const BLOCKING_THREAD_IDLE_MAX: Duration = Duration::from_secs(10);
 /// Longest wait for aborted tasks when the process ends.
 const RUNTIME_STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -75,7 +77,7 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // Nothing can be reported if stderr is closed.
-            let _ = writeln!(io::stderr(), "error: {}", with_causes(&error));
+            let _ = writeln!(io::stderr(), "error: {}", printable::message(&with_causes(&error)));
             ExitCode::from(error.kind().exit_code())
         }
     }
@@ -87,12 +89,14 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
             let data_dir = DataDir::lock(&args.data, ForeignFiles::Reject)?;
             let config = dev::configuration(data_dir.path(), &args);
             let log = LogOptions { format: args.log_format, ..LogOptions::default() };
-            serve(config, data_dir, Some(args.days_ahead), &log, args.otlp)
+            serve(config, data_dir, Traces::default(), Some(args.days_ahead), &log, args.otlp)
         }
         Command::Run(RunArgs { config }) => {
             let Process { server, log, telemetry } = config::load(&config)?;
+            tls::install_crypto_provider();
+            let traces = runtime(None)?.block_on(Traces::find(&server))?;
             let data_dir = DataDir::lock(&server.data_dir, ForeignFiles::Allow)?;
-            serve(server, data_dir, None, &log, telemetry.otlp_endpoint)
+            serve(server, data_dir, traces, None, &log, telemetry.otlp_endpoint)
         }
         Command::Restore(args) => {
             tls::install_crypto_provider();
@@ -130,14 +134,25 @@ fn runtime(config: Option<&ServerConfig>) -> Result<Runtime, ServerError> {
         .enable_all()
         .thread_name("custosd")
         .max_blocking_threads(BLOCKING_THREADS_MAX)
+        .thread_keep_alive(BLOCKING_THREAD_IDLE_MAX)
         .build()
         .map_err(ServerError::internal)
+}
+
+/// If the system grants no further thread, tokio queues blocking work for the threads that it has.
+/// Without any, it panics, which would end a background task for good.
+async fn keep_a_blocking_thread() {
+    loop {
+        tokio::task::spawn_blocking(|| ());
+        tokio::time::sleep(BLOCKING_THREAD_IDLE_MAX / 5).await;
+    }
 }
 
 /// Runs a process until a signal or a failure stops it. `days_ahead` is set in development mode.
 fn serve(
     config: ServerConfig,
     data_dir: DataDir,
+    traces: Traces,
     days_ahead: Option<u32>,
     log: &LogOptions,
     collector: Option<String>,
@@ -150,6 +165,7 @@ fn serve(
     let (data_path, mut has_served) = (data_dir.path().to_owned(), false);
     let result = runtime.block_on(async {
         let mut signals = StopSignals::catch()?;
+        tokio::spawn(keep_a_blocking_thread());
         let page = Arc::new(MetricsPage::new(data_dir.path().into(), SystemClock::default().now()));
         if telemetry.exports_metrics() {
             tokio::spawn(metrics::export(page.clone()));
@@ -160,7 +176,7 @@ fn serve(
                 tracing::info!(signal, "stopping during the start");
                 return Ok(());
             }
-            server = start(config, data_dir, days_ahead, page) => server?,
+            server = start(config, data_dir, traces, days_ahead, page) => server?,
         };
         has_served = true;
         let stop = async {
@@ -189,6 +205,7 @@ fn serve(
 async fn start(
     config: ServerConfig,
     data_dir: DataDir,
+    traces: Traces,
     days_ahead: Option<u32>,
     page: Arc<MetricsPage>,
 ) -> Result<Server, ServerError> {
@@ -213,7 +230,7 @@ async fn start(
         }
         None => None,
     };
-    let deps = ServerDeps { clock, entropy, data_dir, sockets, authority, page };
+    let deps = ServerDeps { clock, entropy, data_dir, traces, sockets, authority, page };
     wiring::build(config, identity, deps).await
 }
 
@@ -222,6 +239,6 @@ fn print(text: &str) -> Result<(), ServerError> {
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         // The reader, such as `head`, has closed the pipe.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        written => written.map_err(ServerError::internal),
+        written => written.map_err(ServerError::file("write to", "standard output".as_ref())),
     }
 }

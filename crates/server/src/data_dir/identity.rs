@@ -128,14 +128,15 @@ fn known_key(
         Some(kek) => {
             let found = kek.id();
             let message = format!(
-                "key file {path} has key {found}, but this gateway encrypts with key {expected}"
+                "key file {path} has key {found}, but this gateway encrypts with key {expected}: \
+                 move the file aside (it may be the only copy), and restore the right one"
             );
             Err(ServerError::new(ErrorKind::Integrity, message))
         }
         None => {
             let message = format!(
-                "key file {path} does not exist; restore it from a copy, because all evidence is \
-                 unreadable without it"
+                "key file {path} does not exist; restore it from a copy or mount its volume, \
+                 because all evidence is unreadable without it"
             );
             Err(ServerError::new(ErrorKind::Unavailable, message))
         }

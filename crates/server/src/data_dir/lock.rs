@@ -9,6 +9,10 @@ use custos_fsutil::DirectoryLock;
 use super::{LEDGER_DIR, manifest::MANIFEST_FILE};
 use crate::{ServerError, durable_file};
 
+const LOCK_FILE: &str = "lock";
+/// What an unused directory can have. A new ext4 file system has a lost+found.
+const EMPTY_NAMES: [&str; 2] = [LOCK_FILE, "lost+found"];
+
 /// Whether a new data directory can have files that `custosd` did not create.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ForeignFiles {
@@ -26,12 +30,14 @@ pub(crate) struct DataDir {
 impl DataDir {
     /// Creates the directory if it does not exist, and locks it.
     pub(crate) fn lock(path: &Path, foreign_files: ForeignFiles) -> Result<Self, ServerError> {
-        durable_file::create_dir(path)?;
+        durable_file::create_dir(path).map_err(with_way_out)?;
         if foreign_files == ForeignFiles::Reject {
             check_foreign_files(path)?;
         }
         let path = fs::canonicalize(path).map_err(ServerError::file("resolve", path))?;
-        match DirectoryLock::try_acquire(&path).map_err(ServerError::file("lock", &path))? {
+        let lock = DirectoryLock::try_acquire(&path).map_err(ServerError::file("lock", &path));
+        // A process that has just failed to start can have deleted the file.
+        match lock.map_err(with_way_out)?.filter(|it| !it.is_deleted().unwrap_or(false)) {
             Some(lock) => Ok(Self { path, _lock: lock }),
             None => {
                 let message = format!("{} is in use by another custosd", path.display());
@@ -46,6 +52,29 @@ impl DataDir {
     }
 }
 
+impl Drop for DataDir {
+    /// A rejected start leaves an empty directory empty.
+    fn drop(&mut self) {
+        let is_unused = fs::read_dir(&self.path).is_ok_and(|mut entries| {
+            entries
+                .all(|it| it.is_ok_and(|it| EMPTY_NAMES.iter().any(|name| it.file_name() == *name)))
+        });
+        if is_unused {
+            // The file does no harm if it stays.
+            let _ = fs::remove_file(self.path.join(LOCK_FILE));
+        }
+    }
+}
+
+fn with_way_out(error: ServerError) -> ServerError {
+    match error.kind() {
+        ErrorKind::PermissionDenied => error.with_advice(
+            "mount the volume of the data directory for writing, and give it to the user of custosd",
+        ),
+        _ => error,
+    }
+}
+
 fn check_foreign_files(dir: &Path) -> Result<(), ServerError> {
     let mut foreign = None;
     for entry in fs::read_dir(dir).map_err(ServerError::file("list", dir))? {
@@ -55,8 +84,7 @@ fn check_foreign_files(dir: &Path) -> Result<(), ServerError> {
         if name.starts_with(MANIFEST_FILE) || name == LEDGER_DIR {
             return Ok(());
         }
-        // A new ext4 file system has a lost+found.
-        if name != "lock" && name != "lost+found" && !name.starts_with('.') {
+        if !EMPTY_NAMES.contains(&name.as_str()) && !name.starts_with('.') {
             foreign = Some(name);
         }
     }

@@ -5,17 +5,20 @@
 //! (`custosd.json.draft`) with all IDs, the key, the ledger, and the manifest (`custosd.json`). An
 //! interrupted first start continues from the draft. Once the manifest exists, a missing key or
 //! ledger is an error and is never created again. A process that joins a cluster writes its
-//! manifest after it has reached the ledger.
+//! manifest after it has reached the ledger. [`Traces`] tells a new data directory from one that is
+//! not mounted.
 //!
 //! Start reading at [`Identity::establish`].
 
 mod identity;
 mod lock;
 mod manifest;
+mod traces;
 
 pub(crate) use identity::{Identity, Stage, create_key};
 pub(crate) use lock::{DataDir, ForeignFiles};
 pub(crate) use manifest::Manifest;
+pub(crate) use traces::{Traces, write_cluster_files};
 
 /// Directory of the ledger in the data directory.
 pub(crate) const LEDGER_DIR: &str = "ledger";

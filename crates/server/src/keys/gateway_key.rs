@@ -15,6 +15,32 @@ use crate::{
     startup::waiting::wait_for,
 };
 
+/// Compares the key file at `path` with the first key that the ledger knows. Writes nothing.
+pub(crate) async fn check(
+    ledger: &dyn Ledger,
+    path: &Path,
+    file: Option<&KeyFile>,
+) -> Result<(), ServerError> {
+    let status = wait_for("the keys of the cluster", || ledger.read(GetMaintenance), is_retryable);
+    let Some(first) = status.await?.keys.keks.into_iter().next() else { return Ok(()) };
+    let needed = KekId(first.key.id);
+    match file {
+        None => Err(missing(path, needed)),
+        Some(file) if file.id() != needed => Err(other_key(path, file.id(), needed)),
+        // Two attempts of one first start create keys with the same ID.
+        Some(file) if file.public(0).as_ref() != Some(&first.key) => {
+            let message = format!(
+                "key file {} has another key than this cluster, although both have the ID \
+                 {needed}: move the file aside (it may be the only copy) and copy the key file of \
+                 another gateway, or restore it",
+                path.display()
+            );
+            Err(ServerError::new(ErrorKind::Integrity, message))
+        }
+        Some(_) => Ok(()),
+    }
+}
+
 /// Returns a key ring that has all keys of the cluster.
 pub(crate) async fn key_ring(
     ledger: &dyn Ledger,

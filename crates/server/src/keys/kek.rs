@@ -62,9 +62,16 @@ impl Kek {
     }
 
     pub(super) fn read_private(path: &Path) -> Result<Option<Zeroizing<String>>, ServerError> {
-        let Some(text) = durable_file::read_text(path)?.map(Zeroizing::new) else {
+        let Some(text) = durable_file::read_copied(path)? else {
             return Ok(None);
         };
+        if text.trim().is_empty() {
+            let message = format!(
+                "key file {} is damaged: it is empty; restore it from a copy",
+                path.display()
+            );
+            return Err(ServerError::new(ErrorKind::Integrity, message));
+        }
         let metadata = fs::metadata(path).map_err(ServerError::file("read", path))?;
         let mode = metadata.mode() & 0o777;
         if !is_private(mode, metadata.uid(), rustix::process::geteuid().as_raw()) {
@@ -98,7 +105,8 @@ impl Kek {
         let format = format.and_then(|format| format.parse::<u32>().ok());
         let format = format.ok_or_else(|| {
             let message = format!(
-                "key file {} is damaged or not a {kind}: its first line must start with {title:?}",
+                "key file {} is damaged or not a {kind}: its first line must start with {title:?}; \
+                 restore it from a copy",
                 path.display()
             );
             ServerError::new(ErrorKind::Integrity, message)

@@ -4,7 +4,7 @@ use std::{env, fmt, fs, str::FromStr, thread, time::Duration};
 
 use aws_config::{BehaviorVersion, Region, timeout::TimeoutConfig};
 use aws_sdk_kms::{error::SdkError, primitives::Blob};
-use custos_core::{ErrorKind, with_causes};
+use custos_core::{ErrorKind, text, with_causes};
 use custos_ledger::sign_on::is_secure;
 use custos_transport::{WebClient, aws_http_client};
 use data_encoding::BASE64;
@@ -132,7 +132,10 @@ async fn vault(url: &str, request: &Value, field: &str) -> Result<String, Failur
     }
     // An agent renews the token in the file.
     let token = match env::var("VAULT_TOKEN_FILE") {
-        Ok(path) => fs::read_to_string(&path).map_err(|error| format!("{path}: {error}")),
+        Ok(path) => fs::read(&path)
+            .map_err(|error| error.to_string())
+            .and_then(|it| text::decode(&Zeroizing::new(it)).map_err(|error| error.to_string()))
+            .map_err(|reason| format!("{path}: {reason}")),
         Err(_) => env::var("VAULT_TOKEN").map_err(|_| "set VAULT_TOKEN_FILE or VAULT_TOKEN".into()),
     };
     let token = Zeroizing::new(token.map_err(|reason| (ErrorKind::Invalid, reason))?);

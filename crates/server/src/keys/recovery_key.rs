@@ -7,7 +7,6 @@ use std::{
 
 use custos_codec::recovery::{RecoveryError, RecoveryKey, RecoveryPublicKey};
 use custos_core::ErrorKind;
-use zeroize::Zeroizing;
 
 use crate::{ServerError, durable_file};
 
@@ -17,8 +16,9 @@ fn invalid(message: String) -> ServerError {
 
 fn load<T: FromStr<Err = RecoveryError>>(path: &Path) -> Result<T, ServerError> {
     let shown = path.display();
-    let text = durable_file::read_text(path)?.map(Zeroizing::new);
-    let text = text.ok_or_else(|| invalid(format!("{shown} does not exist")))?;
+    let text = durable_file::read_copied(path)?;
+    let text =
+        text.ok_or_else(|| invalid(format!("{shown} does not exist; copy the file there")))?;
     text.parse().map_err(|error| invalid(format!("{shown}: {error}")))
 }
 

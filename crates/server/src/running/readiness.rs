@@ -53,16 +53,16 @@ impl Readiness {
         self.set(Part::Ledger, Err("the ledger member is starting".to_owned()));
         async move {
             loop {
-                let is_current = matches!(
-                    timeout(LEADER_TIMEOUT, ledger.wait_until_current()).await,
-                    Ok(Ok(()))
-                );
-                let state = match ledger.status().map(|status| status.report.role) {
-                    _ if !is_current => Err("the ledger member is behind, or reaches no majority"),
-                    Some(RaftRole::Learner) => Err("the ledger member has no vote yet"),
-                    _ => Ok(()),
+                let current = timeout(LEADER_TIMEOUT, ledger.wait_until_current()).await;
+                let state = match (current, ledger.status().map(|status| status.report.role)) {
+                    (Ok(Ok(())), Some(RaftRole::Learner)) => {
+                        Err("the ledger member has no vote yet".to_owned())
+                    }
+                    (Ok(Ok(())), _) => Ok(()),
+                    (Ok(Err(closed)), None) => Err(closed.to_string()),
+                    _ => Err("the ledger member is behind, or reaches no majority".to_owned()),
                 };
-                self.set(Part::Ledger, state.map_err(str::to_owned));
+                self.set(Part::Ledger, state);
                 sleep(CHECK_INTERVAL).await;
             }
         }

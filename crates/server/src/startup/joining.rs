@@ -22,7 +22,8 @@ pub(crate) struct Joined {
 }
 
 /// Waits until one of `endpoints` responds for the cluster that is `known` to this process. A new
-/// process takes the cluster of the majority, or else the only one that responds.
+/// process takes the cluster of the majority, or else the only one that responds. If all endpoints
+/// belong to other clusters, returns one of those for the caller to reject.
 pub(crate) async fn join(
     endpoints: &[String],
     known: Option<&str>,
@@ -77,11 +78,7 @@ fn decide(
         (None, _) if origins.len() == 1 => return Ok(found),
         (_, Some(error)) => return Err(error),
         (None, None) => format!("the endpoints in `ledger` belong to different clusters: {found}"),
-        (Some(known), None) => format!(
-            "this data directory belongs to cluster {known}, but the ledger belongs to {found}; \
-             check `ledger` and `data_dir` in the configuration, or restore the ledger if all its \
-             members have lost their data"
-        ),
+        (Some(_), None) => return Ok(origins.into_iter().next().unwrap_or_default()),
     };
     Err(ServerError::new(ErrorKind::Integrity, message))
 }

@@ -144,15 +144,22 @@ pub(crate) async fn remember_members(
     data_dir: PathBuf,
 ) {
     let mut known = remembered_members(&data_dir);
-    while let Ok(peers) = ledger.peers() {
-        let others = peers.into_iter().filter(|it| it.id != own).map(|it| it.endpoint).collect();
-        if known != others {
-            known = others;
-            let text = known.iter().fold(String::new(), |text, it| text + it + "\n");
+    let mut has_failed = false;
+    while !ledger.has_stopped() {
+        let others = ledger.peers().map(|peers| {
+            peers.into_iter().filter(|it| it.id != own).map(|it| it.endpoint).collect()
+        });
+        if let Some(others) = others.ok().filter(|it: &BTreeSet<String>| *it != known) {
+            let text = others.iter().fold(String::new(), |text, it| text + it + "\n");
             let path = data_dir.join(MEMBERS_FILE);
             let write = move || durable_file::replace(&path, text.as_bytes(), Readers::Everyone);
-            if let Ok(Err(error)) = spawn_blocking(write).await {
-                tracing::warn!(%error, "cannot record the other members of the ledger");
+            match spawn_blocking(write).await {
+                Ok(Ok(())) => (known, has_failed) = (others, false),
+                Ok(Err(error)) if !has_failed => {
+                    tracing::warn!(%error, "cannot record the other members of the ledger");
+                    has_failed = true;
+                }
+                _ => {}
             }
         }
         sleep(MEMBERS_INTERVAL).await;

@@ -35,7 +35,7 @@ pub(crate) async fn initialize(
     entropy: &Arc<dyn Entropy>,
 ) -> Result<(), ServerError> {
     let is_retryable = |error: &LedgerError| {
-        matches!(error, LedgerError::Unavailable { .. }) && ledger.status().is_some()
+        matches!(error, LedgerError::Unavailable { .. }) && !ledger.has_stopped()
     };
     let members = "a majority of the ledger's members with their data";
     wait_for(members, || ledger.wait_until_current(), is_retryable).await?;
@@ -82,8 +82,8 @@ pub(crate) async fn initialize(
 
 fn lost(dir: &Path) -> ServerError {
     let message = format!(
-        "the ledger in {} is missing; restore it from a backup, because the shards on the disks \
-         are unusable without it",
+        "the ledger in {} is missing; restore it from a backup or mount its volume, because the \
+         shards on the disks are unusable without it",
         dir.display()
     );
     ServerError::new(ErrorKind::Integrity, message)

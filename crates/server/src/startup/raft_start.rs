@@ -1,10 +1,6 @@
 //! Makes the ledger of this process a member of its Raft group, and serves the other members.
 
-use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 use custos_core::{ErrorKind, LedgerMember, LedgerMemberId};
 use custos_ledger::Command;
@@ -18,9 +14,9 @@ use tokio::net::TcpListener;
 use crate::{
     ServerError,
     adapters::entropy::system_envelope,
-    config::{DiskConfig, RaftConfig, ServerConfig},
+    config::RaftConfig,
     connections::{grpc, listener::accept, tls::Certificates},
-    data_dir::LEDGER_DIR,
+    data_dir::{LEDGER_DIR, Traces},
     durable_file::{self, Readers},
     startup::waiting::wait_for,
 };
@@ -52,19 +48,22 @@ impl Member {
     /// must found the group instead (ADR 20).
     pub(crate) async fn join(
         &self,
-        config: &ServerConfig,
+        data_dir: &Path,
+        traces: &Traces,
         service: &RaftHandler,
     ) -> Result<Option<Joined>, ServerError> {
-        let data = earlier_data(config);
-        if data.is_none() {
+        let obstacle = traces.obstacle_to_founding(data_dir).or_else(|| earlier_ledger(data_dir));
+        if obstacle.is_none() {
             service.enter(RaftPhase::Empty(self.config.members.clone()));
         }
         let is_retryable = |error: &ServerError| error.kind().is_retryable();
         let joined =
-            wait_for("the ledger's group", || self.try_join(data.as_deref()), is_retryable).await?;
+            wait_for("the ledger's group", || self.try_join(obstacle.as_deref()), is_retryable)
+                .await?;
         service.enter(RaftPhase::Starting);
         match &joined {
             Some(Joined { id, origin, .. }) => {
+                traces.check_joining(origin)?;
                 tracing::info!(%id, origin, "joined the ledger's group")
             }
             None => tracing::info!("all members are empty: founding a new cluster"),
@@ -100,8 +99,8 @@ impl Member {
         wait_for("a majority of intact ledger members", attempt, |_| true).await
     }
 
-    /// Asks each of the other members once.
-    async fn try_join(&self, data: Option<&Path>) -> Result<Option<Joined>, ServerError> {
+    /// Asks each of the other members once. An `obstacle` prevents the founding.
+    async fn try_join(&self, obstacle: Option<&str>) -> Result<Option<Joined>, ServerError> {
         let RaftConfig { name, endpoint, members, .. } = &self.config;
         let mut obstacles = Vec::new();
         for member in self.config.other_members() {
@@ -119,13 +118,7 @@ impl Member {
                 Err(error) => obstacles.push(error.to_string()),
             }
         }
-        if let Some(path) = data {
-            obstacles.push(format!(
-                "no new cluster is founded, because {} has data of one; if all members have lost \
-                 the ledger, restore a backup",
-                path.display()
-            ));
-        }
+        obstacles.extend(obstacle.map(str::to_owned));
         let reason = if !obstacles.is_empty() {
             obstacles.join("; ")
         } else if members[0] != *endpoint {
@@ -172,7 +165,7 @@ impl Member {
         let command = Command::AdmitLedgerMember { token: self.token, name, endpoint };
         let envelope = system_envelope(command, entropy);
         let is_retryable =
-            |error: &LedgerError| error.kind().is_retryable() && ledger.status().is_some();
+            |error: &LedgerError| error.kind().is_retryable() && !ledger.has_stopped();
         let submit = || ledger.submit(envelope.clone());
         let outcome = wait_for("the ledger to record this member", submit, is_retryable).await?;
         let recorded = LedgerMember::try_from(outcome).map_err(LedgerError::from)?.id;
@@ -188,21 +181,20 @@ impl Member {
     }
 }
 
-/// Returns the ledger of an interrupted join, or a disk of this process that has been in service.
-fn earlier_data(config: &ServerConfig) -> Option<PathBuf> {
-    let disks = config.storage.iter().flat_map(|storage| &storage.disks);
-    let extents = disks.filter_map(|disk| match disk {
-        DiskConfig::Directory { path, .. } => Some(path.join("extents")),
-        DiskConfig::Bucket(_) => None,
-    });
-    extents.chain([config.data_dir.join(LEDGER_DIR)]).find(|path| path.exists())
+/// Describes the ledger of an interrupted join.
+fn earlier_ledger(data_dir: &Path) -> Option<String> {
+    let path = Some(data_dir.join(LEDGER_DIR)).filter(|it| it.exists())?;
+    Some(format!(
+        "no new cluster is founded, because {} has data of one; if all members have lost the \
+         ledger, restore a backup",
+        path.display()
+    ))
 }
 
 /// Asks for a vote until this member has one or is rejected.
 pub(crate) async fn ask_for_vote(ledger: RaftStoreHandle, own: LedgerMemberId) {
-    let is_retryable = |error: &LedgerError| {
-        ledger.status().is_some() && !matches!(error, LedgerError::Rejected(_))
-    };
+    let is_retryable =
+        |error: &LedgerError| !ledger.has_stopped() && !matches!(error, LedgerError::Rejected(_));
     let vote = "a vote in the ledger's group";
     match wait_for(vote, || ledger.promote(own), is_retryable).await {
         Ok(()) => tracing::info!(id = %own, "this process has a vote in the ledger's group"),

@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use custos_codec::recovery::RecoveryPublicKey;
 use custos_console::Throttles;
+use custos_core::ErrorKind;
 use custos_gateway::{
     CertificateAuthority, Gateway, GatewayDeps, GatewayMetrics, GatewayOptions, LedgerAdmin,
     throttle::Throttle,
@@ -32,7 +33,9 @@ use crate::{
         tiles,
         tls::{Certificates, gateway_name},
     },
-    data_dir::{DataDir, Identity, LEDGER_DIR, Manifest, SEARCH_DIR, Stage},
+    data_dir::{
+        DataDir, Identity, LEDGER_DIR, Manifest, SEARCH_DIR, Stage, Traces, write_cluster_files,
+    },
     keys::{LocalKeyRing, backup_key, gateway_key, recovery_key},
     metrics::{MetricsPage, RoleMetrics},
     running::{
@@ -51,6 +54,7 @@ pub(crate) struct ServerDeps {
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) data_dir: DataDir,
+    pub(crate) traces: Traces,
     pub(crate) sockets: Sockets,
     pub(crate) page: Arc<MetricsPage>,
     /// The certificate authority, if this process runs it.
@@ -148,6 +152,12 @@ impl Wiring<'_> {
             None => self.join(manifest).await?,
         };
         let ledger = access.ledger.clone();
+        if let Some(gateway) = &self.config.gateway {
+            gateway_key::check(&*ledger, &gateway.key_file, kek.as_ref()).await?;
+        }
+        if self.config.ledger.is_none() && stage == Stage::FirstStart {
+            manifest.save(self.deps.data_dir.path())?;
+        }
         let peers = ClusterPeers::spawn(
             ClusterOptions::default(),
             ledger.clone(),
@@ -194,6 +204,7 @@ impl Wiring<'_> {
             roles.gateway = Some(gateway.clone());
             services = services.add_gateway(gateway).await;
         }
+        write_cluster_files(self.config, &manifest.origin);
         let (entropy, tls) = (self.deps.entropy.clone(), self.tls.clone());
         roles.tasks.spawn(Reports { ledger, entropy, tls, key_file }.run());
         self.deps.page.set_roles(RoleMetrics::new(
@@ -221,6 +232,9 @@ impl Wiring<'_> {
     ) -> Result<(LedgerAccess, Manifest), ServerError> {
         let (data_dir, entropy) = (self.deps.data_dir.path(), &self.deps.entropy);
         let dir = data_dir.join(LEDGER_DIR);
+        let key_file = backup_key::path(data_dir, Some(config));
+        // A damaged file must stop the start before the group has replaced a member.
+        backup_key::BackupKeyFile::load(&key_file)?;
         let mut member = config
             .raft
             .as_ref()
@@ -231,7 +245,6 @@ impl Wiring<'_> {
             roles.tasks.spawn(raft_start::serve(self.tls.clone(), listener, service.clone()));
         }
         let mut options = Options::new(&dir, self.deps.clock.clone());
-        let key_file = backup_key::path(data_dir, Some(config));
         let (mut manifest, beginning, introduced) = match (manifest, member.as_mut()) {
             (Some(manifest), member) => {
                 match ledger_repair::begin(data_dir, &manifest.origin, member, &**entropy).await? {
@@ -245,7 +258,8 @@ impl Wiring<'_> {
                     }
                 }
             }
-            (None, Some(member)) => match member.join(self.config, &service).await? {
+            (None, Some(member)) => match member.join(data_dir, &self.deps.traces, &service).await?
+            {
                 Some(Joined { origin, id, members, backup_key }) => {
                     backup_key::install_received(&key_file, backup_key)?;
                     options.node_id = id;
@@ -320,16 +334,22 @@ impl Wiring<'_> {
         manifest: Option<Manifest>,
     ) -> Result<(LedgerAccess, Manifest), ServerError> {
         let known = manifest.as_ref().map(|manifest| manifest.origin.as_str());
+        let known = known.or(self.deps.traces.cluster_of_disks());
         let endpoints = &self.config.ledger_endpoints;
         let joined = joining::join(endpoints, known, &self.channels, &self.deps.entropy).await?;
-        let manifest = match manifest {
-            Some(manifest) => manifest,
-            None => {
-                let manifest = Manifest::of_cluster(joined.origin);
-                manifest.save(self.deps.data_dir.path())?;
-                manifest
-            }
-        };
+        self.deps.traces.check_joining(&joined.origin)?;
+        let manifest = manifest.unwrap_or_else(|| Manifest::of_cluster(joined.origin.clone()));
+        if manifest.origin != joined.origin {
+            let message = format!(
+                "{}: this data directory belongs to cluster {}, but the ledger belongs to {}; check \
+                 `ledger` and `data_dir` in the configuration, mount the data directories of the \
+                 ledger, or restore the ledger if all its members have lost their data",
+                self.config.data_dir.display(),
+                manifest.origin,
+                joined.origin
+            );
+            return Err(ServerError::new(ErrorKind::Integrity, message));
+        }
         Ok((
             LedgerAccess { ledger: joined.ledger.clone(), admin: joined.ledger, local: None },
             manifest,
