@@ -1,6 +1,6 @@
 //! Generates a year of an agency, with the faults and changes that statistics must cope with.
 
-use std::{cell::RefCell, path::Path, sync::Arc};
+use std::{cell::RefCell, path::Path, sync::Arc, time::Instant};
 
 use anyhow::{Context, Result};
 use custos_core::{
@@ -26,11 +26,12 @@ const MINUTE_MS: i64 = 60_000;
 const SEGMENT_MS: i64 = 5 * MINUTE_MS;
 const SNAPSHOT_ENTRIES: u64 = 5000;
 
-struct Fixed(Timestamp);
+/// A clock that was set to a time at an instant.
+struct SetClock(Timestamp, Instant);
 
-impl Clock for Fixed {
+impl Clock for SetClock {
     fn now(&self) -> Timestamp {
-        self.0
+        self.0.plus_seconds(self.1.elapsed().as_secs())
     }
 }
 
@@ -67,7 +68,9 @@ pub(super) async fn fill(
     for number in 0..days {
         let now = start.plus_days(number * 365 / days);
         // Only a new leader takes a clock that has jumped.
-        let ledger = LocalLedger::open_with(dir, SNAPSHOT_ENTRIES, Arc::new(Fixed(now))).await?;
+        let ledger =
+            LocalLedger::open_with(dir, SNAPSHOT_ENTRIES, Arc::new(SetClock(now, Instant::now())))
+                .await?;
         let (squads, late_after_hours) =
             if number < days / 2 { (SQUADS, 24) } else { (SQUADS - 1, 12) };
         let day = Day {
@@ -149,7 +152,7 @@ impl Day<'_> {
         self.ledger.handle.submit(envelope.clone()).await.with_context(|| format!("{envelope:?}"))
     }
 
-    async fn execute(&self, command: impl Into<RecordsCommand>) -> Result<Option<Record>> {
+    async fn execute(&self, command: impl Into<AnyCommand>) -> Result<Option<Record>> {
         let command =
             Command::Records { command: Box::new(command.into()), expected_revision: None };
         match self.submit(actor("generator", Role::Developer), command).await? {

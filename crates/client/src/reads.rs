@@ -1,10 +1,14 @@
 use custos_core::{
     ClusterStatus, DamagedShard, EvidenceId, EvidenceSummary, LedgerMemberStatus, Quarantined,
     continuity::Report,
-    records::{CaseReport, ClockState, DestructionRecord, RetentionStatus, SampleReport},
+    media::{Inspection, Zone},
+    records::{
+        CaseReport, ClockState, DestructionRecord, DoubtfulTimes, GrantScope, RecordKind,
+        RetentionStatus, SampleReport,
+    },
     repair::RepairStatus,
 };
-use custos_wire::{ProtoField, v1};
+use custos_wire::{ProtoField, statement, v1};
 use serde::Serialize;
 
 use crate::{Client, ClientError, pages::Pages};
@@ -57,6 +61,8 @@ reads! {
     case_report(case: &str) -> CaseReport { GetCaseReportRequest.report }
     /// Returns a sample with its evidence, and what the caller can review of it.
     sample_report(sample: &str) -> SampleReport { GetSampleReportRequest.report }
+    /// Returns the zone of a recorder or station, or else that of the agency.
+    zone(kind: RecordKind, id: &str) -> Zone { GetZoneRequest.zone }
     /// Returns the cluster time, and the compliance time that retention is measured by.
     clock() -> ClockState { GetClockRequest.clock }
 }
@@ -69,6 +75,40 @@ impl Client {
             |request, token| request.page_token = token,
             |response| Ok((ProtoField::from_proto(response.evidence)?, response.next_page_token)),
         )
+    }
+
+    /// Returns the entries of the custody log that were made with a wrong or unconfirmed clock.
+    ///
+    /// # Errors
+    /// What the server rejects, or a server that does not respond.
+    pub async fn doubtful_times(&self) -> Result<DoubtfulTimes, ClientError> {
+        let response = self.call(v1::GetClockRequest {}).await?;
+        Ok(DoubtfulTimes(ProtoField::from_proto(response.doubtful_entries)?))
+    }
+
+    /// Returns the properties that were read from the content, oldest first. The last are current.
+    ///
+    /// # Errors
+    /// What the server rejects, or a server that does not respond.
+    pub async fn inspections(&self, evidence: EvidenceId) -> Result<Vec<Inspection>, ClientError> {
+        let request = v1::GetInspectionsRequest { evidence: evidence.to_string() };
+        Ok(ProtoField::from_proto(self.call(request).await?.inspections)?)
+    }
+
+    /// Has the server read the properties again. Returns all readings, and whether it has added one.
+    ///
+    /// # Errors
+    /// What the server rejects, or a server that does not respond. The call can be repeated.
+    pub async fn reinspect(
+        &self,
+        evidence: EvidenceId,
+        reason: Option<String>,
+    ) -> Result<(Vec<Inspection>, bool), ClientError> {
+        let view = statement::view(evidence, GrantScope::View, None, Some(statement::REINSPECTION));
+        let (request_id, evidence) = (crate::records::random_request_id(), evidence.to_string());
+        let request = v1::ReinspectEvidenceRequest { request_id, evidence, reason };
+        let response = self.call_signed(request, &view).await?;
+        Ok((ProtoField::from_proto(response.inspections)?, response.changed))
     }
 
     /// Reports gaps and other faults of a recording (rules R3, R5).

@@ -8,9 +8,9 @@ use axum::{
     response::{Html, IntoResponse, Response},
 };
 use custos_core::{
-    Rule, Timestamp,
+    LogIndex, Rule, Timestamp,
     media::Position,
-    records::{MissingItem, Requirement},
+    records::{DoubtfulTimes, MissingItem, Requirement},
     text,
 };
 
@@ -25,7 +25,11 @@ pub(crate) struct Page {
     pub(crate) language: Language,
     pub(crate) viewer: Option<Viewer>,
     /// The clock of the gateway, by which the browser dates its proofs.
+    pub(crate) own_clock: Timestamp,
+    /// Cluster time, by which grants and deadlines end.
     pub(crate) now: Timestamp,
+    /// Empty on pages that need no session.
+    pub(crate) doubtful: DoubtfulTimes,
     pub(crate) proof_cookie: String,
 }
 
@@ -36,7 +40,9 @@ impl Page {
         Self {
             language: Language::first_of(tags.unwrap_or_default()),
             viewer: None,
-            now: console.gateway.now(),
+            own_clock: console.gateway.now(),
+            now: console.gateway.cluster_time(),
+            doubtful: DoubtfulTimes::default(),
             proof_cookie: console.cookie_name("proof"),
         }
     }
@@ -98,6 +104,19 @@ impl Page {
         Safe(format!("<time datetime=\"{text}\">{shown} UTC</time>"))
     }
 
+    /// Marks the time of an entry, if the clock of the ledger was wrong or unconfirmed then.
+    pub(crate) fn doubt(&self, index: &LogIndex) -> Safe<String> {
+        if !self.doubtful.contains(*index) {
+            return Safe(String::new());
+        }
+        let text = self.t("Doubtful time", "时间存疑");
+        let reason = self.t(
+            "The clock of the server was wrong or unconfirmed.",
+            "当时服务器时钟有误或未经确认。",
+        );
+        Safe(format!(" <span class=\"tag alert doubt\" title=\"{reason}\">{text}</span>"))
+    }
+
     /// Writes a position or a duration in whole seconds.
     pub(crate) fn position(&self, ms: &u64) -> Position {
         Position(ms / 1000 * 1000)
@@ -114,5 +133,10 @@ impl Page {
 }
 
 pub(crate) fn render(template: &impl Template) -> Response {
-    Html(template.render().expect("writing to a string succeeds")).into_response()
+    Html(html(template)).into_response()
+}
+
+/// Renders a page. No value in it can reverse the text around it.
+pub(crate) fn html(template: &impl Template) -> String {
+    custos_core::text::printable::lines(&template.render().expect("writing to a string succeeds"))
 }

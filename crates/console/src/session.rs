@@ -87,7 +87,7 @@ impl Console {
         let (proof, now) = (cookie(headers, &self.cookie_name("proof")), self.gateway.now());
         proof.and_then(|it| verify_proof(it, &session.key, now)).ok_or(Failure::ProofMissing)?;
         self.throttles.recognize(token);
-        if session.active_at.plus_seconds(RENEW_SECONDS_MIN) <= now
+        if session.active_at.plus_seconds(RENEW_SECONDS_MIN) <= self.gateway.cluster_time()
             && !headers.contains_key(BACKGROUND_HEADER)
         {
             self.gateway.change_token(&token.owner, RenewSession { session: token.id }).await?;

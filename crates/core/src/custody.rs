@@ -224,13 +224,14 @@ impl fmt::Display for Parameters {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CustodyEntry {
     pub index: LogIndex,
-    /// In cluster time.
+    /// Cluster time, or a later time if there is a [`corrected_time`](Self::corrected_time). It
+    /// never decreases.
     pub time: Timestamp,
     pub action: CustodyAction,
     pub evidence_id: Option<EvidenceId>,
     /// Part of the private part; `None` if that part was destroyed or the reader lacks access.
     pub actor: Option<String>,
-    /// Part of the private part; empty if `actor` is `None`.
+    /// Part of the private part; at most the corrected time if `actor` is `None`.
     pub parameters: Parameters,
     /// Kind and ID of the affected record. A case is named only in the private part.
     pub record: Option<String>,

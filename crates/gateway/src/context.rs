@@ -1,5 +1,8 @@
 use std::{
-    sync::{Arc, atomic::AtomicU64},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -8,13 +11,16 @@ use custos_core::{
     Actor, ChunkSize, DiskId, ErasureProfile, Timestamp,
     records::{SigningContext, SigningQuery},
 };
-use custos_ledger::{Command, Envelope, LedgerQuery, Outcome, ReadAs};
+use custos_ledger::{
+    Command, Envelope, GetCluster, LedgerQuery, Outcome, ReadAs, maintenance::PROTOCOL_NEWEST,
+};
 use custos_ports::{Clock, Cluster, Entropy, Ledger, LedgerExt};
 use tracing::{Instrument, info_span};
 
 use crate::{
     CertificateAuthority, GatewayError, GatewayMetrics, KeyRing, LedgerAdmin, NodeAdmin,
     buffers::BufferPool,
+    cluster_time::ClusterTime,
     delayed_destructions::DelayedDestructions,
     parser::{PARSER_BYTES, PARSERS_PER_CLIENT_MAX},
     playback::{DamageReports, Hedging, ParsedFiles, SharedReads},
@@ -128,7 +134,7 @@ pub struct GatewayDeps {
     pub key_ring: Arc<dyn KeyRing>,
     /// Source of salts, IDs and keys.
     pub entropy: Arc<dyn Entropy>,
-    /// Clock for evidence IDs and for the end of grants.
+    /// The clock of this machine.
     pub clock: Arc<dyn Clock>,
     /// The cluster's certificate authority, if it has one.
     pub authority: Option<Arc<dyn CertificateAuthority>>,
@@ -158,11 +164,14 @@ pub(crate) struct Inner {
     pub(crate) stores: Stores,
     /// Number of new uploads, for the round robin over placement groups.
     pub(crate) placement_group_turn: AtomicU64,
+    /// The version of the protocols never falls, so the ledger is not asked again.
+    has_newest_protocol: AtomicBool,
     pub(crate) hedging: Hedging,
     pub(crate) shared_reads: SharedReads,
     pub(crate) damage_reports: DamageReports,
     pub(crate) active_uploads: ActiveUploads,
     pub(crate) delayed_destructions: DelayedDestructions,
+    pub(crate) cluster_time: ClusterTime,
     pub(crate) watches: Watches,
     pub(crate) parsed_files: ParsedFiles,
 }
@@ -190,11 +199,13 @@ impl Gateway {
         let inner = Inner {
             stores: Stores::new(deadlines, limits, &deps.metrics),
             placement_group_turn: AtomicU64::new(0),
+            has_newest_protocol: AtomicBool::new(false),
             hedging: Hedging::new(options.hedge_after_min),
             shared_reads: SharedReads::default(),
             damage_reports: DamageReports::default(),
             active_uploads: ActiveUploads::default(),
             delayed_destructions: DelayedDestructions::default(),
+            cluster_time: ClusterTime::default(),
             watches: Watches::default(),
             parsed_files: ParsedFiles::default(),
             options,
@@ -252,6 +263,16 @@ impl Gateway {
         &self.inner.deps.metrics
     }
 
+    /// Returns the version of the protocols that the cluster uses (ADR 31).
+    pub(crate) async fn protocol(&self) -> Result<u32, GatewayError> {
+        if self.inner.has_newest_protocol.load(Ordering::Relaxed) {
+            return Ok(PROTOCOL_NEWEST);
+        }
+        let protocol = self.read(GetCluster).await?.map_or(1, |it| it.protocol);
+        self.inner.has_newest_protocol.store(protocol >= PROTOCOL_NEWEST, Ordering::Relaxed);
+        Ok(protocol)
+    }
+
     pub(crate) fn store(&self, disk: DiskId) -> StoreAccess {
         self.inner.stores.access(&*self.inner.deps.cluster, disk)
     }
@@ -268,6 +289,14 @@ impl Gateway {
         &self,
         envelope: Envelope,
     ) -> Result<Outcome, GatewayError> {
+        // A member of the ledger stops at a command that it does not know (ADR 31).
+        if let Command::Records { command, .. } = &envelope.command
+            && command.of_first_release().is_none()
+            && self.protocol().await? < custos_ledger::maintenance::PROTOCOL_2
+        {
+            let message = "this command is available when all servers of the cluster are upgraded";
+            return Err(GatewayError::new(custos_core::ErrorKind::Invalid, message));
+        }
         let span = info_span!("ledger_submit");
         Ok(self.inner.deps.ledger.submit(envelope).instrument(span).await?)
     }

@@ -10,9 +10,9 @@ use std::time::Duration;
 use custos_core::{
     Actor, DiskState, ErrorKind, EvidenceId, RejectionCode, Timestamp,
     records::{
-        ClockQuery, ClockState, CompleteDestruction, DestructionRecord, Disposition,
+        AnyCommand, ClockQuery, CompleteDestruction, DestructionRecord, Disposition,
         DispositionState, EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind,
-        RecordList, RecordName, RecordsCommand,
+        RecordList, RecordName,
     },
 };
 use custos_ledger::{Command, GetDestructionRecord, GetEvidence, GetRetentionStatus};
@@ -24,8 +24,6 @@ use tracing::{debug, info, warn};
 use crate::{Gateway, GatewayError, misplaced_shards::CONCURRENT_DISKS_MAX, upload::remove_from};
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
-/// Retention ignores clock steps of more than an hour, so the ledger needs the time more often.
-const CLOCK_INTERVAL: Duration = Duration::from_secs(ClockState::ADVANCE_SECONDS);
 const EXPIRY_INTERVAL: Duration = Duration::from_hours(24);
 const PAGE_ITEMS: u32 = 100;
 
@@ -34,15 +32,11 @@ impl Gateway {
     pub async fn run_disposition_controller(self) {
         let mut rounds = interval(ROUND_INTERVAL);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut clock_sent: Option<Instant> = None;
         let mut expired: Option<Instant> = None;
         loop {
             rounds.tick().await;
-            if clock_sent.is_none_or(|sent| sent.elapsed() >= CLOCK_INTERVAL) {
-                match self.submit(&Actor::system(), Command::AdvanceClock).await {
-                    Ok(_) => clock_sent = Some(Instant::now()),
-                    Err(error) => warn!(%error, "cannot send the time to the ledger"),
-                }
+            if let Err(error) = self.keep_time().await {
+                warn!(%error, "cannot send the time to the ledger");
             }
             if let Err(error) = self.process_dispositions().await {
                 warn!(%error, "cannot process dispositions");
@@ -200,6 +194,6 @@ impl Gateway {
     }
 }
 
-fn records(command: impl Into<RecordsCommand>) -> Command {
+fn records(command: impl Into<AnyCommand>) -> Command {
     Command::Records { command: Box::new(command.into()), expected_revision: None }
 }

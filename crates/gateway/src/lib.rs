@@ -10,6 +10,7 @@
 
 mod assigned_disks;
 mod buffers;
+mod cluster_time;
 mod context;
 mod delayed_destructions;
 mod disposition_controller;

@@ -153,8 +153,17 @@ impl Gateway {
     /// If it is not valid, or its owner has lost the access.
     pub async fn token(&self, secret: &str) -> Result<TokenAccess, GatewayError> {
         // A longer text is no secret either.
-        let secret = secret.chars().take(2 * SECRET_BYTES).collect();
-        Ok(*self.read(GetToken { secret, now: self.now() }).await?)
+        let query = |now| GetToken { secret: secret.chars().take(2 * SECRET_BYTES).collect(), now };
+        let now = self.checked_cluster_time().await?;
+        let mut found = self.read(query(now)).await;
+        if found.as_ref().is_err_and(|it| !it.kind().is_retryable()) {
+            // Cluster time can just have been set back.
+            self.read_clock().await?;
+            if self.cluster_time() < now {
+                found = self.read(query(self.cluster_time())).await;
+            }
+        }
+        Ok(*found?)
     }
 
     /// As [`token`](Self::token), and checks the code of a link. The first correct code enters the
@@ -242,6 +251,7 @@ fn code_id(secret: &str, code: &str) -> TokenId {
         'I' | 'L' => '1',
         c => c,
     };
+    let code = custos_core::text::narrow(code);
     let code: String = code.chars().filter(char::is_ascii_alphanumeric).map(canonical).collect();
     id_of(&format!("{secret} {code}"))
 }
@@ -257,6 +267,7 @@ mod tests {
     #[test]
     fn a_code_can_be_typed_as_it_was_heard() {
         assert_eq!(code_id("s", "01ABC-1XYZ0"), code_id("s", " oiabc lxyzO"));
+        assert_eq!(code_id("s", "01ABC-1XYZ0"), code_id("s", "０１ａｂｃ－１ＸＹＺ０"));
         assert_ne!(code_id("s", "01ABC-1XYZ0"), code_id("t", "01ABC-1XYZ0"));
     }
 }

@@ -5,9 +5,9 @@
 //! time and takes the lower median of a majority's responses. Between two rounds it adds monotonic
 //! time.
 //!
-//! During the term of a leader, cluster time never goes back and advances at most twice as fast as
-//! monotonic time. The state machine ensures that it does not go back when the leader changes, and
-//! records large jumps.
+//! A stamp has both, so the state machine can tell a clock that was set from time that has passed,
+//! and decides what cluster time does (ADR 38). It also has the time for protocol 1, which during
+//! a term never goes back and advances at most twice as fast as monotonic time.
 
 use std::{
     sync::{Arc, Weak},
@@ -15,6 +15,7 @@ use std::{
 };
 
 use custos_core::Timestamp;
+use custos_ledger::{ClockReading, Stamp};
 use custos_ports::Clock;
 use tokio::{
     sync::watch,
@@ -37,7 +38,24 @@ const FIRST_WAIT: Duration = Duration::from_secs(2);
 pub(crate) struct Agreed {
     term: u64,
     at: Instant,
+    clock_ms: i64,
+    /// `clock_ms`, limited as protocol 1 needs it.
     time_ms: i64,
+    /// `at` and `clock_ms` of the first round of the term.
+    first: (Instant, i64),
+}
+
+impl Agreed {
+    fn stamp(&self) -> Stamp {
+        let now = Instant::now();
+        let continued = |ms: i64| Timestamp::from_millis(ms + millis(now - self.at));
+        let reading = ClockReading {
+            clock: continued(self.clock_ms),
+            since: Timestamp::from_millis(self.first.1),
+            elapsed_ms: millis(now - self.first.0),
+        };
+        Stamp { time: continued(self.time_ms), reading: Some(reading) }
+    }
 }
 
 /// Timestamps for batches.
@@ -49,15 +67,13 @@ pub(crate) struct ClusterTime {
 impl ClusterTime {
     /// Returns the current time. A new leader waits for its first round. Without a majority this
     /// returns 0, which the ledger replaces with its last time.
-    pub(crate) async fn stamp(&self, raft: &Raft) -> Timestamp {
+    pub(crate) async fn stamp(&self, raft: &Raft) -> Stamp {
         let term = raft.metrics().borrow().current_term;
         let of_this_lead = |agreed: &Option<Agreed>| agreed.is_some_and(|it| it.term == term);
         let found = timeout(FIRST_WAIT, tasks::wait_for(self.agreed.clone(), of_this_lead)).await;
         match found {
-            Ok(Ok(agreed)) => agreed.map_or(Timestamp::from_millis(0), |agreed| {
-                Timestamp::from_millis(agreed.time_ms + millis(agreed.at.elapsed()))
-            }),
-            Ok(Err(_)) | Err(_) => Timestamp::from_millis(0),
+            Ok(Ok(Some(agreed))) => agreed.stamp(),
+            _ => Timestamp::from_millis(0).into(),
         }
     }
 }
@@ -105,9 +121,11 @@ impl TimeKeeper {
         }
         let at = Instant::now();
         let before = before.filter(|before| before.term == term);
+        let clock_ms = agree(&mut readings, None);
+        let first = before.map_or((at, clock_ms), |before| before.first);
         let before = before.map(|before| (before.time_ms, millis(at - before.at)));
         let time_ms = agree(&mut readings, before);
-        self.agreed.send_replace(Some(Agreed { term, at, time_ms }));
+        self.agreed.send_replace(Some(Agreed { term, at, clock_ms, time_ms, first }));
         ROUND_PAUSE
     }
 }

@@ -71,7 +71,7 @@ fn log_and_state_pass_the_conformance_suite_of_openraft() {
 
 fn commands(index: u64, envelopes: Vec<Envelope>) -> Entry {
     let stamped = Timestamp::from_millis(1_700_000_000_000);
-    let batch = CommandBatch { stamped, envelopes };
+    let batch = CommandBatch { stamped: stamped.into(), envelopes };
     Entry {
         log_id: log_id(1, 1, index),
         payload: EntryPayload::Normal(EncodedBatch::new(batch.encode().into())),

@@ -134,6 +134,15 @@ impl Private {
         self.parameters.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
+    /// Returns the cluster time of the entry (RFC 3339), if two people had set that back and the time
+    /// of the leaf was still ahead.
+    #[must_use]
+    pub fn corrected_time(&self) -> Option<&str> {
+        let mut times = self.parameters.iter().filter(|(key, _)| key == "time");
+        let is_time = |it: &&str| it.chars().all(|c| c.is_ascii_digit() || "-:.TZ".contains(c));
+        times.find_map(|(_, value)| value.strip_prefix("corrected ")).filter(is_time)
+    }
+
     fn parse(body: &[u8]) -> Result<Self> {
         let body = Message::parse(body)?;
         let actor = body.message(1)?.unwrap_or_default();

@@ -179,6 +179,11 @@ impl Item {
         };
         let (index, time) = (self.seal_index, format_time(self.sealed_at_ms));
         let mut lines = vec![format!("{subject} sealed in entry {index}, which is dated {time}.")];
+        if let Some(time) = self.private.as_ref().and_then(Private::corrected_time) {
+            lines.push(format!(
+                "That date is from a clock that had been ahead; the entry corrects it to {time}."
+            ));
+        }
         if let (None, durable @ 1..) = (self.history, self.durable_shards) {
             lines.push(format!(
                 "Storage nodes have signed for at least {durable} shards of each chunk; {} suffice \

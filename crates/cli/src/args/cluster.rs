@@ -46,8 +46,12 @@ excludes unconfirmed steps. Cluster time does not follow unconfirmed steps of mo
 days. After a restore, evidence cannot be viewed or destroyed until the confirmation:
 first repeat the holds, cancellations, revocations and deactivations since the backup.
 
+If the clock is more than a minute behind cluster time, the confirmation sets cluster time
+back to it. Check the proposed time first. Nothing that has expired becomes valid again.
+
 JSON of show: time, compliance_time, unconfirmed_ms, proposed_time, restored and
-confirmed_by (actor, role, at, reason; or null). JSON of confirm: log_index.";
+confirmed_by (actor, role, at, reason; or null), doubtful_entries (start_index, end_index).
+JSON of confirm: log_index.";
 
 /// The commands of `custos cluster`.
 #[derive(Debug, Subcommand)]

@@ -32,7 +32,8 @@ Examples:
   custos log show --from 1000 --limit 50
 
 JSON, one line per entry: index, time, action, evidence_id, record (KIND/ID), actor,
-detail, leaf (hexadecimal).";
+detail, leaf (hexadecimal), time_doubtful (the clock was wrong or unconfirmed), and
+corrected_time (set while `time`, which never decreases, is ahead after a correction).";
 
 const PROVE_HELP: &str = "\
 Examples:

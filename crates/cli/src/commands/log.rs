@@ -1,7 +1,9 @@
 use std::cell::Cell;
 
 use custos_client::SignedCheckpoint;
-use custos_core::{Checkpoint, CustodyAction, CustodyEntry, EvidenceSummary, LogIndex};
+use custos_core::{
+    Checkpoint, CustodyAction, CustodyEntry, EvidenceSummary, LogIndex, records::DoubtfulTimes,
+};
 use custos_verify::key_set;
 use custos_wire::v1::ListEntriesRequest;
 use data_encoding::HEXLOWER;
@@ -9,7 +11,10 @@ use futures::TryStreamExt;
 use serde::Serialize;
 use serde_json::json;
 
-use super::{Session, proof, session::page_size};
+use super::{
+    Session, proof,
+    session::{marked, page_size},
+};
 use crate::{
     args::{LogCommand, LogProveArgs, LogShowArgs},
     error::{CliError, Result},
@@ -23,6 +28,8 @@ use crate::{
 struct EntryObject {
     index: LogIndex,
     time: custos_core::Timestamp,
+    corrected_time: Option<custos_core::Timestamp>,
+    time_doubtful: bool,
     action: CustodyAction,
     evidence_id: Option<custos_core::EvidenceId>,
     record: Option<String>,
@@ -88,7 +95,10 @@ async fn show(session: &Session<'_>, args: LogShowArgs) -> Result<()> {
         let is_action = |entry: &CustodyEntry| entry.action != CustodyAction::Rejected;
         has_actions.set(has_actions.get() || page.iter().any(is_action));
     });
-    let listed = session.list(pages, args.limit, "no entries", row, EntryObject::from).await?;
+    let doubtful = session.client.doubtful_times().await?;
+    let row = |entry: &CustodyEntry| row(entry, &doubtful);
+    let object = |entry| EntryObject::new(entry, &doubtful);
+    let listed = session.list(pages, args.limit, "no entries", row, object).await?;
     let is_complete = args.from == 0 && args.limit.is_none_or(|limit| listed < limit);
     match args.evidence_id {
         Some(evidence_id) if is_complete && listed == 0 => Err(CliError::NoEntries { evidence_id }),
@@ -99,10 +109,12 @@ async fn show(session: &Session<'_>, args: LogShowArgs) -> Result<()> {
     }
 }
 
-impl From<CustodyEntry> for EntryObject {
-    fn from(entry: CustodyEntry) -> Self {
+impl EntryObject {
+    fn new(entry: CustodyEntry, doubtful: &DoubtfulTimes) -> Self {
         Self {
             detail: entry.detail(),
+            corrected_time: entry.corrected_time(),
+            time_doubtful: doubtful.contains(entry.index),
             index: entry.index,
             time: entry.time,
             action: entry.action,
@@ -114,11 +126,11 @@ impl From<CustodyEntry> for EntryObject {
     }
 }
 
-fn row(entry: &CustodyEntry) -> Row {
+fn row(entry: &CustodyEntry, doubtful: &DoubtfulTimes) -> Row {
     let evidence = entry.evidence_id.map(|id| id.to_string());
     vec![
         right("INDEX", entry.index),
-        left("TIME", entry.time),
+        left("TIME", marked(entry.shown_time(), doubtful.contains(entry.index))),
         left("ACTION", entry.action),
         left("ACTOR", entry.actor.or_dash()),
         left("ABOUT", joined(evidence.into_iter().chain(entry.record.clone()), " ")),

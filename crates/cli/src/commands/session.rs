@@ -1,7 +1,9 @@
 use std::{ops::Range, pin::pin};
 
 use custos_client::{Client, ClientConfig, ClientError, PutReport};
-use custos_core::{ErrorKind, EvidenceId, EvidenceSummary, limits, records::Revision};
+use custos_core::{
+    ErrorKind, EvidenceId, EvidenceSummary, LogIndex, Timestamp, limits, records::Revision,
+};
 use custos_verify::report::Item;
 use custos_wire::{GetRequest, Rpc};
 use futures::{Stream, TryStreamExt};
@@ -13,6 +15,11 @@ use crate::{
     output::{Console, OutputFormat},
     table::{Row, Table},
 };
+
+/// Formats a time, and says if the clock of the ledger was wrong or unconfirmed then.
+pub(super) fn marked(time: Timestamp, is_doubtful: bool) -> String {
+    format!("{time}{}", if is_doubtful { " (doubtful)" } else { "" })
+}
 
 /// Connection to the cluster, and where results are printed.
 pub(super) struct Session<'a> {
@@ -54,6 +61,12 @@ impl<'a> Session<'a> {
             })?;
         item.require_read_back()?;
         Ok((text, item))
+    }
+
+    /// Returns whether the time of an entry is known to be doubtful. It only adds to a result, so a
+    /// failure is no error.
+    pub(super) async fn is_doubtful(&self, index: LogIndex) -> bool {
+        self.client.doubtful_times().await.is_ok_and(|it| it.contains(index))
     }
 
     /// Calls a method that changes the cluster.

@@ -2,7 +2,7 @@ use askama::Template;
 use axum::{extract::Path, response::Response};
 use custos_core::{
     CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Stage, Timestamp,
-    media::Container,
+    media::{Container, FileProperties, TimeSource, UtcOffset},
     records::{CaseType, Hold, HoldReason, Note, Record, RecordKind, Review},
     search::{Search, SearchFilter},
 };
@@ -28,6 +28,7 @@ const CONCURRENT_MAX: usize = 6;
 struct EvidenceScreen {
     page: Page,
     item: Item,
+    file: Option<FileProperties>,
     screens: Vec<Screen>,
     permissions: Permissions,
     notes: Vec<NoteRow>,
@@ -48,6 +49,25 @@ pub(super) struct NoteRow {
 }
 
 impl EvidenceScreen {
+    /// Says where the time of the file comes from.
+    fn time_source(&self, file: &FileProperties) -> String {
+        let page = &self.page;
+        if let Some(zone) = file.zone {
+            return format!(
+                "{} {}",
+                page.t("camera clock at", "设备时钟，时区"),
+                UtcOffset(zone.utc_offset_minutes)
+            );
+        }
+        match file.time_source {
+            Some(TimeSource::Gps) => page.t("GPS time", "卫星定位时间"),
+            Some(TimeSource::ZonedTag) => page.t("tag with a zone", "带时区的标签"),
+            Some(TimeSource::HeaderEnd) => page.t("end minus duration", "结束时间减去时长"),
+            _ => page.t("taken as UTC", "按 UTC 计"),
+        }
+        .to_string()
+    }
+
     /// The gateway can cut the file, and the viewer can choose the part.
     fn can_clip(&self) -> bool {
         let media = self.item.evidence.media.as_ref();
@@ -83,6 +103,13 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
         _ => None,
     });
     Ok(render(&EvidenceScreen {
+        file: visit
+            .console
+            .gateway
+            .inspections(&visit.actor, id)
+            .await?
+            .pop()
+            .and_then(|it| it.properties),
         grants,
         reviews: super::reviews::of_evidence(&visit, id).await?,
         tile_url: visit.console.options.tile_url.clone().unwrap_or_default(),

@@ -39,8 +39,9 @@ impl FromRequestParts<Console> for Visit {
 
     async fn from_request_parts(parts: &mut Parts, console: &Console) -> Result<Self, Failure> {
         let Ok(query) = Form::from_request_parts(parts, console).await;
-        let page: Page = parts.extensions.remove().ok_or(Failure::SignedOut)?;
+        let mut page: Page = parts.extensions.remove().ok_or(Failure::SignedOut)?;
         let Viewer { actor, .. } = page.viewer.clone().ok_or(Failure::SignedOut)?;
+        page.doubtful = console.gateway.doubtful_times().await?;
         Ok(Self { console: console.clone(), page, actor, query })
     }
 }

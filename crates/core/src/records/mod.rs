@@ -8,7 +8,9 @@ mod case;
 mod case_file;
 mod command;
 mod disposition;
+mod doubtful_times;
 mod evidence;
+mod first_commands;
 mod grant;
 mod hold;
 mod policy;
@@ -25,7 +27,9 @@ pub use case_file::{
 };
 pub use command::*;
 pub use disposition::{Disposition, DispositionState, ExcludedEvidence};
+pub use doubtful_times::{DoubtfulEntries, DoubtfulTimes};
 pub use evidence::{DestructionRecord, EvidenceMetadata, MediaCopy, Note, Relation, RelationKind};
+pub use first_commands::RecordsCommand;
 pub use grant::{ByteRange, Clip, ExternalParty, Grant, GrantScope, GrantState};
 pub use hold::{EvidenceFilter, Hold, HoldReason};
 pub use policy::{

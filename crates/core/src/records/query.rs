@@ -188,7 +188,7 @@ pub struct ClockState {
     pub compliance_time: Timestamp,
     /// Sum of the unconfirmed steps of cluster time.
     pub unconfirmed_ms: i64,
-    /// Clock of the ledger's leader, if it is so far ahead that cluster time follows it only after
+    /// Clock of the ledger, if it is behind or so far ahead that cluster time follows it only after
     /// a confirmation.
     pub proposed_time: Option<Timestamp>,
     /// The unconfirmed restore of the ledger. Its reason names the backup.

@@ -6,7 +6,7 @@ use askama::Template;
 use custos_core::text::grouped;
 use custos_verify::{
     bag::{self, Files},
-    entry::{Entry, action},
+    entry::{Entry, Private, action},
     names,
     report::{Caution, Item, Report},
     text::format_time,
@@ -75,7 +75,7 @@ impl Histories {
         }
         rows.push(Row {
             index: leaf.index,
-            time: format_time(leaf.time_ms),
+            time: shown_time(leaf.time_ms, entry.private.as_ref()),
             action: label(&names::action(leaf.action)),
             actor: entry.private.as_ref().map(|it| it.actor.clone()),
             details: printable::lines(&details(entry)),
@@ -94,6 +94,10 @@ impl Histories {
             }
         }
     }
+}
+
+fn shown_time(time_ms: i64, private: Option<&Private>) -> String {
+    private.and_then(Private::corrected_time).map_or_else(|| format_time(time_ms), str::to_owned)
 }
 
 struct Sheet<'a> {
@@ -122,7 +126,7 @@ impl<'a> Sheet<'a> {
             size: grouped(item.size),
             sha256: HEXLOWER.encode(&item.content.sha256),
             blake3: HEXLOWER.encode(&item.content.blake3),
-            sealed_at: format_time(item.sealed_at_ms),
+            sealed_at: shown_time(item.sealed_at_ms, Some(private)),
             seal_index: item.seal_index,
             time_stamp: item.time_stamp.map(|it| format_time(it.time_ms)),
             uploaded_by: &private.actor,

@@ -2,7 +2,7 @@ use std::{sync::Arc, time::Duration};
 
 use custos_core::{
     Actor, ErrorKind, EvidenceId, Rejection, RejectionCode, Rule, Timestamp,
-    records::{ClockQuery, ClockState, Grant, GrantState, Record, RecordKind},
+    records::{ClockState, Grant, GrantState, Record, RecordKind},
 };
 use custos_wire::WireError;
 use parking_lot::Mutex;
@@ -57,7 +57,7 @@ impl GrantWatch {
             Err(error) => return Err(error),
         };
         clock.check_restore_confirmed()?;
-        let now = clock.estimate(self.gateway.now());
+        let now = clock.estimate(self.gateway.cluster_time());
         check(&grant, denial.as_deref(), now, self.evidence_id)?;
         *self.checked_at.lock() = Instant::now();
         Ok(())
@@ -70,7 +70,7 @@ impl GrantWatch {
         let Record::Grant(grant) = found else {
             return Err(GatewayError::unexpected("GetGrant"));
         };
-        let clock = self.gateway.read(ClockQuery { limit: 0 }).await?;
+        let clock = self.gateway.read_clock().await?;
         let holder = Actor { name: grant.holder.clone(), role: grant.applied.role, ..system };
         match self.gateway.evidence(&holder, self.evidence_id).await {
             Ok(_) => Ok((grant, clock, None)),

@@ -24,12 +24,12 @@ use crate::{
         },
         dispatch::{RecordsContext, handlers},
     },
-    stored::revisions,
+    stored::{clock::Clock, revisions},
 };
 
 handlers! {
-    CreateGrant => create,
-    ApproveGrant => approve,
+    CreateGrant => create(clock),
+    ApproveGrant => approve(clock),
     DenyGrant => deny,
     RevokeGrant => revoke,
 }
@@ -42,6 +42,7 @@ const USES_MAX: u32 = 1000;
 fn create(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
+    clock: &Clock,
     request: &CreateGrant,
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, context.principal.org_unit.as_deref())?;
@@ -53,7 +54,7 @@ fn create(
             .map_err(within("external_party"))?;
     }
     let org_unit = check_subject(kv, context, request)?;
-    if let Some(until) = request.requested_until.filter(|it| *it <= context.now) {
+    if let Some(until) = request.requested_until.filter(|it| clock.deadline(*it) <= context.now) {
         let reason = format!("is {until}; must be in the future");
         return reject(RejectionCode::OutOfRange, Rule::R18, "requested_until", reason);
     }
@@ -195,6 +196,7 @@ fn deny(
 fn approve(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
+    clock: &Clock,
     request: &ApproveGrant,
 ) -> Result<Outcome, Rejection> {
     let mut grant = decide(kv, context, &request.grant, &request.reason)?;
@@ -206,8 +208,8 @@ fn approve(
     }
     classification.map_or(Ok(()), |highest| context.principal.check_cleared(highest))?;
     let latest = context.now.plus_days(context.policy.max_grant_days);
-    let until = request.valid_until.or(grant.requested_until.map(|it| it.min(latest)));
-    let until = until.unwrap_or(latest);
+    let requested = grant.requested_until.map(|it| clock.deadline(it).min(latest));
+    let until = request.valid_until.map(|it| clock.deadline(it)).or(requested).unwrap_or(latest);
     if until <= context.now || until > latest {
         let reason = format!("is {until}; must be between now and {latest}");
         return reject(RejectionCode::OutOfRange, Rule::R18, "valid_until", reason);

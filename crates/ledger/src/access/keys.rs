@@ -235,7 +235,7 @@ fn revoke(
 }
 
 fn withdraw_approvals(kv: &mut impl Kv, context: &CommandContext<'_>, holder: &str) {
-    cluster::save_last_revocation(kv, holder, context.now);
+    cluster::save_last_revocation(kv, holder, revocation_time(kv, holder, context.now));
     sign_on_handlers::void_tokens(kv, context, holder);
     dispositions::cancel_all(kv, context, "key-revoked", |it| {
         it.approvals.iter().chain([&it.proposed]).any(|it| it.actor == holder)
@@ -245,6 +245,13 @@ fn withdraw_approvals(kv: &mut impl Kv, context: &CommandContext<'_>, holder: &s
 /// Returns whether an approval no longer counts, because a thief can have signed it.
 pub(crate) fn is_withdrawn(kv: &impl KvRead, approval: &Attribution) -> bool {
     cluster::last_revocation(kv, &approval.actor) >= Some(approval.at)
+}
+
+/// Returns a time that is not before any approval of the holder, also if cluster time was set back.
+fn revocation_time(kv: &impl KvRead, holder: &str, now: Timestamp) -> Timestamp {
+    let Some(clock) = clock::load(kv).filter(|it| it.correction_index() > 0) else { return now };
+    let after_last = cluster::last_revocation(kv, holder).map_or(now, |it| clock::plus_ms(it, 1));
+    clock.log_time().max(after_last)
 }
 
 pub(crate) fn is_own(actor: &Actor, key: &Key) -> bool {

@@ -6,6 +6,7 @@
 
 pub(crate) mod approvals;
 pub(crate) mod changes;
+pub(crate) mod expiry;
 pub(crate) mod grants;
 pub(crate) mod keys;
 pub(crate) mod permissions;

@@ -2,8 +2,8 @@
 //! the content of evidence.
 
 use custos_core::{
-    Actor, CustodyAction, CustodyEntry, EvidenceId, EvidenceRecord, Parameters, Rejection,
-    RejectionCode, Role, Rule,
+    Actor, CustodyAction, CustodyEntry, EvidenceId, EvidenceRecord, ParameterKey, Parameters,
+    Rejection, RejectionCode, Role, Rule,
     records::{
         Classification, EvidenceMetadata, Person, Record, RecordKind, Revision, SampleReport,
     },
@@ -300,7 +300,10 @@ impl<'a> Reader<'a> {
     pub(crate) fn redact(&self, kv: &impl KvRead, entry: &mut CustodyEntry) {
         let is_own = entry.actor.as_ref() == Some(&self.name);
         if !is_own && self.check_subject(kv, entry).is_err() {
-            (entry.actor, entry.parameters) = (None, Parameters::default());
+            // Without its correction, the public time would mislead.
+            let time = entry.corrected_time().map(|it| format!("{}{it}", CustodyEntry::CORRECTED));
+            (entry.actor, entry.parameters) =
+                (None, Parameters::default().with_all(ParameterKey::Time, time));
             entry.record.take_if(|path| path.starts_with("case/"));
         }
     }

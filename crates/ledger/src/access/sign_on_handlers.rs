@@ -88,7 +88,7 @@ pub(crate) fn start(
     SignOn { id_token, session, key }: &SignOn,
 ) -> Result<LogIndex, Rejection> {
     let (state, principal) = (state(kv), &context.principal);
-    let claims = state.verify(id_token, context.now)?;
+    let claims = state.verify(id_token, context.outside_time)?;
     if principal.person.is_none() || claims.person(key)? != principal.name() {
         return Err(rejected("is for another person"));
     }
@@ -112,7 +112,7 @@ pub(crate) fn end(
     EndSignOn { logout_token }: &EndSignOn,
 ) -> Result<LogIndex, Rejection> {
     let state = state(kv);
-    let claims = state.verify(logout_token, context.now)?;
+    let claims = state.verify(logout_token, context.outside_time)?;
     claims.check_logout()?;
     use_once(kv, &claims)?;
     maintenance::save_signed_out(kv, &claims.account(), claims.issued_at());
@@ -128,7 +128,7 @@ pub(crate) fn end(
 /// Rejects the ID tokens of a person that were issued until now.
 pub(super) fn void_tokens(kv: &mut impl Kv, context: &CommandContext<'_>, person: &str) {
     if context.policy.sign_on.is_some() {
-        let seconds = u64::try_from(context.now.as_millis() / 1000).unwrap_or_default();
+        let seconds = u64::try_from(context.outside_time.as_millis() / 1000).unwrap_or_default();
         maintenance::save_signed_out(kv, person.as_bytes(), seconds);
     }
 }

@@ -315,12 +315,15 @@ fn is_same(one: &Actor, other: &Actor) -> bool {
 }
 
 fn valid(kv: &impl KvRead, id: TokenId, now: Timestamp) -> Result<Token, Rejection> {
-    let has_ended = |token: &Token| match &token.kind {
-        TokenKind::Session(it) => it.active_at.plus_seconds(SESSION_IDLE_SECONDS.into()) <= now,
-        TokenKind::Link(it) => it.is_blocked(),
-        TokenKind::SignInLink(_) => false,
-    };
-    tokens::load(kv, id).filter(|it| now < it.expires_at && !has_ended(it)).map_or_else(invalid, Ok)
+    let is_blocked = |token: &Token| matches!(&token.kind, TokenKind::Link(it) if it.is_blocked());
+    tokens::load(kv, id)
+        .filter(|it| !has_expired(it, now) && !is_blocked(it))
+        .map_or_else(invalid, Ok)
+}
+
+pub(super) fn has_expired(token: &Token, now: Timestamp) -> bool {
+    let is_idle = |it: &Session| it.active_at.plus_seconds(SESSION_IDLE_SECONDS.into()) <= now;
+    token.expires_at <= now || matches!(&token.kind, TokenKind::Session(it) if is_idle(it))
 }
 
 fn own(kv: &impl KvRead, context: &CommandContext<'_>, id: TokenId) -> Result<Token, Rejection> {

@@ -10,6 +10,7 @@ use custos_core::{
         EvidenceMetadata, Grant, Hold, Key, OrgUnit, Person, Record, RecordKind, RecordName,
         Recorder, RecordsPolicy, ReviewFinding, Revision, Sample, Station,
     },
+    reference::ReferenceKind,
 };
 use sha2::{Digest, Sha256};
 
@@ -18,9 +19,11 @@ use crate::{
     Command, Envelope, Kv, KvRead, Outcome, Subject,
     access::principal::Principal,
     custody::{self, NewEntry},
+    references,
     retention::policy,
     stored::{
-        clock::Clock,
+        clock::{Clock, plus_ms},
+        cluster,
         evidence::{self, EvidenceLifecycle},
         revisions,
     },
@@ -39,6 +42,11 @@ pub(crate) struct CommandContext<'a> {
     pub(crate) compliance_time: Timestamp,
     /// The time at which retention and grace periods start.
     pub(crate) latest_time: Timestamp,
+    /// The time with which the tokens of an identity provider are compared.
+    pub(crate) outside_time: Timestamp,
+    /// The time of the actor's approvals. Those up to the last revocation of one of the actor's keys
+    /// are withdrawn, so it stays after that when cluster time is set back.
+    approval_time: Timestamp,
     pub(crate) policy: Arc<RecordsPolicy>,
     /// The revision that the changed record must have.
     pub(crate) expected_revision: Option<u32>,
@@ -60,12 +68,16 @@ impl<'a> CommandContext<'a> {
             Command::Records { expected_revision, .. } => *expected_revision,
             _ => None,
         };
+        let revoked =
+            clock.log_time_ahead().and_then(|_| cluster::last_revocation(kv, &envelope.actor.name));
         Ok(Self {
             principal: Principal::new(kv, &envelope.actor)?,
             envelope,
             now: clock.time,
             compliance_time: clock.compliance_time(),
             latest_time: clock.latest_time(),
+            outside_time: clock.outside_time(),
+            approval_time: revoked.map_or(clock.time, |it| clock.time.max(plus_ms(it, 1))),
             policy: policy::current(kv),
             expected_revision,
             is_approved: false,
@@ -74,7 +86,7 @@ impl<'a> CommandContext<'a> {
 
     pub(crate) fn attribution(&self, reason: &str) -> Attribution {
         let (actor, role) = (self.principal.name().to_owned(), self.principal.role());
-        Attribution { actor, role, at: self.now, reason: reason.to_owned() }
+        Attribution { actor, role, at: self.approval_time, reason: reason.to_owned() }
     }
 
     /// Rejects a command that expects another revision of the record than the current one.
@@ -287,14 +299,20 @@ pub(crate) fn known<T>(
 
 /// Rejects a unit that does not exist or is inactive.
 pub(crate) fn check_active_unit(kv: &impl KvRead, field: &str, id: &str) -> Result<(), Rejection> {
-    if known(find_unit(kv, id), Rule::R26, field, RecordKind::OrgUnit, id)?.active {
+    if known_unit(kv, field, id)?.active {
         return Ok(());
     }
     reject(RejectionCode::RecordInactive, Rule::R26, field, format!("unit {id} is inactive"))
 }
 
+pub(crate) fn known_unit(kv: &impl KvRead, field: &str, id: &str) -> Result<OrgUnit, Rejection> {
+    known(find_unit(kv, id), Rule::R26, field, RecordKind::OrgUnit, id)
+        .map_err(references::suggesting(kv, ReferenceKind::OrgUnit, id))
+}
+
 pub(crate) fn known_case(kv: &impl KvRead, id: &str) -> Result<Case, Rejection> {
     known(find_case(kv, id), Rule::R1, "case", RecordKind::Case, id)
+        .map_err(references::suggesting(kv, ReferenceKind::Case, id))
 }
 
 /// Returns sealed evidence, or a rejection that states its state.

@@ -20,7 +20,7 @@ use sha2::{Digest, Sha256};
 
 use self::{checks::reject, context::CommandContext, repeat::Repeat};
 use crate::{
-    Command, Envelope, Kv, Outcome,
+    Command, Envelope, Kv, Outcome, Stamp,
     access::{approvals, token_handlers, withholding},
     cluster::{
         damage, disks, founding, ledger_members, maintenance_handlers, operation, placement_groups,
@@ -40,11 +40,12 @@ use crate::{
 /// Applies one command to the state. Replicas that apply the same envelopes with the same stamps
 /// store the same bytes.
 ///
-/// `stamped` is the wall clock of the leader. Cluster time follows it and never goes back (rule R3).
+/// `stamped` is the time of the leader, which cluster time follows (rule R3).
 /// If `stamped` is ahead by more than [`CLOCK_JUMP_MS_MAX`](crate::CLOCK_JUMP_MS_MAX), two persons
 /// must confirm the step, and the custody log gets an entry about it before the entry of the
 /// command. Unconfirmed steps move cluster time by at most
-/// [`CLOCK_UNCONFIRMED_MS_MAX`](crate::CLOCK_UNCONFIRMED_MS_MAX).
+/// [`CLOCK_UNCONFIRMED_MS_MAX`](crate::CLOCK_UNCONFIRMED_MS_MAX). Cluster time goes back only
+/// when two persons confirm that, and the time of the custody log never does.
 ///
 /// A retry with the same actor and request ID returns the first result and has no second effect
 /// (invariant I6). Requests are remembered for [`REQUEST_MEMORY_MS`](crate::REQUEST_MEMORY_MS), or
@@ -61,9 +62,9 @@ use crate::{
 pub fn apply<K: Kv>(
     kv: &mut K,
     envelope: &Envelope,
-    stamped: Timestamp,
+    stamped: impl Into<Stamp>,
 ) -> Result<Outcome, Rejection> {
-    let mut outcome = apply_once(kv, envelope, stamped)?;
+    let mut outcome = apply_once(kv, envelope, stamped.into())?;
     withholding::withhold_in_outcome(kv, envelope, &mut outcome);
     Ok(outcome)
 }
@@ -72,11 +73,11 @@ pub fn apply<K: Kv>(
 fn apply_once<K: Kv>(
     kv: &mut K,
     envelope: &Envelope,
-    stamped: Timestamp,
+    stamped: Stamp,
 ) -> Result<Outcome, Rejection> {
     let Some(mut clock) = stored_clock::load(kv) else {
         // Only the command that initializes the cluster is stored.
-        let mut clock = Clock::starting_at(stamped);
+        let mut clock = Clock::starting_at(stamped.time);
         let outcome = execute(kv, envelope, &mut clock)?;
         stored_clock::save(kv, &clock);
         return Ok(outcome);
@@ -132,6 +133,7 @@ fn execute<K: Kv>(
             placement_group,
             wrapped_key,
             gateway,
+            recognition,
         } => {
             let session = UploadSession {
                 evidence_id: *evidence_id,
@@ -144,8 +146,9 @@ fn execute<K: Kv>(
                 // The policy determines it when the upload is opened.
                 retain_until: now,
             };
+            let (upload_key, recognition) = (*upload_key, recognition.unwrap_or_default());
             let requested =
-                RequestedUpload { upload_key: *upload_key, wrapped_key, gateway, session };
+                RequestedUpload { upload_key, recognition, wrapped_key, gateway, session };
             match uploads::find(kv, &requested)? {
                 Some(found) => {
                     if let Outcome::UploadOpen { session, .. } = &found {

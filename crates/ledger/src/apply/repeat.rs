@@ -10,17 +10,17 @@
 //! are remembered too. Otherwise a late retry could execute a command that its sender believes
 //! rejected, or enter the same rejected attempt twice.
 
-use custos_core::{Actor, LogIndex, Rejection, RejectionCode, Rule, Timestamp};
+use custos_core::{Actor, LogIndex, Rejection, RejectionCode, Rule};
 use custos_wire::ProtoField;
 use prost::Message;
 use sha2::{Digest, Sha256};
 
 use super::{context::CommandContext, restore};
 use crate::{
-    Command, Envelope, Kv, KvRead, Outcome,
+    Command, Envelope, Kv, KvRead, Outcome, Stamp,
     access::keys,
     evidence::views,
-    proto,
+    proto, retention,
     stored::{
         clock::Clock,
         request_memory::{self, RememberedResult},
@@ -37,12 +37,7 @@ pub(crate) enum Repeat {
 }
 
 /// Looks up a command by its request ID. `stamped` is the time at which it arrives.
-pub(crate) fn find(
-    kv: &impl KvRead,
-    envelope: &Envelope,
-    clock: &Clock,
-    stamped: Timestamp,
-) -> Repeat {
+pub(crate) fn find(kv: &impl KvRead, envelope: &Envelope, clock: &Clock, stamped: Stamp) -> Repeat {
     let Some(remembered) = request_memory::load(kv, &envelope.request_id) else {
         return Repeat::New;
     };
@@ -52,8 +47,7 @@ pub(crate) fn find(
     match remembered.result {
         RememberedResult::Final(result) => Repeat::Done(result),
         RememberedResult::View(log_index) => {
-            let mut clock = clock.clone();
-            clock.follow(stamped);
+            let clock = retention::clock::preview(kv, clock, stamped);
             match resume_view(kv, envelope, &clock, log_index) {
                 Ok(outcome) => Repeat::Done(Ok(outcome)),
                 Err(rejection) => Repeat::Rejected(rejection),

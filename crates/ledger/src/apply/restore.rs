@@ -4,8 +4,8 @@
 //! missing.
 
 use custos_core::{
-    Rejection,
-    records::{Attribution, ClockState, rules::AfterRestore},
+    Rejection, Timestamp,
+    records::{ClockState, rules::AfterRestore},
 };
 
 use crate::{
@@ -18,20 +18,22 @@ use crate::{
 };
 
 /// Rejects suspended commands.
-pub(super) fn check_confirmed(
+pub(crate) fn check_confirmed(
     kv: &impl KvRead,
     clock: &Clock,
     command: &Command,
 ) -> Result<(), Rejection> {
     match &clock.restored {
-        Some(restored) if is_suspended(kv, restored, command) => {
+        Some(restored)
+            if is_suspended(kv, clock.log_time_ahead().unwrap_or(restored.at), command) =>
+        {
             ClockState::from(clock.clone()).check_restore_confirmed()
         }
         _ => Ok(()),
     }
 }
 
-fn is_suspended(kv: &impl KvRead, restored: &Attribution, command: &Command) -> bool {
+fn is_suspended(kv: &impl KvRead, restored_at: Timestamp, command: &Command) -> bool {
     match command {
         // The actor or the holder of the grant may have lost access since.
         Command::RecordView { .. }
@@ -39,7 +41,7 @@ fn is_suspended(kv: &impl KvRead, restored: &Attribution, command: &Command) -> 
         // The upload may have been sealed since.
         Command::AbortUpload { evidence_id, .. } => matches!(
             evidence::load(kv, *evidence_id),
-            Some(EvidenceLifecycle::Open(session)) if session.opened_at <= restored.at
+            Some(EvidenceLifecycle::Open(session)) if session.opened_at <= restored_at
         ),
         Command::Records { command, .. } => command.rules().after_restore != AfterRestore::Allowed,
         _ => false,

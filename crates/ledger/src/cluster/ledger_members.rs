@@ -196,7 +196,7 @@ pub(crate) fn restore(
         removed.push(member.id);
         ledger_member::save(kv, &LedgerMember { state: LedgerMemberState::Retired, ..member });
     }
-    let origin = publish::start_new_log(kv, clock.time, token);
+    let origin = publish::start_new_log(kv, clock.log_time(), token);
     let parameters = Parameters::default()
         .with(ParameterKey::Source, source)
         .with(ParameterKey::Origin, origin)

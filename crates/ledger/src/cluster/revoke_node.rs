@@ -62,7 +62,13 @@ pub(crate) fn revoke_node(
 pub(crate) fn revoke(kv: &mut impl Kv, clock: &Clock, identity: NodeIdentity) -> Epoch {
     forget_process(kv, &identity);
     // During an unconfirmed step, cluster time is behind the clock of the certificate authority.
-    let revoked = RevokedNode { identity, revoked_at: clock.latest_time() };
+    let mut revoked = RevokedNode { identity, revoked_at: clock.latest_time() };
+    if clock.log_time_ahead().is_some() {
+        // Cluster time was set back, which must not make a revoked certificate valid again.
+        let earlier =
+            cluster_map::revoked_nodes(kv).into_iter().find(|it| it.identity == revoked.identity);
+        revoked = earlier.filter(|it| revoked.revoked_at < it.revoked_at).unwrap_or(revoked);
+    }
     cluster_map::save_revoked_node(kv, &revoked);
     cluster_map::advance_epoch(kv)
 }

@@ -52,10 +52,12 @@ impl<'a> NewEntry<'a> {
 pub(crate) struct PrivatePart(proto::CustodyPrivate);
 
 impl PrivatePart {
-    pub(super) fn of(entry: &NewEntry<'_>) -> Self {
+    /// `last` follows the parameters of the entry.
+    pub(super) fn of(entry: &NewEntry<'_>, last: Parameters) -> Self {
         let mut actor: proto::Actor = entry.envelope.actor.to_proto();
         actor.name = one_line(&actor.name, ACTOR_NAME_BYTES_MAX);
-        let mut parameters: Vec<proto::Parameter> = entry.parameters.0.to_proto();
+        let mut parameters: Vec<proto::Parameter> =
+            entry.parameters.0.iter().chain(&last.0).map(ProtoField::to_proto).collect();
         for parameter in &mut parameters {
             parameter.value = one_line(&parameter.value, VALUE_BYTES_MAX);
         }

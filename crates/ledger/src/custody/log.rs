@@ -1,5 +1,5 @@
 use custos_core::{
-    Checkpoint, CustodyEntry, InclusionProof, LogIndex,
+    Checkpoint, CustodyEntry, InclusionProof, LogIndex, ParameterKey, Parameters, Timestamp,
     records::{RecordKind, RecordName},
 };
 
@@ -7,6 +7,7 @@ use super::{CustodyLeaf, NewEntry, Subject, entry::PrivatePart};
 use crate::{
     ConsistencyProof, Kv, KvRead, merkle,
     stored::{
+        clock::{self, Clock},
         cluster,
         custody_log::{self, Tree},
         reach::{self, Scope},
@@ -25,11 +26,13 @@ pub(crate) fn append(
     subject: impl FnOnce(&PrivatePart) -> Subject,
 ) -> LogIndex {
     let index = LogIndex(custody_log::size(kv));
-    let private = PrivatePart::of(entry);
+    let clock = clock::load(kv);
+    let times = clock.as_ref().map(|it| other_times(it, entry.time)).unwrap_or_default();
+    let private = PrivatePart::of(entry, times);
     let is_public = |it: &&RecordName| !matches!(it.kind, RecordKind::Person | RecordKind::Case);
     let leaf = CustodyLeaf {
         index,
-        time: entry.time,
+        time: clock.and_then(|it| it.log_time_ahead()).unwrap_or(entry.time),
         action: entry.action,
         evidence_id: entry.evidence_id,
         record: entry.record.as_ref().filter(is_public).map(record_path),
@@ -44,6 +47,15 @@ pub(crate) fn append(
         }
     }
     index
+}
+
+/// Returns the times that are earlier than that of the leaf: cluster time after a correction, and the
+/// clock before one. They are parameters with an existing key, so that every verifier shows them.
+fn other_times(clock: &Clock, now: Timestamp) -> Parameters {
+    let corrected = clock.log_time_ahead().map(|_| format!("{}{now}", CustodyEntry::CORRECTED));
+    let proposed =
+        clock.proposed_time.filter(|it| *it < clock.time).map(|it| format!("proposed {it}"));
+    Parameters::default().with_all(ParameterKey::Time, corrected.into_iter().chain(proposed))
 }
 
 /// Returns the path by which entries name a record: `case/C-2026-17`.
@@ -77,6 +89,19 @@ pub(crate) fn private_at(kv: &impl KvRead, index: LogIndex) -> Option<PrivatePar
 pub(crate) fn leaf_at(kv: &impl KvRead, index: LogIndex) -> CustodyLeaf {
     let bytes = custody_log::leaf(kv, index).expect("the log has no gaps");
     CustodyLeaf::decode(&bytes).expect("a stored entry decodes")
+}
+
+/// Returns the first entry at or after a time, or the size of the log. Its times never go back.
+pub(crate) fn first_entry_at(kv: &impl KvRead, time: Timestamp) -> u64 {
+    let (mut low, mut high) = (0, custody_log::size(kv));
+    while low < high {
+        let middle = low.midpoint(high);
+        match leaf_at(kv, LogIndex(middle)).time < time {
+            true => low = middle + 1,
+            false => high = middle,
+        }
+    }
+    low
 }
 
 /// Returns an entry with its decoded private part.

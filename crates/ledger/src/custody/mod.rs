@@ -15,5 +15,6 @@ pub(crate) mod queries;
 pub(crate) use entry::{NewEntry, actor_name};
 pub use leaf::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject};
 pub(crate) use log::{
-    append, checkpoint, consistency, enter, entry_at, inclusion, leaf_at, private_at, record_path,
+    append, checkpoint, consistency, enter, entry_at, first_entry_at, inclusion, leaf_at,
+    private_at, record_path,
 };

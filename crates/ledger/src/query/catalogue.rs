@@ -4,6 +4,7 @@ use custos_core::{
     Descriptor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection, RejectionCode,
     Role, Rule, Timestamp,
     continuity::{Limits, SEGMENTS_MAX},
+    media::Inspection,
     records::{
         Case, EvidenceMetadata, Hold, MissingItem, Record, RecordKind, RecordsPolicy, Revision,
     },
@@ -20,6 +21,7 @@ use crate::{
     cases::case_report,
     custody,
     evidence::queries::{sealed, summary_of},
+    inspections,
     retention::policy,
     stored::{
         clock,
@@ -40,8 +42,10 @@ pub use crate::{
 /// Sealed evidence with its metadata.
 #[derive(Debug, Clone)]
 pub struct Item {
-    /// The sealed record.
+    /// The sealed record, with the current `media`.
     pub record: EvidenceRecord,
+    /// The last reading of the content.
+    pub inspection: Inspection,
     /// The current metadata.
     pub metadata: EvidenceMetadata,
     /// Earlier metadata, which legal holds match too.
@@ -51,14 +55,17 @@ pub struct Item {
 impl Item {
     /// Returns `None` if the evidence is not sealed, or was destroyed.
     pub fn load(kv: &impl KvRead, id: EvidenceId) -> Option<Self> {
-        let record = *sealed(kv, id)?;
+        let mut record = *sealed(kv, id)?;
+        let inspection = inspections::current(kv, &record);
+        record.parts.media =
+            inspection.properties.as_ref().and_then(|it| it.media_info()).map(Box::new);
         let current = metadata_revision(kv, &record);
         let mut earlier = match current.record {
             // Most evidence never changes, and a scan costs more than a lookup.
             Record::Evidence(it) if current.log_index == record.seal_index => vec![it],
             _ => metadata_history_of(kv, &record),
         };
-        Some(Self { record, metadata: earlier.pop()?, earlier })
+        Some(Self { record, inspection, metadata: earlier.pop()?, earlier })
     }
 
     /// Returns the descriptor with all corrections.
@@ -73,9 +80,9 @@ impl Item {
         self.metadata.case.as_deref().or(self.record.descriptor.case.as_deref())
     }
 
-    /// Returns the time of the entry that sealed it. Unlike `sealed_at`, it is never an unconfirmed one.
+    /// Returns the cluster time of the seal. Unlike `sealed_at`, it is never a proposed time.
     pub fn entered_at(&self, kv: &impl KvRead) -> Timestamp {
-        custody::leaf_at(kv, self.record.seal_index).time
+        custody::leaf_at(kv, self.record.seal_index).time.min(self.record.sealed_at)
     }
 
     /// Returns whether it has passed all its reviews; `None` if it has none.

@@ -1,20 +1,19 @@
 //! Large steps of cluster time (rule R3), and the confirmation of these steps and of a restore.
 
 use custos_core::{
-    Actor, ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
-    records::ConfirmClock,
+    ParameterKey, Parameters, Rejection, RejectionCode, Rule, records::ConfirmClock,
 };
-use sha2::{Digest, Sha256};
 
+use super::clock_steps;
 use crate::{
-    Envelope, Kv, Outcome,
+    ClockReading, Envelope, Kv, KvRead, Outcome, Stamp,
     access::keys,
     apply::{
         checks::{check_reason, reject},
         dispatch::{RecordsContext, handlers},
     },
-    cluster::operation,
-    stored::clock::Clock,
+    cluster::{maintenance::PROTOCOL_2, operation},
+    stored::{clock::Clock, cluster, custody_log},
 };
 
 handlers! {
@@ -23,18 +22,16 @@ handlers! {
 
 /// Follows the leader's clock before a command is executed. A step that two persons must confirm is
 /// entered before the entry of the command, because later times may be wrong by that much, and
-/// cluster time never goes back (invariant I4).
-pub(crate) fn follow(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock, stamped: Timestamp) {
-    let from = clock.time;
-    if !clock.follow(stamped) {
+/// the time of the log never goes back (invariant I4).
+pub(crate) fn follow(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock, stamp: Stamp) {
+    if let Some(reading) = reading_of(kv, stamp) {
+        return clock_steps::follow(kv, envelope, clock, reading);
+    }
+    let (from, stamped) = (clock.time, stamp.time);
+    if clock.tracking.is_some() || !clock.follow(stamped) {
         return;
     }
-    // Another salt than that of the command, so that disclosing this entry reveals nothing about
-    // it.
-    let digest = Sha256::new().chain_update([5]).chain_update(envelope.entry_salt).finalize();
-    let entry_salt = *digest.first_chunk().expect("a digest has 32 bytes");
-    let envelope =
-        Envelope { actor: Actor::system(), entry_salt, signature: None, ..envelope.clone() };
+    let envelope = clock_steps::of_system(envelope, &[]);
     let command = match clock.proposed_time {
         None => "advance_clock",
         Some(_) => "propose_time",
@@ -43,6 +40,21 @@ pub(crate) fn follow(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock, s
         .with(ParameterKey::PreviousTime, from)
         .with(ParameterKey::Time, stamped);
     operation::enter_change(kv, &envelope, clock.time, command, parameters);
+}
+
+/// Returns the clock as [`follow`] would set it, without storing anything.
+pub(crate) fn preview(kv: &impl KvRead, clock: &Clock, stamp: Stamp) -> Clock {
+    let mut clock = clock.clone();
+    if let Some(reading) = reading_of(kv, stamp) {
+        clock.track(reading, custody_log::size(kv));
+    } else if clock.tracking.is_none() {
+        clock.follow(stamp.time);
+    }
+    clock
+}
+
+fn reading_of(kv: &impl KvRead, stamp: Stamp) -> Option<ClockReading> {
+    stamp.reading.filter(|_| cluster::protocol(kv) >= PROTOCOL_2)
 }
 
 /// Confirms the clock, and that everything lost by a restore was repeated. The second confirmation
@@ -63,7 +75,8 @@ fn confirm(
     let confirmed = Parameters::default()
         .with_all(ParameterKey::Source, clock.restored.as_ref().map(|restored| &restored.reason))
         .with_all(ParameterKey::Time, clock.proposed_time);
-    let parameters = match clock.confirmed_by.as_ref().filter(|it| !keys::is_withdrawn(kv, it)) {
+    let first = clock.confirmed_by.clone().filter(|it| !keys::is_withdrawn(kv, it));
+    let parameters = match &first {
         None => {
             clock.confirmed_by = Some(context.attribution(reason));
             confirmed.with(ParameterKey::Approvals, 1)
@@ -83,7 +96,6 @@ fn confirm(
                 );
                 return reject(code, Rule::I8, "actor", reason);
             }
-            clock.confirm();
             confirmed
                 .with(ParameterKey::Approvals, 2)
                 .with(ParameterKey::ComplianceTime, context.compliance_time)
@@ -91,5 +103,8 @@ fn confirm(
     };
     let parameters = parameters.with(ParameterKey::Reason, reason);
     let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    if first.is_some() {
+        clock_steps::confirm(kv, context.envelope, clock);
+    }
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }

@@ -5,6 +5,7 @@
 //! holds, and `dispositions.rs` honours them when a destruction is proposed and executed.
 
 pub(crate) mod clock;
+pub(crate) mod clock_steps;
 pub(crate) mod dispositions;
 pub(crate) mod holds;
 pub(crate) mod policy;

@@ -48,6 +48,9 @@ pub(crate) fn destruction_record(
             // After an unconfirmed step of the clock, the evidence has a later time than its entry proves.
             let leaf = custody_log::leaf(kv, record.seal_index).expect("the seal has an entry");
             record.sealed_at = CustodyLeaf::decode(&leaf).expect("a stored leaf").time;
+            // After a correction of the clock, the entry has a later time than the destruction.
+            let leaf = custody_log::leaf(kv, record.destruction_index).expect("it has an entry");
+            record.destroyed_at = CustodyLeaf::decode(&leaf).expect("a stored leaf").time;
             Ok(record)
         }
         _ => {

@@ -7,19 +7,19 @@ use custos_core::{
 };
 use custos_wire::proto_message;
 
-use super::{load_message, prefix, save_message};
+use super::{clock_tracking::Tracking, load_message, prefix, save_message};
 use crate::{CLOCK_JUMP_MS_MAX, CLOCK_UNCONFIRMED_MS_MAX, Kv, KvRead, proto};
 
 const KEY: [u8; 1] = [prefix::CLOCK];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Clock {
-    /// Cluster time. It never goes back.
+    /// Cluster time. It goes back only when two persons confirm that.
     pub(crate) time: Timestamp,
     /// Sum of the unconfirmed steps of cluster time, which do not count for retention.
     pub(crate) unconfirmed_ms: i64,
-    /// The leader's clock, if a step to it would exceed [`CLOCK_UNCONFIRMED_MS_MAX`]. Cluster time
-    /// continues without this step until it is confirmed.
+    /// The clock of the ledger, if it is behind cluster time or too far ahead. Cluster time continues
+    /// without this step until it is confirmed.
     pub(crate) proposed_time: Option<Timestamp>,
     /// The unconfirmed restore from a backup.
     pub(crate) restored: Option<Attribution>,
@@ -28,10 +28,11 @@ pub(crate) struct Clock {
     /// The remembered requests have the numbers `first_request..next_request`.
     pub(crate) first_request: u64,
     pub(crate) next_request: u64,
+    pub(crate) tracking: Option<Tracking>,
 }
 
 proto_message!(Clock => proto::Clock {
-    unconfirmed_ms, restored, confirmed_by, first_request, next_request,
+    unconfirmed_ms, restored, confirmed_by, first_request, next_request, tracking,
 } renamed { time as time_ms, proposed_time as proposed_time_ms });
 
 impl Clock {
@@ -45,21 +46,71 @@ impl Clock {
             confirmed_by: None,
             first_request: 0,
             next_request: 0,
+            tracking: None,
         }
     }
 
     /// The time by which retention and grace periods end.
     pub(crate) fn compliance_time(&self) -> Timestamp {
-        Timestamp::from_millis(self.time.as_millis().saturating_sub(self.unconfirmed_ms))
+        let confirmed = plus_ms(self.time, -self.unconfirmed_ms);
+        self.proposed_time.map_or(confirmed, |it| it.min(confirmed))
     }
 
     /// The time at which retention and grace periods start. It is not before cluster time after a
     /// confirmation, which therefore does not shorten them.
     pub(crate) fn latest_time(&self) -> Timestamp {
-        self.proposed_time.unwrap_or(self.time)
+        self.proposed_time.map_or(self.time, |it| it.max(self.time))
     }
 
-    /// Follows the leader's clock. Returns whether it made a step that needs a confirmation.
+    /// The time of the next entry of the custody log. It never goes back (invariant I4).
+    pub(crate) fn log_time(&self) -> Timestamp {
+        self.log_time_ahead().unwrap_or(self.time)
+    }
+
+    /// The time of the custody log, until cluster time has reached it again after a correction.
+    pub(crate) fn log_time_ahead(&self) -> Option<Timestamp> {
+        self.tracking?.log_time
+    }
+
+    /// The first entry after cluster time was last set back; 0 if it never was.
+    pub(crate) fn correction_index(&self) -> u64 {
+        self.tracking.map_or(0, |it| it.correction_index)
+    }
+
+    /// How far the proposed time is ahead of cluster time.
+    pub(crate) fn offset_ms(&self) -> Option<i64> {
+        self.proposed_time.map(|it| between_ms(self.time, it))
+    }
+
+    /// Returns whether the clock has only taken back steps that nobody has confirmed, including
+    /// one that was too small to need it. It is then more probably right than cluster time.
+    pub(crate) fn undoes_step(&self) -> bool {
+        let least_ms = (-self.unconfirmed_ms).saturating_sub(CLOCK_JUMP_MS_MAX);
+        self.offset_ms().is_some_and(|it| (least_ms..0).contains(&it))
+    }
+
+    /// What the clocks of other machines probably show.
+    pub(crate) fn outside_time(&self) -> Timestamp {
+        self.proposed_time.filter(|_| self.undoes_step()).unwrap_or(self.time)
+    }
+
+    /// Converts the end of an access, as a person names it, to cluster time.
+    pub(crate) fn deadline(&self, until: Timestamp) -> Timestamp {
+        match self.offset_ms() {
+            Some(ms @ ..0) if self.undoes_step() || until <= self.time => plus_ms(until, -ms),
+            _ => until,
+        }
+    }
+
+    /// Returns whether a signature that expires in this second had expired before cluster time was
+    /// set back. A new one expires within two hours.
+    pub(crate) fn is_from_before_correction(&self, expires: i64) -> bool {
+        let expires = Timestamp::from_millis(expires.saturating_mul(1000));
+        self.latest_time().plus_seconds(2 * 3600) < expires && expires < self.log_time()
+    }
+
+    /// Follows the leader's clock in protocol 1. Returns whether it made a step that needs a
+    /// confirmation.
     pub(crate) fn follow(&mut self, stamped: Timestamp) -> bool {
         let ahead_ms = between_ms(self.time, stamped);
         if ahead_ms <= CLOCK_JUMP_MS_MAX {
@@ -95,7 +146,7 @@ impl Clock {
 
     /// Applies the second confirmation.
     pub(crate) fn confirm(&mut self) {
-        self.time = self.latest_time();
+        self.time = self.proposed_time.unwrap_or(self.time);
         self.unconfirmed_ms = 0;
         self.proposed_time = None;
         self.restored = None;
@@ -116,7 +167,11 @@ impl From<Clock> for ClockState {
     }
 }
 
-fn between_ms(from: Timestamp, to: Timestamp) -> i64 {
+pub(crate) fn plus_ms(time: Timestamp, ms: i64) -> Timestamp {
+    Timestamp::from_millis(time.as_millis().saturating_add(ms))
+}
+
+pub(crate) fn between_ms(from: Timestamp, to: Timestamp) -> i64 {
     to.as_millis().saturating_sub(from.as_millis())
 }
 

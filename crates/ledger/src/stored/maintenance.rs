@@ -106,3 +106,14 @@ pub(crate) fn save_signed_out(kv: &mut impl Kv, who: &[u8], seconds: u64) {
     let latest = signed_out(kv, who).max(seconds);
     save_number(kv, &key(prefix::SIGNED_OUT, who), latest);
 }
+
+/// Dates the reports and sign-outs that lie in the future to `now`, after cluster time was set back.
+pub(crate) fn set_back(kv: &mut impl Kv, now: Timestamp) {
+    for process in processes(kv).into_iter().filter(|it| now < it.reported_at) {
+        save_process(kv, &ProcessStatus { reported_at: now, ..process });
+    }
+    let seconds = u64::try_from(now.as_millis() / 1000).unwrap_or_default();
+    for (key, _) in scan_after(kv, &[prefix::SIGNED_OUT], None, usize::MAX) {
+        save_number(kv, &key, load_number(kv, &key).min(seconds));
+    }
+}

@@ -88,12 +88,28 @@ impl<K: KvRead> States<'_, K> {
             prefix::REVISION => self.is_record_continued(revisions::decode(value)),
             _ if other == Some(value) => true,
             prefix::EARLIER_REVISION => self.is_deleted(&revisions::decode(value).record),
-            prefix::LIST_BY_ID | prefix::LIST_BY_RECORDING | prefix::LIST_BY_FORMER_CASE => {
+            prefix::LIST_BY_ID
+            | prefix::LIST_BY_RECORDING
+            | prefix::LIST_BY_CONTENT
+            | prefix::LIST_BY_FORMER_CASE => {
                 key.last_chunk().is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
             }
-            prefix::CLOCK => {
-                clock::load(later).map(|it| it.time) >= clock::load(own).map(|it| it.time)
+            // Readings are only appended.
+            prefix::INSPECTIONS => {
+                other.is_some_and(|it| it.starts_with(value))
+                    || key
+                        .last_chunk()
+                        .is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
             }
+            prefix::CLOCK => {
+                let clocks = clock::load(own).zip(clock::load(later));
+                other.is_some()
+                    && clocks.is_some_and(|(own, later)| {
+                        later.log_time() >= own.log_time()
+                            && (later.time >= own.time || self.is_clock_corrected())
+                    })
+            }
+            prefix::SIGNED_OUT if self.is_clock_corrected() => other.is_some(),
             prefix::LOG_SIZE
             | prefix::MODE
             | prefix::SIGNED_OUT
@@ -110,7 +126,9 @@ impl<K: KvRead> States<'_, K> {
             }
             prefix::REVOKED_NODE => other.is_some_and(|other| {
                 let again: RevokedNode = decode_stored::<proto::RevokedNode, _>(other);
+                let before: RevokedNode = decode_stored::<proto::RevokedNode, _>(value);
                 clock::load(own).is_some_and(|clock| again.revoked_at >= clock.time)
+                    || (self.is_clock_corrected() && again.revoked_at >= before.revoked_at)
             }),
             prefix::GROUP_ITEM => {
                 let id = key.last_chunk().map(|id| EvidenceId::from_bytes(*id));
@@ -136,6 +154,7 @@ impl<K: KvRead> States<'_, K> {
                     })
             }
             prefix::KEKS
+            | prefix::CONTENT_INDEXED
             | prefix::QUOTA_DAY
             | prefix::PROVIDER
             | prefix::REPAIR_STATE
@@ -146,6 +165,7 @@ impl<K: KvRead> States<'_, K> {
             // delete the other keys.
             prefix::DATA_KEY
             | prefix::PROCESS
+            | prefix::ZONE
             | prefix::RECORD_INDEX
             | prefix::OPEN_UPLOADS
             | prefix::LIST_BY_CASE
@@ -164,6 +184,15 @@ impl<K: KvRead> States<'_, K> {
             // All other keys are written once, such as the origin and the custody log.
             _ => false,
         }
+    }
+
+    /// Returns whether cluster time was set back after a new confirmation.
+    fn is_clock_corrected(&self) -> bool {
+        let index = clock::load(self.later).and_then(|it| it.correction_index().checked_sub(1));
+        let index = index.filter(|it| self.new_entries().contains(it));
+        let leaf = index.and_then(|it| custody_log::leaf(self.later, LogIndex(it)));
+        leaf.and_then(|it| CustodyLeaf::decode(&it).ok())
+            .is_some_and(|it| it.action == CustodyAction::ClockConfirmed)
     }
 
     fn is_evidence_continued(&self, value: &[u8], other: &[u8]) -> bool {
@@ -263,7 +292,7 @@ impl<K: KvRead> States<'_, K> {
         let leaf = CustodyLeaf::decode(&custody_log::leaf(self.later, index)?).ok()?;
         let is_valid = self.new_entries().contains(&index.0)
             && (leaf.action, leaf.evidence_id) == (action, Some(id))
-            && leaf.time <= clock::load(self.later)?.time;
+            && leaf.time <= clock::load(self.later)?.log_time();
         is_valid.then_some(leaf.time)
     }
 

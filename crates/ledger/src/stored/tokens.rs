@@ -5,7 +5,7 @@
 
 use custos_core::{Timestamp, TokenId};
 
-use super::{load_message, prefix, save_message, scan_after};
+use super::{load_all, load_message, prefix, save_message, scan_after};
 use crate::{
     Kv, KvRead, proto,
     tokens::{Token, TokenKind},
@@ -35,7 +35,11 @@ pub(crate) fn load(kv: &impl KvRead, id: TokenId) -> Option<Token> {
     load_message::<proto::Token, _>(kv, &key(id))
 }
 
-/// Saves a token. Its owner, class and expiry never change.
+pub(crate) fn all(kv: &impl KvRead) -> Vec<Token> {
+    load_all::<proto::Token, _>(kv, prefix::TOKEN)
+}
+
+/// Saves a token. To change its owner, class or expiry, delete it first.
 pub(crate) fn save(kv: &mut impl Kv, token: &Token) {
     save_message::<proto::Token>(kv, &key(token.id), token);
     kv.put(&owner_key(token), Vec::new());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use custos_core::{
     CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Period,
-    Rejection, RejectionCode, Role, Rule, Sha256Hash, Timestamp,
+    Rejection, RejectionCode, Role, Rule, Sha256Hash,
     records::{
         CaseType, CreateSample, EvidenceMetadata, Record, RecordKind, RecordName, RecordsPolicy,
         Revision, Sample, SampleDesign, SampleGroup, SampleItem, SampleReport, SampleWeight,
@@ -166,7 +166,8 @@ fn check_not_repeated(
 }
 
 fn population(kv: &impl KvRead, design: &SampleDesign) -> Result<Groups, Rejection> {
-    let [first, end] = [design.period.since, design.period.until].map(|it| first_entry_at(kv, it));
+    let [first, end] =
+        [design.period.since, design.period.until].map(|it| custody::first_entry_at(kv, it));
     if end - first > PERIOD_ENTRIES_MAX {
         let reason = format!(
             "the period has {} entries of the custody log; divide it into periods of at most \
@@ -193,19 +194,6 @@ fn population(kv: &impl KvRead, design: &SampleDesign) -> Result<Groups, Rejecti
         }
     }
     Ok(groups)
-}
-
-/// Returns the first entry at or after a time, or the size of the log. Cluster time never goes back.
-fn first_entry_at(kv: &impl KvRead, time: Timestamp) -> u64 {
-    let (mut low, mut high) = (0, custody_log::size(kv));
-    while low < high {
-        let middle = low.midpoint(high);
-        match custody::leaf_at(kv, LogIndex(middle)).time < time {
-            true => low = middle + 1,
-            false => high = middle,
-        }
-    }
-    low
 }
 
 fn share(design: &SampleDesign, items: usize) -> usize {

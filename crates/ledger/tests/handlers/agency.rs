@@ -6,15 +6,16 @@ use custos_core::{
     Actor, CustodyAction, CustodyEntry, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord,
     LogIndex, ParameterKey, Rejection, Role, Stage, Timestamp,
     records::{
-        ApproveDisposition, ApproveGrant, ArchiveCase, AssignEvidence, CancelDisposition, Case,
-        CaseType, ChangeCaseStage, Classification, ClassifyCase, ClassifyEvidence, ClockQuery,
-        ClockState, CloseCase, CompleteDestruction, ConfirmClock, CreateCase, CreateDisposition,
-        CreateGrant, CreateHold, CreateMediaCopy, CreateNote, CreateRelation, DenyGrant,
-        Disposition, EvidenceFilter, EvidenceMetadata, ExecuteDisposition, ExtendRetention, Grant,
-        GrantScope, HistoryPage, Hold, HoldReason, OrgUnit, Party, Person, Record, RecordKind,
-        RecordName, Recorder, RecordsCommand, RecordsPolicy, RelationKind, ReleaseHold, ReopenCase,
-        RetentionStatus, Revision, RevokeGrant, Station, UpdateCase, UpdateEvidence, UpdateOrgUnit,
-        UpdatePerson, UpdatePolicy, UpdateRecorder, UpdateStation,
+        AnyCommand, ApproveDisposition, ApproveGrant, ArchiveCase, AssignEvidence,
+        CancelDisposition, Case, CaseType, ChangeCaseStage, Classification, ClassifyCase,
+        ClassifyEvidence, ClockQuery, ClockState, CloseCase, CompleteDestruction, ConfirmClock,
+        CreateCase, CreateDisposition, CreateGrant, CreateHold, CreateMediaCopy, CreateNote,
+        CreateRelation, DenyGrant, Disposition, EvidenceFilter, EvidenceMetadata,
+        ExecuteDisposition, ExtendRetention, Grant, GrantScope, HistoryPage, Hold, HoldReason,
+        OrgUnit, Party, Person, Record, RecordKind, RecordName, Recorder, RecordsPolicy,
+        RelationKind, ReleaseHold, ReopenCase, RetentionStatus, Revision, RevokeGrant, Station,
+        UpdateCase, UpdateEvidence, UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateRecorder,
+        UpdateStation,
     },
 };
 use custos_ledger::{Command, GetRetentionStatus, MemoryKv, Outcome, ViewRequest};
@@ -114,7 +115,11 @@ impl DerefMut for Agency {
 impl Agency {
     /// Registers all units and persons, and one station and one recorder of the market.
     pub(crate) fn new() -> Self {
-        let mut agency = Self { world: World::begun(), next: 1 };
+        Self::in_world(World::begun())
+    }
+
+    pub(crate) fn in_world(world: World) -> Self {
+        let mut agency = Self { world, next: 1 };
         for (id, parent) in UNITS {
             agency.done(&developer(), UpdateOrgUnit { org_unit: org_unit(id, parent) });
         }
@@ -127,7 +132,7 @@ impl Agency {
     }
 
     /// Applies a command that must be accepted. The model checks what such a command stores.
-    pub(crate) fn done(&mut self, actor: &Actor, command: impl Into<RecordsCommand>) -> Revision {
+    pub(crate) fn done(&mut self, actor: &Actor, command: impl Into<AnyCommand>) -> Revision {
         self.done_command(actor, records(command))
     }
 
@@ -364,12 +369,12 @@ pub(crate) fn plus(at: Timestamp, ms: i64) -> Timestamp {
     Timestamp::from_millis(at.as_millis() + ms)
 }
 
-pub(crate) fn records(command: impl Into<RecordsCommand>) -> Command {
+pub(crate) fn records(command: impl Into<AnyCommand>) -> Command {
     Command::Records { command: Box::new(command.into()), expected_revision: None }
 }
 
 /// A command that expects a revision of the record that it changes.
-pub(crate) fn expecting(revision: u32, command: impl Into<RecordsCommand>) -> Command {
+pub(crate) fn expecting(revision: u32, command: impl Into<AnyCommand>) -> Command {
     Command::Records { command: Box::new(command.into()), expected_revision: Some(revision) }
 }
 
@@ -521,7 +526,7 @@ pub(crate) fn copy(evidence: EvidenceId) -> CreateMediaCopy {
 
 /// One command of each kind that changes evidence: assign, note, describe, relate, classify, extend
 /// and copy.
-pub(crate) fn actions(evidence: EvidenceId, other: EvidenceId) -> Vec<RecordsCommand> {
+pub(crate) fn actions(evidence: EvidenceId, other: EvidenceId) -> Vec<AnyCommand> {
     vec![
         assign(evidence, "C-1", Stage::Investigation).into(),
         note(evidence, "seen").into(),

@@ -92,7 +92,7 @@ fn a_message_of_a_newer_version_is_rejected() {
     assert_eq!(Envelope::decode(&bytes), Err(newer.clone()));
     assert_eq!(newer.kind(), ErrorKind::Integrity);
 
-    let batch = CommandBatch { stamped: Timestamp::from_millis(0), envelopes: vec![] };
+    let batch = CommandBatch { stamped: Timestamp::from_millis(0).into(), envelopes: vec![] };
     let mut bytes = batch.encode();
     assert_eq!(bytes, [0x08, 1]);
     bytes[1] = 9;

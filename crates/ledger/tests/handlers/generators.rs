@@ -11,9 +11,9 @@ use custos_core::{
     feed::Feed,
     media::{Area, Container, MediaInfo},
     records::{
-        CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
-        Hold, ListPage, Record, RecordKind, RecordList, RecordName, RecordPage, RecordsQuery,
-        RecordsResponse, RetentionStatus, Revision, StageReport,
+        CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, DoubtfulEntries,
+        EvidenceName, HistoryPage, Hold, ListPage, Record, RecordList, RecordName, RecordPage,
+        RecordsQuery, RecordsResponse, RetentionStatus, Revision, StageReport,
     },
     repair::{
         Absence, Maintenance, MoveId, MoveReason, PlannedMove, RepairSettings, RepairState,
@@ -21,7 +21,7 @@ use custos_core::{
     },
 };
 use custos_ledger::{
-    ClusterInfo,
+    ClockReading, ClusterInfo,
     Command::{
         self, AbortUpload, AdmitLedgerMember, AdoptKey, CreatePlacementGroups, InitCluster,
         OpenUpload, RecordRejection, RecordView, RegisterDisks, RegisterNode, ReleaseDisk,
@@ -29,9 +29,10 @@ use custos_ledger::{
         Seal,
     },
     CommandBatch, ConsistencyProof, DamagePage, DamageRecord, DiskClaim, EntryPage, Envelope,
-    EvidencePage, ListDamage, ListEntries, ListEvidence, ListGroupItems, NewPlacementGroup,
+    EvidencePage, ListDamage, ListEntries, ListEvidence, ListGroupItems, MergeScope,
+    NewPlacementGroup,
     Outcome::{self, RecordsChanged, UploadOpen},
-    ProveConsistency, ProveInclusion, Query, QueryResponse, ViewRequest,
+    ProveConsistency, ProveInclusion, Query, QueryResponse, Recognition, Stamp, ViewRequest,
     holdings::{Holding, NodeSignature, Written},
     proofs::ConfirmReadBack,
     repair::{
@@ -80,6 +81,7 @@ generate_values!(
     FailureDomain => one_of(FailureDomain::ALL),
     DiskState => one_of(&[DiskState::InService, DiskState::Released, DiskState::Removed]),
     LedgerMemberState => one_of(&[LedgerMemberState::Admitted, LedgerMemberState::Retired]),
+    MergeScope => one_of(&[MergeScope::Uploader, MergeScope::Recorder]),
     Feed => one_of(Feed::ALL),
     SignatureCheck => one_of(SignatureCheck::ALL),
     Container => one_of(Container::ALL),
@@ -88,7 +90,6 @@ generate_values!(
     SlotCondition =>
         one_of(&[SlotCondition::Complete, SlotCondition::Incomplete, SlotCondition::Unreadable]),
     CustodyAction => one_of(CustodyAction::ALL),
-    RecordKind => one_of(RecordKind::ALL),
     RecordList => one_of(RecordList::ALL),
     NodeIdentity => (one_of(NodeRole::ALL), "[a-z0-9._-]{1,64}")
         .prop_map(|(role, name)| NodeIdentity { role, name }),
@@ -112,6 +113,9 @@ generate_structs! {
     ShardKey { placement_group, evidence_id, chunk, slot, salt }
     ShardDamage { key, what }
     Envelope { request_id, actor, entry_salt, signature, command }
+    Stamp { time, reading }
+    ClockReading { clock, since, elapsed_ms }
+    DoubtfulEntries { start_index, end_index }
     CommandBatch { stamped, envelopes }
     LedgerMember { id, name, endpoint, token, state, admitted_at }
     UploadSession {
@@ -144,7 +148,7 @@ generate_structs! {
     CustodyEntry { index, time, action, evidence_id, actor, parameters, record, leaf }
     InclusionProof { index, leaf, path, checkpoint }
     ConsistencyProof { old, path, checkpoint }
-    ClusterInfo { origin, clock, protocol }
+    ClusterInfo { origin, doubtful_entries, clock, protocol }
     NodeRecord { node_id, name, endpoint, labels, run, signing_key, registered_at }
     RevokedNode { identity, revoked_at }
     DiskRecord { disk_id, node_id, name, weight, generation, opening, state }
@@ -152,7 +156,8 @@ generate_structs! {
     SlotMove { slot, to, reason, epoch, started_at, copied }
     MoveId { placement_group, slot, to, epoch }
     PlannedMove { placement_group, slot, from, to, reason }
-    Written { gateway, holdings }
+    Recognition { file_key, merge, size }
+    Written { gateway, holdings, properties, merge }
     Holding { disk, slot, runs, signature }
     NodeSignature { root, signature, index, size, path }
     ReportCopied { id, signature }
@@ -264,7 +269,7 @@ impl Generate for Command {
             InitCluster { origin, policy, production, protocol }
             OpenUpload {
                 upload_key, evidence_id, descriptor, profile, chunk_size, placement_group,
-                wrapped_key, gateway,
+                wrapped_key, gateway, recognition,
             }
             Seal { evidence_id, parts, written }
             AbortUpload { evidence_id, reason }

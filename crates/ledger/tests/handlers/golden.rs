@@ -123,7 +123,11 @@ fn the_bytes_of_evidence_stay() {
     let (world, commands) = evidence();
     let mut text = envelopes(&commands);
     let stamped = custos_core::Timestamp::from_millis(START_MS);
-    line(&mut text, "batch", &CommandBatch { stamped, envelopes: commands }.encode());
+    line(
+        &mut text,
+        "batch",
+        &CommandBatch { stamped: stamped.into(), envelopes: commands }.encode(),
+    );
     check("commands.txt", &text);
     check("custody_leaves.txt", &(leaves(&world) + &root(&world)));
     check("state.txt", &state(&world, |_| true));

@@ -157,7 +157,7 @@ fn batches() -> impl Strategy<Value = Vec<CommandBatch>> {
             let mut all: Vec<CommandBatch> = batches
                 .into_iter()
                 .map(|(stamp, envelopes)| CommandBatch {
-                    stamped: Timestamp::from_millis(START_MS + stamp),
+                    stamped: Timestamp::from_millis(START_MS + stamp).into(),
                     envelopes,
                 })
                 .collect();

@@ -2,10 +2,10 @@
 
 use custos_core::{
     Actor, Rejection, Role, Timestamp,
-    records::{Classification, OrgUnit, Person, RecordsCommand, RecordsPolicy, UpdateOrgUnit},
+    records::{AnyCommand, Classification, OrgUnit, Person, RecordsPolicy, UpdateOrgUnit},
 };
 use custos_ledger::{
-    Command, Envelope, MemoryKv, Outcome, apply,
+    ClockReading, Command, Envelope, MemoryKv, Outcome, Stamp, apply,
     proofs::{LogState, Publication},
 };
 use custos_verify::{
@@ -43,9 +43,13 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Returns a cluster with the unit `city` and a recovery key, but without persons.
     pub(crate) fn in_setup() -> Self {
+        Self::in_setup_with(0)
+    }
+
+    pub(crate) fn in_setup_with(protocol: u32) -> Self {
         let mut cluster = Self { kv: MemoryKv::default(), now: 1 << 40, commands: 0 };
         let (origin, policy) = (ORIGIN.to_owned(), RecordsPolicy::standard());
-        cluster.by_system(Command::InitCluster { origin, policy, production: true, protocol: 0 });
+        cluster.by_system(Command::InitCluster { origin, policy, production: true, protocol });
         let first = Administrator::new("setup", 0);
         cluster.signed(&first, unit("city")).expect("added");
         let member = SigningKey::new(&[7; 32]);
@@ -68,7 +72,10 @@ impl Cluster {
     }
 
     pub(crate) fn apply(&mut self, envelope: &Envelope) -> Result<Outcome, Rejection> {
-        apply(&mut self.kv, envelope, Timestamp::from_millis(self.now))
+        let time = Timestamp::from_millis(self.now);
+        // As if each command had a new leader.
+        let reading = Some(ClockReading { clock: time, since: time, elapsed_ms: 0 });
+        apply(&mut self.kv, envelope, Stamp { time, reading })
     }
 
     pub(crate) fn by_system(&mut self, command: Command) {
@@ -76,11 +83,7 @@ impl Cluster {
         self.apply(&envelope).expect("accepted");
     }
 
-    pub(crate) fn sign(
-        &mut self,
-        by: &Administrator,
-        command: impl Into<RecordsCommand>,
-    ) -> Envelope {
+    pub(crate) fn sign(&mut self, by: &Administrator, command: impl Into<AnyCommand>) -> Envelope {
         let command =
             Command::Records { command: Box::new(command.into()), expected_revision: None };
         let statement = command.statement().expect("needs a signature");
@@ -98,7 +101,7 @@ impl Cluster {
     pub(crate) fn signed(
         &mut self,
         by: &Administrator,
-        command: impl Into<RecordsCommand>,
+        command: impl Into<AnyCommand>,
     ) -> Result<Outcome, Rejection> {
         let envelope = self.sign(by, command);
         self.apply(&envelope)

@@ -42,27 +42,31 @@ fn access(agency: &Agency, secret: &str) -> Result<TokenAccess, Code> {
     Ok(*access)
 }
 
-fn run(agency: &mut Agency, actor: &Actor, command: impl Into<Command>) -> Result<(), Code> {
+pub(crate) fn run(
+    agency: &mut Agency,
+    actor: &Actor,
+    command: impl Into<Command>,
+) -> Result<(), Code> {
     agency.execute(actor, command.into()).map(drop).map_err(|it: Rejection| it.code)
 }
 
-fn sign_in(agency: &mut Agency, actor: &Actor, secret: &str) {
+pub(crate) fn sign_in(agency: &mut Agency, actor: &Actor, secret: &str) {
     let link = id_of(&format!("link of {secret}"));
     run(agency, actor, CreateSignInLink { id: link, valid_seconds: 600 }).expect("created");
     run(agency, actor, SignIn { link, session: id_of(secret), key: [4; 65] }).expect("signed in");
 }
 
-fn target(evidence_id: EvidenceId) -> LinkTarget {
+pub(crate) fn target(evidence_id: EvidenceId) -> LinkTarget {
     let purpose = "review".to_owned();
     LinkTarget { evidence_id, range: None, purpose, grant: None, session: None, code: None }
 }
 
-fn link(secret: &str, target: LinkTarget) -> CreateLink {
+pub(crate) fn link(secret: &str, target: LinkTarget) -> CreateLink {
     CreateLink { id: id_of(secret), target, valid_seconds: 0 }
 }
 
 /// Returns an approved grant of the custodian for an external party.
-fn shared(agency: &mut Agency, evidence: EvidenceId) -> String {
+pub(crate) fn shared(agency: &mut Agency, evidence: EvidenceId) -> String {
     let (name, relationship) = ("Wei Ming".to_owned(), "party".to_owned());
     let ranges = vec![ByteRange { start: 0, end: 2 }, ByteRange { start: 5, end: 8 }];
     let application = CreateGrant {

@@ -7,8 +7,8 @@ use custos_core::{
     records::{GrantScope, RecordsPolicy},
 };
 use custos_ledger::{
-    Command, Envelope, GetCheckpoint, GetEvidence, GetUpload, LedgerQuery, ListEntries, MemoryKv,
-    Outcome, ViewRequest, apply, check_successor,
+    ClockReading, Command, Envelope, GetCheckpoint, GetEvidence, GetUpload, LedgerQuery,
+    ListEntries, MemoryKv, Outcome, Stamp, ViewRequest, apply, check_successor,
 };
 use sha2::{Digest, Sha256};
 
@@ -39,9 +39,29 @@ pub(crate) fn has_wrapped_key(bytes: &[u8]) -> bool {
 /// Up to this size, each command is checked to lead to a successor of the state.
 const COMPARED_KEYS_MAX: usize = 500;
 
+/// The monotonic clock of a leader.
+#[derive(Clone, Copy)]
+pub(crate) struct Leader {
+    pub(crate) since: Timestamp,
+    /// By how much its wall clock was set since.
+    pub(crate) set_ms: i64,
+}
+
+impl Leader {
+    pub(crate) fn stamp(leader: Option<Self>, clock: Timestamp) -> Stamp {
+        let reading = leader.map(|Self { since, set_ms }| {
+            let elapsed_ms = clock.as_millis() - since.as_millis() - set_ms;
+            ClockReading { clock, since, elapsed_ms }
+        });
+        Stamp { time: clock, reading }
+    }
+}
+
 pub(crate) struct World {
     pub(crate) kv: MemoryKv,
     pub(crate) now: Timestamp,
+    /// With a leader, commands have a reading of the clock.
+    pub(crate) leader: Option<Leader>,
     commands: u64,
     /// The accepted commands, with their time stamps.
     pub(crate) history: Vec<(Timestamp, Envelope)>,
@@ -51,7 +71,7 @@ impl World {
     /// A ledger without a cluster.
     pub(crate) fn new() -> Self {
         let now = Timestamp::from_millis(START_MS);
-        Self { kv: MemoryKv::new(), now, commands: 0, history: Vec::new() }
+        Self { kv: MemoryKv::new(), now, leader: None, commands: 0, history: Vec::new() }
     }
 
     /// A new cluster whose policy accepts incomplete descriptors.
@@ -101,7 +121,7 @@ impl World {
 
     pub(crate) fn apply(&mut self, envelope: &Envelope) -> Result<Outcome, Rejection> {
         let before = (self.kv.len() <= COMPARED_KEYS_MAX).then(|| self.kv.clone());
-        let done = apply(&mut self.kv, envelope, self.now);
+        let done = apply(&mut self.kv, envelope, Leader::stamp(self.leader, self.now));
         if let Some(before) = before {
             assert_eq!(check_successor(&before, &self.kv), Ok(()), "{envelope:?}");
         }
@@ -234,6 +254,7 @@ pub(crate) fn open(number: u8, descriptor: Descriptor) -> Command {
         placement_group: PlacementGroupId(3),
         wrapped_key: WRAPPED_KEY.to_vec(),
         gateway: String::new(),
+        recognition: None,
     }
 }
 

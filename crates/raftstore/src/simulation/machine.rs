@@ -63,7 +63,7 @@ impl SimMachine {
                 let batch =
                     CommandBatch::decode(&encoded.bytes).expect("only batches are proposed");
                 let stamped = if is_injected(InjectedBug::ApplyByOwnClock) {
-                    self.clock.read()
+                    self.clock.read().into()
                 } else {
                     batch.stamped
                 };

@@ -234,3 +234,6 @@ pub fn parse_etag(etag: &str) -> Result<u32, FieldError> {
     etag.parse()
         .map_err(|_| FieldError::new("is not an etag that the server returned").in_field("etag"))
 }
+proto_message!(custos_core::records::DoubtfulEntries => v1::DoubtfulEntries {
+    start_index, end_index,
+});

@@ -1,0 +1,243 @@
+//! Servers whose clocks are wrong. libfaketime changes the wall clock of one process.
+
+use std::{
+    env, fs,
+    io::{Read, Write},
+    net::TcpStream,
+    path::{Path, PathBuf},
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use custos_core::Timestamp;
+use custos_tests::{
+    Agency, Cli, Content, Daemon, DaemonOptions, DevCluster, DevOptions, LedgerGroup, PutReceipt,
+    Scratch, free_address, text, wait_until,
+};
+use serde_json::Value;
+
+const LIMIT: Duration = Duration::from_secs(90);
+/// The right time in tests with several processes, so that their new certificates are also valid for
+/// a clock that is behind.
+const BASE: &str = "+20m";
+
+/// A wall clock that can be set while its process runs.
+struct FakeClock {
+    library: String,
+    file: PathBuf,
+}
+
+impl FakeClock {
+    fn new(scratch: &Scratch, name: &str, offset: &str) -> Option<Self> {
+        let library =
+            format!("/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1", env::consts::ARCH);
+        if !Path::new(&library).exists() {
+            custos_testkit::skip("libfaketime is not installed");
+            return None;
+        }
+        Some(Self { library, file: scratch.text_file(name, offset) })
+    }
+
+    fn set(&self, offset: &str) {
+        let draft = self.file.with_extension("new");
+        fs::write(&draft, offset).expect("written");
+        fs::rename(draft, &self.file).expect("renamed");
+    }
+
+    fn restart(&self, daemon: &mut Daemon, mut options: DaemonOptions) {
+        daemon.terminate();
+        options.environment.extend([
+            ("LD_PRELOAD", self.library.clone()),
+            ("FAKETIME_TIMESTAMP_FILE", self.file.display().to_string()),
+            ("FAKETIME_CACHE_DURATION", "1".to_owned()),
+            ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
+        ]);
+        *daemon = options.spawn().expect_ready();
+    }
+}
+
+fn single_server(scratch: &Scratch) -> DevCluster {
+    DevCluster::start_with(DevOptions { profile: "2+1", ..DevOptions::new(scratch) })
+}
+
+#[track_caller]
+fn wait_for_issues(cli: &Cli, expected: &[&str]) {
+    wait_until(&format!("the issues of clocks are {expected:?}"), LIMIT, || {
+        let run = cli.run(["--json", "cluster", "status"]);
+        run.exit_code == Some(0) && {
+            let status = run.json();
+            let issues = status["health_issues"].as_array().expect("a list").iter();
+            let kinds = issues.map(|it| text(it, "kind")).filter(|it| it.contains("clock"));
+            kinds.eq(expected.iter().copied())
+        }
+    });
+}
+
+fn put(cli: &Cli, scratch: &Scratch, seed: u64) -> PutReceipt {
+    cli.put(&scratch.source_file(&format!("{seed}.bin"), Content { seed, size: 1000 }))
+}
+
+/// Returns by how many whole hours a time is ahead of the true one.
+#[expect(clippy::disallowed_methods, reason = "the test needs the true time")]
+fn hours_ahead(time: &str) -> i64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
+    let time = time.parse::<Timestamp>().expect("a time").as_millis() / 1000;
+    (time - now.cast_signed() + 1800).div_euclid(3600)
+}
+
+fn link(cli: &Cli, id: &str, valid_for: &str) -> Option<String> {
+    let run =
+        cli.run(["--json", "link", "create", id, "--purpose", "a test", "--valid-for", valid_for]);
+    (run.exit_code == Some(0)).then(|| text(&run.json(), "url").to_owned())
+}
+
+fn serves(url: &str) -> bool {
+    let (host, path) = url.trim_start_matches("http://").split_once('/').expect("a URL");
+    let mut stream = TcpStream::connect(host).expect("connected");
+    write!(stream, "GET /{path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n")
+        .expect("sent");
+    let mut response = Vec::new();
+    stream.read_to_end(&mut response).expect("received");
+    response.starts_with(b"HTTP/1.1 200")
+}
+
+/// Checks that a link for nine minutes serves, and that one for two seconds expires long before.
+/// Returns both.
+fn expect_links_to_expire(cli: &Cli, id: &str) -> [String; 2] {
+    let long = link(cli, id, "9m").expect("created");
+    let mut short = None;
+    // On a busy machine, it can expire before the response.
+    wait_until("a short link is created", LIMIT, || {
+        short = link(cli, id, "2s");
+        short.is_some()
+    });
+    let short = short.expect("created");
+    wait_until("the short link expires", LIMIT, || !serves(&short));
+    assert!(serves(&long));
+    [long, short]
+}
+
+fn seal_entry(cli: &Cli, receipt: &PutReceipt) -> Value {
+    cli.run_json(&["log", "show", "--from", &receipt.log_index.to_string(), "--limit", "1"])
+}
+
+#[test]
+fn r3_cluster_time_follows_a_clock_that_was_a_day_behind_at_the_start() {
+    let scratch = Scratch::new("clock-behind");
+    let Some(clock) = FakeClock::new(&scratch, "clock", "-1d") else { return };
+    let mut server = single_server(&scratch);
+    let cli = server.cli();
+    clock.restart(&mut server.daemon, server.options.daemon());
+    let [first, second] = [1, 2].map(|seed| put(&cli, &scratch, seed));
+    assert!(first.sealed_at < second.sealed_at, "time stands still at {}", first.sealed_at);
+    wait_for_issues(&cli, &["clock-behind"]);
+    expect_links_to_expire(&cli, &first.evidence_id);
+
+    clock.set("+0");
+    wait_for_issues(&cli, &[]);
+    let third = put(&cli, &scratch, 3);
+    assert!(second.sealed_at < third.sealed_at && hours_ahead(&third.sealed_at) == 0);
+    assert_eq!(seal_entry(&cli, &third)["time_doubtful"], false);
+    expect_links_to_expire(&cli, &first.evidence_id);
+}
+
+#[test]
+fn r3_r18_two_people_bring_back_the_time_after_a_start_20_days_ahead() {
+    let scratch = Scratch::new("clock-ahead");
+    let Some(clock) = FakeClock::new(&scratch, "clock", "+20d") else { return };
+    let mut server = single_server(&scratch);
+    let (agency, cli) = (Agency::register(&server, &scratch), server.cli());
+    let (mut options, log_address) = (server.options.daemon(), free_address());
+    options.args.push(format!("--log-listen={log_address}").into());
+    clock.restart(&mut server.daemon, options.clone());
+    let wrong = put(&cli, &scratch, 1);
+    assert_eq!(hours_ahead(&wrong.sealed_at), 480);
+
+    clock.set("+0");
+    clock.restart(&mut server.daemon, options);
+    let [long, short] = expect_links_to_expire(&cli, &wrong.evidence_id);
+    wait_for_issues(&cli, &["clock-behind"]);
+    agency.confirm_clock();
+    assert!(serves(&long) && !serves(&short));
+    wait_for_issues(&cli, &[]);
+    expect_links_to_expire(&cli, &wrong.evidence_id);
+
+    let right = put(&cli, &scratch, 2);
+    let entry = seal_entry(&cli, &right);
+    assert_eq!((hours_ahead(&right.sealed_at), hours_ahead(text(&entry, "time"))), (0, 480));
+    assert_eq!(entry["corrected_time"], right.sealed_at);
+    for (receipt, is_doubtful) in [(&wrong, true), (&right, false)] {
+        let (id, time) = (receipt.evidence_id.as_str(), &receipt.sealed_at);
+        for args in [&["log", "show"][..], &["ls"], &["show", id]] {
+            let shown = String::from_utf8(cli.run(args).stdout).expect("UTF-8");
+            assert!(shown.contains(time), "{shown}");
+            assert_eq!(shown.contains(&format!("{time} (doubtful)")), is_doubtful, "{shown}");
+        }
+    }
+    let keys = scratch.text_file("keys", text(&cli.run_json(&["log", "keys"]), "text"));
+    let audit =
+        ["log", "audit", &format!("http://{log_address}"), "--keys", keys.to_str().expect("UTF-8")];
+    wait_until("the audit has both seals", LIMIT, || cli.run_json(&audit)["accepted"] == 2);
+}
+
+#[test]
+fn r3_one_wrong_clock_among_three_members_changes_nothing_and_all_three_recover() {
+    let scratch = Scratch::new("clock-members");
+    let clocks = ["a", "b", "c"].iter().map(|name| FakeClock::new(&scratch, name, BASE));
+    let Some(clocks) = clocks.collect::<Option<Vec<_>>>() else { return };
+    let mut group = LedgerGroup::start(&scratch, 3);
+    for (number, clock) in clocks.iter().enumerate() {
+        let options = group.members[number].config.prepare();
+        clock.restart(group.member(number), options);
+    }
+    let (cli, mut seeds) = (&group.cli, 0..);
+    let mut entry_of_upload =
+        || seal_entry(cli, &put(cli, &scratch, seeds.next().expect("endless")));
+    for offset in custos_testkit::short_or_long(&["+20d"][..], &["+20d", "+0"]) {
+        let leader = &clocks[group.leader()];
+        leader.set(offset);
+        wait_for_issues(cli, &["ledger-clock"]);
+        let entry = entry_of_upload();
+        assert!(
+            hours_ahead(text(&entry, "time")) == 0 && entry["time_doubtful"] == false,
+            "{entry}"
+        );
+        leader.set(BASE);
+        wait_for_issues(cli, &[]);
+    }
+    clocks.iter().for_each(|it| it.set("+0"));
+    wait_for_issues(cli, &["clock-behind"]);
+    wait_until("times are doubtful", LIMIT, || entry_of_upload()["time_doubtful"] == true);
+    clocks.iter().for_each(|it| it.set(BASE));
+    wait_for_issues(cli, &[]);
+    assert_eq!(hours_ahead(text(&entry_of_upload(), "time")), 0);
+}
+
+#[test]
+fn r18_the_clock_of_a_gateway_neither_ends_nor_extends_a_link() {
+    let scratch = Scratch::new("clock-gateway");
+    let Some(clock) = FakeClock::new(&scratch, "clock", "+0") else { return };
+    let Some(right) = FakeClock::new(&scratch, "right", BASE) else { return };
+    let mut group = LedgerGroup::start(&scratch, 1);
+    let id = put(&group.cli, &scratch, 1).evidence_id;
+    let options = group.members[0].config.prepare();
+    right.restart(group.member(0), options);
+    let member = &group.members[0].config;
+    let file = member.dir.with_file_name("gateway").join("custosd.toml");
+    let mut config = fs::OpenOptions::new().append(true).open(&file).expect("opened");
+    writeln!(config, "[console]\nlisten = \"{}\"", free_address()).expect("written");
+    let options = DaemonOptions {
+        name: "gateway".to_owned(),
+        log: file.with_file_name("custosd.log"),
+        args: vec!["run".into(), "--config".into(), file.into()],
+        listen: group.gateway.listen(),
+        environment: Vec::new(),
+        namespace: None,
+    };
+    for offset in ["+20d", "+0"] {
+        clock.set(offset);
+        clock.restart(&mut group.gateway, options.clone());
+        // A gateway uses its own clock until the ledger has first told it the time.
+        wait_until("a link is created", LIMIT, || link(&group.cli, &id, "9m").is_some());
+        expect_links_to_expire(&group.cli, &id);
+    }
+}
