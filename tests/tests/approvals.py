@@ -247,7 +247,7 @@ def certificates_in_the_log():
 
 
 def dry_run_of_an_import() -> None:
-    Path("units.csv").write_text("id,title,parent\nnorth,N,city\nharbour,H,north\nlost,L,nowhere\n")
+    Path("units.csv").write_text("id,title,parent\ncoast,C,city\nharbour,H,coast\nlost,L,nowhere\n")
     shown = run(custos_program, "--config", "keys/ann.toml", "import", "units", "units.csv", "--dry-run").stdout
     assert "harbour: would be proposed\n" in shown and "lost: would be proposed, but its approval would fail" in shown, shown
     rejected("3 of 3 lines would be rejected", "li", "import units units.csv --dry-run")
