@@ -34,7 +34,7 @@ await step('other spellings find the item', async () => {
 for (const [language, texts] of Object.entries({
   en: { several: 'fits several officers', incomplete: 'incomplete evidence ID', none: 'covers no evidence', one: 'covers 1 item', long: 'too long' },
   zh: { several: '多名执法人员', incomplete: '不完整的证据编号', none: '未涵盖任何', one: '涵盖 1 份证据', long: '内容过长' },
-})) {
+}).slice(isLong || screenshots ? 0 : 1)) {
   await page.context().addCookies([{ name: 'custos-language', value: language, url: origin }]);
   /** @param {keyof typeof texts} name */
   const expectText = async (name) => {

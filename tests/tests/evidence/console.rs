@@ -40,3 +40,8 @@ fn i2_i8_the_console_withstands_faults_and_attacks() {
 fn the_console_and_other_players_play_the_documented_formats() {
     run("formats");
 }
+
+#[test]
+fn r3_the_console_marks_doubtful_and_corrected_times() {
+    run("clock");
+}

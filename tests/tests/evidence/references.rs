@@ -67,8 +67,24 @@ impl Office {
 }
 
 #[test]
-fn r11_a_hold_covers_every_spelling_and_says_what_it_covers() {
-    let office = Office::open("hold-coverage");
+fn r4_r11_r26_references_are_checked() {
+    let office = Office::open("references");
+    a_hold_covers_every_spelling_and_says_what_it_covers(&office);
+    look_alike_ids_are_rejected_with_the_existing_one(&office);
+    an_upload_with_an_unknown_reference_is_sealed_with_a_warning(&office);
+    parties_are_separated_corrected_and_removed(&office);
+    a_policy_with_an_offset_in_hours_or_an_unknown_unit_is_noticed(&office);
+}
+
+#[test]
+fn r3_r15_r16_words_and_times_are_read_as_people_type_them() {
+    let office = Office::open("typing");
+    a_search_accepts_other_spellings_and_explains_an_empty_result(&office);
+    every_option_reads_the_same_spellings_of_times(&office);
+    a_deadline_lies_in_the_future(&office);
+}
+
+fn a_hold_covers_every_spelling_and_says_what_it_covers(office: &Office) {
     let meant = "did you mean 007711 (唐一)?";
     for (option, value, count, warning) in [
         ("officer", "007711", 1, ""),
@@ -99,9 +115,7 @@ fn r11_a_hold_covers_every_spelling_and_says_what_it_covers() {
     office.expect("hold place --reason complaint --unit", "Linhe", 4, "did you mean linhe?");
 }
 
-#[test]
-fn r26_look_alike_ids_are_rejected_with_the_existing_one() {
-    let office = Office::open("look-alikes");
+fn look_alike_ids_are_rejected_with_the_existing_one(office: &Office) {
     let output = office.output("import cases", &format!("{FILES}/cases-lookalike-numbers.csv"), 3);
     let count = |id| output.matches(&format!("existing case {id}")).count();
     assert_eq!(["临综执罚〔2026〕41号", CASE].map(count), [3, 2], "{output}");
@@ -121,9 +135,7 @@ fn r26_look_alike_ids_are_rejected_with_the_existing_one() {
     office.expect("recorder add --unit linhe", "rec-000101", 3, "existing recorder REC-000101");
 }
 
-#[test]
-fn r4_an_upload_with_an_unknown_reference_is_sealed_with_a_warning() {
-    let office = Office::open("unknown-references");
+fn an_upload_with_an_unknown_reference_is_sealed_with_a_warning(office: &Office) {
     let joined = format!("{FILES}/descriptor-officers-joined.json");
     for (option, value, meant) in [
         ("--descriptor", &*joined, "LH-2024-0017 (陈博) or LH-2024-0023"),
@@ -145,9 +157,7 @@ fn r4_an_upload_with_an_unknown_reference_is_sealed_with_a_warning() {
     office.expect("stats --officer", "7711", 0, "did you mean 007711");
 }
 
-#[test]
-fn r15_a_policy_with_an_offset_in_hours_or_an_unknown_unit_is_noticed() {
-    let office = Office::open("policy-references");
+fn a_policy_with_an_offset_in_hours_or_an_unknown_unit_is_noticed(office: &Office) {
     office.expect("policy set", &format!("{FILES}/policy-offset-hours.toml"), 3, "multiple of 15");
     let policy = include_str!("../../../docs/examples/policy.toml");
     let file = office.file(&format!(
@@ -159,9 +169,7 @@ fn r15_a_policy_with_an_offset_in_hours_or_an_unknown_unit_is_noticed() {
     );
 }
 
-#[test]
-fn r26_parties_are_separated_corrected_and_removed() {
-    let office = Office::open("parties");
+fn parties_are_separated_corrected_and_removed(office: &Office) {
     let party = |name, role| json!({ "name": name, "role": role });
     for (case, separator) in [("K-1", '；'), ("K-2", '、'), ("K-3", ',')] {
         let open =
@@ -182,9 +190,7 @@ fn r26_parties_are_separated_corrected_and_removed() {
     );
 }
 
-#[test]
-fn r15_a_search_accepts_other_spellings_and_explains_an_empty_result() {
-    let office = Office::open("search-spellings");
+fn a_search_accepts_other_spellings_and_explains_an_empty_result(office: &Office) {
     for words in [
         "南门，市场",
         "市场、南门",
@@ -200,9 +206,7 @@ fn r15_a_search_accepts_other_spellings_and_explains_an_empty_result() {
     office.expect("find --unit LINHE --case", "lh-tr-2026-0041", 0, &id);
 }
 
-#[test]
-fn r3_every_option_reads_the_same_spellings_of_times() {
-    let office = Office::open("times");
+fn every_option_reads_the_same_spellings_of_times(office: &Office) {
     for (typed, utc) in [
         ("2026-04-17 08:30", "2026-04-17T00:30:00.000Z"),
         ("2026/4/17 8:30", "2026-04-17T00:30:00.000Z"),
@@ -239,9 +243,7 @@ fn r3_every_option_reads_the_same_spellings_of_times() {
     assert_eq!(extended["retain_until"], "2099-01-01T16:00:00.000Z");
 }
 
-#[test]
-fn r16_a_deadline_lies_in_the_future() {
-    let office = Office::open("deadlines");
+fn a_deadline_lies_in_the_future(office: &Office) {
     let open = format!("finding open --case {CASE} --rule R5 --text t --responsible chen.bo --due");
     let time =
         |json: &Value, field| text(json, field).parse::<custos_core::Timestamp>().expect("a time");
