@@ -105,6 +105,7 @@ impl Commands {
             placement_group: PlacementGroupId(0),
             wrapped_key: self.random.array::<WRAPPED_KEY_BYTES>().to_vec(),
             gateway: String::new(),
+            recognition: None,
         };
         self.envelope(command)
     }

@@ -1,17 +1,18 @@
 //! Descriptors that come from a JSON file, from options, and from the described file.
 
-use std::{ffi::OsStr, path::Path};
+use std::{os::unix::ffi::OsStrExt, path::Path};
 
 use custos_core::{
     Descriptor, EvidenceId, EvidenceKind, Stage, Timestamp, limits,
     records::{CaseType, Classification},
+    text,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::{
     error::{CliError, Result},
-    file_kind, input_file,
+    file_kind, input_file, printable,
 };
 
 /// Largest descriptor file: 64 KiB, several times the longest descriptor.
@@ -84,10 +85,13 @@ impl DescriptorFields {
     }
 
     fn parse(text: &str) -> Result<Self, String> {
+        if let Err(error) = serde_json::from_str::<serde::de::IgnoredAny>(text) {
+            let line = text.lines().nth(error.line().saturating_sub(1)).unwrap_or_default();
+            return Err(format!("is not JSON: {error}: {}", custos_core::text::quoted(line)));
+        }
         let mut json = serde_json::Deserializer::from_str(text);
         let fields: KnownFields =
             serde_path_to_error::deserialize(&mut json).map_err(|error| error.to_string())?;
-        json.end().map_err(|error| error.to_string())?;
         Ok(Self::default().with(&fields))
     }
 
@@ -110,18 +114,42 @@ impl DescriptorFields {
     }
 
     /// Returns the descriptor of a file, and a warning if its name had to be changed.
-    pub(crate) fn for_file(mut self, path: &Path) -> Result<(Descriptor, Option<String>)> {
-        self.0.entry("kind").or_insert_with(|| file_kind::guess(path).name().into());
-        let mut warning = None;
-        if !self.has_file_name()
-            && let Some(name) = path.file_name()
-        {
-            let (valid, problem) = valid_name(name);
-            warning = problem
-                .map(|problem| format!("{}: name {problem}; stored as {valid:?}", path.display()));
-            self.0.insert("file_name".to_owned(), valid.into());
+    pub(crate) fn for_file(&self, path: &Path) -> Result<(Descriptor, Option<String>)> {
+        let (has_kind, has_name) = (self.0.contains_key("kind"), self.has_file_name());
+        let mut descriptor = self.as_first_released(path)?;
+        if !has_kind {
+            let by_content = Descriptor { kind: file_kind::of_file(path), ..descriptor.clone() };
+            // Other fields can rule a kind out: a notice is electronic, also if it is a picture.
+            if by_content.check().is_ok() {
+                descriptor = by_content;
+            }
         }
-        Ok((self.into_descriptor()?, warning))
+        let Some(name) = path.file_name().filter(|_| !has_name) else {
+            return Ok((descriptor, None));
+        };
+        let readable = readable_name(name.as_bytes());
+        let valid = valid_name(&readable);
+        let problem = match name.to_str() {
+            None => Some("is not UTF-8"),
+            Some(_) => (valid != readable)
+                .then_some("is too long or has control characters or backslashes"),
+        };
+        let path = printable::line(&readable_path(path));
+        let warning = problem.map(|problem| format!("{path}: name {problem}; stored as {valid:?}"));
+        Ok((Descriptor { file_name: Some(valid), ..descriptor }, warning))
+    }
+
+    /// Returns the descriptor that release 0.1.0 gave a file. Its uploads have keys that depend on it.
+    pub(crate) fn as_first_released(&self, path: &Path) -> Result<Descriptor> {
+        let mut fields = self.clone();
+        fields.0.entry("kind").or_insert_with(|| file_kind::of_name(path).name().into());
+        if let Some(name) = path.file_name() {
+            fields
+                .0
+                .entry("file_name")
+                .or_insert_with(|| valid_name(&name.to_string_lossy()).into());
+        }
+        fields.into_descriptor()
     }
 
     pub(crate) fn into_descriptor(self) -> Result<Descriptor> {
@@ -159,22 +187,35 @@ impl DescriptorFields {
 }
 
 /// Converts a file name to one that a descriptor accepts, because a name must not prevent an
-/// upload. Also returns the problem of the original name.
-fn valid_name(name: &OsStr) -> (String, Option<&'static str>) {
-    let lossy = name.to_string_lossy();
-    let mut valid = lossy.replace(|c: char| c.is_control() || c == '\\', "\u{fffd}");
+/// upload.
+fn valid_name(name: &str) -> String {
+    let mut valid = name.replace(|c: char| c.is_control() || c == '\\', "\u{fffd}");
     valid.truncate(valid.floor_char_boundary(limits::DESCRIPTOR_NAME_BYTES_MAX));
-    let problem = if name.to_str().is_none() {
-        Some("is not UTF-8")
-    } else {
-        (valid != lossy).then_some("is too long or has control characters or backslashes")
-    };
-    (valid, problem)
+    valid
+}
+
+/// Decodes a name in UTF-8 or GB18030. Other bytes become `%XX`, so that different names stay so.
+fn readable_name(name: &[u8]) -> String {
+    let chinese = str::from_utf8(name).err().and_then(|_| text::decode_gb18030(name));
+    chinese.unwrap_or_else(|| {
+        let mut escaped = String::new();
+        for chunk in name.utf8_chunks() {
+            escaped.push_str(chunk.valid());
+            escaped.extend(chunk.invalid().iter().map(|byte| format!("%{byte:02X}")));
+        }
+        escaped
+    })
+}
+
+/// Decodes each part of a path by itself, because a card can be mounted below a name in UTF-8.
+pub(crate) fn readable_path(path: &Path) -> String {
+    let names = path.as_os_str().as_bytes().split(|byte| *byte == b'/');
+    names.map(readable_name).collect::<Vec<_>>().join("/")
 }
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::ffi::OsStrExt;
+    use std::ffi::OsStr;
 
     use super::*;
     use crate::args::{CorrectionArgs, DescriptorArgs};

@@ -8,7 +8,11 @@ use custos_client::ClientError;
 use custos_core::{ErrorKind, EvidenceId, Rejection, RejectionCode, Rule};
 use custos_exchange::policy_file::PolicyFileError;
 
-use crate::{cluster::NameError, interrupt::Signal, output_file::OutputError};
+use crate::{
+    cluster::NameError,
+    interrupt::Signal,
+    output_file::{self, OutputError},
+};
 
 /// Result of a command, or of a part of it.
 pub(crate) type Result<T, E = CliError> = std::result::Result<T, E>;
@@ -22,12 +26,20 @@ pub(crate) enum CliError {
     /// An error whose message does not name its subject: a file, evidence or a range.
     #[error("{subject}: {source}")]
     About { subject: String, source: Box<CliError> },
+    /// An error with a way out that only one command has.
+    #[error("{source}; {advice}")]
+    WithAdvice { source: Box<CliError>, advice: &'static str },
     /// The descriptor exceeds a limit. Nothing was sent.
     #[error(transparent)]
     Descriptor(#[from] Rejection),
     /// A file that a command reads is missing or invalid.
     #[error("{path}: {reason}")]
     InputFile { path: PathBuf, reason: String },
+    #[error(
+        "{path}: is still open for writing in {writer} and was not sealed; put it again when it is \
+         complete, or use --settle 0s if it is"
+    )]
+    StillWritten { path: PathBuf, writer: String },
     #[error("{path}: {source}")]
     PolicyFile { path: PathBuf, source: PolicyFileError },
     /// An argument is invalid in combination with others or with the data of the store.
@@ -93,16 +105,18 @@ impl CliError {
     pub(crate) fn kind(&self) -> ErrorKind {
         match self {
             Self::Client(error) => error.kind(),
-            Self::About { source, .. } => source.kind(),
+            Self::About { source, .. } | Self::WithAdvice { source, .. } => source.kind(),
             Self::Descriptor(rejection) => rejection.kind(),
             Self::InputFile { .. }
             | Self::InvalidLines { .. }
             | Self::Argument { .. }
-            | Self::Stdout { .. }
             | Self::Name { source: NameError::Several { .. }, .. } => ErrorKind::Invalid,
             // As when the ledger rejects the values of a policy.
             Self::PolicyFile { .. } | Self::RejectedLines { .. } => ErrorKind::FailedPrecondition,
             Self::Undecided { .. } => ErrorKind::FailedPrecondition,
+            // As for a file that changes while it is read.
+            Self::StillWritten { .. } => ErrorKind::Integrity,
+            Self::Stdout { source } => output_file::kind_of_write_error(source),
             Self::Output(error) => error.kind(),
             Self::Authority(error) => error.kind(),
             Self::NoEntries { .. }
@@ -123,7 +137,7 @@ impl CliError {
     pub(crate) fn rule(&self) -> Option<Rule> {
         match self {
             Self::Client(error) => error.rule(),
-            Self::About { source, .. } => source.rule(),
+            Self::About { source, .. } | Self::WithAdvice { source, .. } => source.rule(),
             Self::Descriptor(rejection) => Some(rejection.rule),
             Self::PolicyFile { .. } => Some(PolicyFileError::RULE),
             _ => None,
@@ -134,7 +148,7 @@ impl CliError {
     pub(crate) fn code(&self) -> Option<RejectionCode> {
         match self {
             Self::Client(ClientError::Server(error)) => error.code,
-            Self::About { source, .. } => source.code(),
+            Self::About { source, .. } | Self::WithAdvice { source, .. } => source.code(),
             Self::Descriptor(rejection) => Some(rejection.code),
             _ => None,
         }
@@ -144,13 +158,17 @@ impl CliError {
     pub(crate) fn field(&self) -> Option<&str> {
         match self {
             Self::Client(error) => error.field(),
-            Self::About { source, .. } => source.field(),
+            Self::About { source, .. } | Self::WithAdvice { source, .. } => source.field(),
             Self::Descriptor(rejection) => Some(&rejection.field),
             Self::PolicyFile { source, .. } => Some(&source.field),
             Self::Argument { argument, .. } | Self::Name { argument, .. } => Some(argument),
             Self::NoEntries { .. } | Self::OnlyRejections { .. } => Some("evidence_id"),
             _ => None,
         }
+    }
+
+    pub(crate) fn with_advice(self, advice: &'static str) -> Self {
+        Self::WithAdvice { source: Box::new(self), advice }
     }
 
     /// Adds the name of the file unless the message starts with it.

@@ -1,9 +1,43 @@
-use std::path::Path;
+use std::{
+    fs::File,
+    io::{Read, Seek, SeekFrom},
+    path::Path,
+};
 
 use custos_core::EvidenceKind;
+use custos_media::BLOCK_BYTES;
 
-/// Returns the kind of evidence that a file extension indicates.
-pub(crate) fn guess(path: &Path) -> EvidenceKind {
+/// Returns the kind of evidence that the content of a file shows, or else that its name indicates.
+pub(crate) fn of_file(path: &Path) -> EvidenceKind {
+    let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
+    match (of_content(path), extension.to_str()) {
+        // Scanners write TIFF.
+        (Some(EvidenceKind::Photo), Some("tif" | "tiff")) => EvidenceKind::Document,
+        (Some(kind), _) => kind,
+        (None, Some("264" | "265" | "dav")) => EvidenceKind::Video,
+        (None, _) => of_name(path),
+    }
+}
+
+/// Returns `None` also if the file cannot be read, which its upload reports.
+fn of_content(path: &Path) -> Option<EvidenceKind> {
+    // Opening a FIFO would block.
+    let size = path.metadata().ok().filter(|it| it.is_file())?.len();
+    let mut file = File::open(path).ok()?;
+    let mut read_block = |number: u64| {
+        file.seek(SeekFrom::Start(number.checked_mul(BLOCK_BYTES as u64)?)).ok()?;
+        let mut block = Vec::with_capacity(BLOCK_BYTES);
+        (&file).take(BLOCK_BYTES as u64).read_to_end(&mut block).ok().map(|_| block)
+    };
+    if read_block(0)?.starts_with(b"%PDF-") {
+        return Some(EvidenceKind::Document);
+    }
+    custos_media::kind_of(size, &mut read_block)
+}
+
+/// Returns the kind that a file extension indicates. Upload keys depend on this table, so further
+/// extensions belong in [`of_file`].
+pub(crate) fn of_name(path: &Path) -> EvidenceKind {
     let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
     match extension.to_ascii_lowercase().as_str() {
         "3gp" | "asf" | "avi" | "flv" | "h264" | "h265" | "hevc" | "m2ts" | "m4v" | "mkv"
@@ -35,7 +69,7 @@ mod tests {
             ("mp4", EvidenceKind::Electronic),
             (".mp4", EvidenceKind::Electronic),
         ] {
-            assert_eq!(guess(Path::new(name)), kind, "{name}");
+            assert_eq!(of_name(Path::new(name)), kind, "{name}");
         }
     }
 }

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::{
     args::GlobalArgs,
     error::{CliError, Result},
-    error_report,
+    error_report, printable,
     progress::{Progress, ProgressStyle},
     table::{self, Row},
 };
@@ -99,14 +99,13 @@ impl Console {
     /// Prints lines of text.
     pub(crate) fn lines(&self, lines: impl IntoIterator<Item: AsRef<str>>) -> Result<()> {
         let text: String = lines.into_iter().map(|line| format!("{}\n", line.as_ref())).collect();
-        self.bytes(text.as_bytes())
+        self.bytes(printable::lines(&text).as_bytes())
     }
 
     /// Prints an object on one line.
     pub(crate) fn object(&self, object: &impl Serialize) -> Result<()> {
-        let mut line = serde_json::to_vec(object).expect("the keys of our objects are text");
-        line.push(b'\n');
-        self.bytes(&line)
+        let line = serde_json::to_string(object).expect("the keys of our objects are text");
+        self.bytes((printable::json(&line) + "\n").as_bytes())
     }
 
     pub(crate) fn bytes(&self, bytes: &[u8]) -> Result<()> {
@@ -123,7 +122,7 @@ impl Console {
     }
 
     pub(crate) fn warn(&self, message: &str) {
-        self.progress.write_line(&format!("custos: warning: {message}"));
+        self.progress.write_line(&format!("custos: warning: {}", printable::lines(message)));
     }
 
     /// Shows the error that ends the program, and returns the exit code.

@@ -1,7 +1,8 @@
 use std::{
+    error::Error,
     ffi::{OsStr, OsString},
     fs::{self, File},
-    io,
+    io, iter,
     os::unix::ffi::OsStrExt,
     path::{Path, PathBuf},
     process,
@@ -29,10 +30,10 @@ pub(crate) enum Existing {
 /// Why an output file cannot be written.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum OutputError {
-    #[error("{path}: already exists; use --force to replace it")]
+    #[error("{path}: already exists; name another file")]
     Exists { path: PathBuf },
     /// The path names something that must not be replaced.
-    #[error("{path}: is {what}; name a file, or use `-o -` and redirect standard output")]
+    #[error("{path}: is {what}; name a file")]
     NotAFile { path: PathBuf, what: &'static str },
     #[error("{path}: {source}")]
     Io { path: PathBuf, source: io::Error },
@@ -42,14 +43,28 @@ impl OutputError {
     pub(crate) fn kind(&self) -> ErrorKind {
         match self {
             Self::Exists { .. } | Self::NotAFile { .. } => ErrorKind::Invalid,
-            Self::Io { source, .. } => match source.kind() {
-                io::ErrorKind::StorageFull
-                | io::ErrorKind::QuotaExceeded
-                | io::ErrorKind::FileTooLarge => ErrorKind::Exhausted,
-                _ => ErrorKind::Invalid,
-            },
+            Self::Io { source, .. } => kind_of_write_error(source),
         }
     }
+}
+
+/// Tells a lack of space, also as the cause of another error, from an output that is unsuitable.
+pub(crate) fn kind_of_write_error(error: &io::Error) -> ErrorKind {
+    use io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
+    let causes = iter::successors(Some::<&(dyn Error + 'static)>(error), |it| (*it).source());
+    let mut kinds = causes.filter_map(|it| it.downcast_ref().map(io::Error::kind));
+    match kinds.any(|it| matches!(it, StorageFull | QuotaExceeded | FileTooLarge)) {
+        true => ErrorKind::Exhausted,
+        false => ErrorKind::Invalid,
+    }
+}
+
+/// Returns whether a name promises an archive or a compressed file, so that a directory of that name
+/// would mislead.
+pub(crate) fn is_archive_name(path: &Path) -> bool {
+    const ENDINGS: [&str; 13] =
+        ["7z", "bz2", "gz", "iso", "lz4", "rar", "tar", "tbz2", "tgz", "txz", "xz", "zip", "zst"];
+    path.extension().is_some_and(|it| ENDINGS.iter().any(|ending| it.eq_ignore_ascii_case(ending)))
 }
 
 /// A file that gets its name when it is complete. If it is dropped before, it is removed.

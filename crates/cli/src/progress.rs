@@ -99,7 +99,7 @@ impl Progress {
     /// Writes a line to standard error unless progress is off.
     pub(crate) fn note(&self, line: &str) {
         if self.style != ProgressStyle::Off {
-            self.write_line(line);
+            self.write_line(&printable::lines(line));
         }
     }
 }

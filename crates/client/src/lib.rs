@@ -21,6 +21,7 @@ mod signing;
 mod source_file;
 mod statistics;
 mod stream;
+mod upload_keys;
 pub mod witness;
 
 pub use audit::Audit;
@@ -30,11 +31,12 @@ pub use connection::Client;
 pub use custody_log::SignedCheckpoint;
 pub use error::ClientError;
 pub use pages::Pages;
-pub use put::{PutEvent, PutOptions, PutReport, random_upload_key, upload_key_of};
+pub use put::{FileHandling, PutEvent, PutOptions, PutReport};
 pub use reads::RecordingReport;
 pub use signing::key_id;
 pub use source_file::blake3_of_file;
 pub use stream::{StreamOptions, VerifiedStream};
+pub use upload_keys::{random_upload_key, upload_key_of};
 
 pub use custos_core as core;
 pub use custos_verify as verify;

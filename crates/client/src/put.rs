@@ -1,21 +1,17 @@
-use std::{
-    fs::Metadata,
-    os::unix::{ffi::OsStrExt, fs::MetadataExt},
-    path::Path,
-    time::Duration,
-};
+use std::{path::Path, time::Duration};
 
 use backon::BackoffBuilder;
-use custos_core::{Descriptor, ErasureProfile, EvidenceId, Receipt, UploadKey};
+use custos_core::{
+    Descriptor, ErasureProfile, EvidenceId, Receipt, RejectionCode, UploadKey, limits,
+};
 use custos_transport::Encoded;
 use custos_wire::{
     ProtoField,
     v1::{
-        AbortUploadRequest, UploadEvidenceRequest, UploadEvidenceResponse, UploadStart,
-        upload_evidence_request, upload_evidence_response::Message,
+        AbortUploadRequest, MergeScope, UploadEvidenceRequest, UploadEvidenceResponse,
+        UploadRecognition, UploadStart, upload_evidence_request, upload_evidence_response::Message,
     },
 };
-use prost::Message as _;
 use tokio::{
     sync::mpsc,
     task::JoinHandle,
@@ -29,12 +25,15 @@ use crate::{
     Client, ClientError,
     connection::{RETRY_PAUSES, wait_for_status},
     source_file::SourceFile,
+    upload_keys::{file_key_of, successor, upload_key_of},
 };
 
 /// Messages that can wait to be sent.
 const MESSAGES_AHEAD: usize = 4;
 /// Longest wait for the server to start or abort an upload. It lists the chunks that it has first.
 const OPEN_MAX: Duration = Duration::from_secs(120);
+/// Most used-up keys of one file that are skipped.
+const RESTARTS_MAX: u32 = 256;
 
 /// How to put one file.
 #[derive(Debug, Clone)]
@@ -43,7 +42,8 @@ pub struct PutOptions {
     pub descriptor: Descriptor,
     /// Erasure profile; the server's default if `None`.
     pub profile: Option<ErasureProfile>,
-    /// Identifies the upload; [`upload_key_of`] the file if `None`.
+    /// Identifies the upload; [`upload_key_of`] the file if `None`. In that case, the upload is
+    /// also found if the file has another inode, and starts anew if it cannot be finished.
     pub upload_key: Option<UploadKey>,
     /// How long to retry without progress.
     pub retry_for: Duration,
@@ -63,6 +63,21 @@ impl PutOptions {
             sign_receipt: false,
         }
     }
+}
+
+/// Further options of [`Client::put_file_with`].
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct FileHandling {
+    /// Return the receipt of evidence with the same content and descriptor, instead of making a
+    /// second item.
+    pub merge: Option<MergeScope>,
+    /// Seal the file only when it has not changed for this long. Keep it below the two minutes after
+    /// which a gateway closes an idle connection.
+    pub settle: Duration,
+    /// The descriptor that an earlier version of the program gave this file, so that its uploads are
+    /// found.
+    pub former_descriptor: Option<Descriptor>,
 }
 
 /// What happens during a put.
@@ -102,34 +117,6 @@ pub struct PutReport {
     pub signed_receipt: Option<String>,
 }
 
-/// Returns an upload key for evidence that is new although the same file was uploaded before.
-#[must_use]
-pub fn random_upload_key() -> UploadKey {
-    let mut key = [0; 32];
-    aws_lc_rs::rand::fill(&mut key).expect("the system provides random bytes");
-    UploadKey(key)
-}
-
-/// Derives the upload key of a file from its path, size, modification time and descriptor. A client
-/// that crashed finds its upload again, and a file that was uploaded before returns its first receipt.
-#[must_use]
-pub fn upload_key_of(path: &Path, metadata: &Metadata, descriptor: &Descriptor) -> UploadKey {
-    let mut hasher = blake3::Hasher::new_derive_key("custos.v1 upload key of a file");
-    let absolute = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let mut field = |bytes: &[u8]| {
-        hasher.update(&(bytes.len() as u64).to_le_bytes());
-        hasher.update(bytes);
-    };
-    field(absolute.as_os_str().as_bytes());
-    for number in [metadata.dev(), metadata.ino(), metadata.len()] {
-        field(&number.to_le_bytes());
-    }
-    field(&metadata.mtime().to_le_bytes());
-    field(&metadata.mtime_nsec().to_le_bytes());
-    field(&descriptor.to_proto().encode_to_vec());
-    UploadKey(*hasher.finalize().as_bytes())
-}
-
 impl Client {
     /// Uploads a file and returns its receipt when it is sealed. Resumes at the last durable offset
     /// after an interruption.
@@ -141,22 +128,46 @@ impl Client {
         &self,
         path: &Path,
         options: PutOptions,
+        on_event: impl FnMut(PutEvent) + Send,
+    ) -> Result<PutReport, ClientError> {
+        self.put_file_with(path, options, FileHandling::default(), on_event).await
+    }
+
+    /// Like [`put_file`](Self::put_file), with further options.
+    ///
+    /// # Errors
+    /// See [`put_file`](Self::put_file).
+    pub async fn put_file_with(
+        &self,
+        path: &Path,
+        options: PutOptions,
+        handling: FileHandling,
         mut on_event: impl FnMut(PutEvent) + Send,
     ) -> Result<PutReport, ClientError> {
-        let (source, metadata) = SourceFile::open(path)?;
-        let upload_key = options
-            .upload_key
-            .unwrap_or_else(|| upload_key_of(path, &metadata, &options.descriptor));
-        let start = UploadStart {
-            upload_key: upload_key.0.to_vec(),
-            descriptor: Some(options.descriptor.to_proto()),
-            erasure_profile: options.profile.map(|it| it.to_string()).unwrap_or_default(),
-            sign_receipt: options.sign_receipt,
+        let (mut source, metadata) = SourceFile::open(path)?;
+        source.check_size(limits::EVIDENCE_BYTES_MAX)?;
+        source.settle_for(handling.settle);
+        let descriptor = &options.descriptor;
+        descriptor.check().map_err(|it| ClientError::Server(it.into()))?;
+        let former_descriptor = handling.former_descriptor.as_ref().unwrap_or(descriptor);
+        let (upload_key, file_key) = match options.upload_key {
+            Some(given) => (given, None),
+            None => (
+                upload_key_of(path, &metadata, former_descriptor),
+                Some(file_key_of(path, &metadata, descriptor, &source.head()?)),
+            ),
         };
         let mut put = Put {
             client: self,
-            start,
+            options: &options,
+            descriptor,
+            former_descriptor,
             upload_key,
+            file_key,
+            merge: handling.merge,
+            probable_size: handling.merge.map(|_| source.size()),
+            restarts: 0,
+            is_inherited: false,
             source: Some(source),
             evidence_id: None,
             resumed_from: None,
@@ -169,9 +180,12 @@ impl Client {
         let mut failing_since = None;
         loop {
             let durable_before = put.durable;
-            let error = match put.attempt().await {
+            let sealed = match put.attempt().await {
+                Ok(receipt) => put.checked(receipt).await,
+                failed => failed,
+            };
+            let error = match sealed {
                 Ok(receipt) => {
-                    let receipt = put.checked(receipt).await?;
                     let resumed_from = put.resumed_from.unwrap_or(receipt.size);
                     let signed_receipt = put.signed_receipt;
                     return Ok(PutReport { receipt, resumed_from, retries, signed_receipt });
@@ -189,6 +203,9 @@ impl Client {
             let pause = pauses.next().filter(|pause| waited + *pause <= options.retry_for);
             let Some(pause) = pause.filter(|_| is_retryable) else {
                 put.abandon(&error).await;
+                if put.start_anew(&error) {
+                    continue;
+                }
                 return Err(error);
             };
             (put.on_event)(PutEvent::Retrying { error, pause });
@@ -200,8 +217,19 @@ impl Client {
 
 struct Put<'a> {
     client: &'a Client,
-    start: UploadStart,
+    options: &'a PutOptions,
+    /// The one that is sent.
+    descriptor: &'a Descriptor,
+    former_descriptor: &'a Descriptor,
     upload_key: UploadKey,
+    /// `None` if the caller has chosen the upload key.
+    file_key: Option<UploadKey>,
+    merge: Option<MergeScope>,
+    /// Lets the server offer evidence of this size, until an offer has other content.
+    probable_size: Option<u64>,
+    restarts: u32,
+    /// An earlier run has sent a part of the upload, possibly from another file.
+    is_inherited: bool,
     signed_receipt: Option<String>,
     source: Option<SourceFile>,
     evidence_id: Option<EvidenceId>,
@@ -211,10 +239,58 @@ struct Put<'a> {
 }
 
 impl Put<'_> {
+    fn start(&self) -> UploadStart {
+        let recognition = UploadRecognition {
+            file_key: self.file_key.to_proto(),
+            merge: self.merge.map(Into::into),
+            size: self.probable_size,
+        };
+        UploadStart {
+            upload_key: self.upload_key.to_proto(),
+            descriptor: Some(self.descriptor.to_proto()),
+            erasure_profile: self.options.profile.map(|it| it.to_string()).unwrap_or_default(),
+            sign_receipt: self.options.sign_receipt,
+            recognition: Some(recognition).filter(|it| *it != UploadRecognition::default()),
+        }
+    }
+
+    /// Prepares another start if the error is about an earlier upload, and not about this file.
+    fn start_anew(&mut self, error: &ClientError) -> bool {
+        let is_used_up = match error {
+            // Other content under the file's own keys stays an error: the card may be failing.
+            ClientError::OtherContent { .. } if self.evidence_id.is_none() => {
+                return self.probable_size.take().is_some();
+            }
+            ClientError::Server(error) => match (error.code, error.field.as_deref()) {
+                (Some(RejectionCode::ImmutableField), Some("descriptor")) => {
+                    if self.descriptor != self.former_descriptor {
+                        self.descriptor = self.former_descriptor;
+                        return true;
+                    }
+                    true
+                }
+                (Some(RejectionCode::UploadAborted | RejectionCode::NotOwner), _) => true,
+                (_, Some("size" | "blake3")) => self.is_inherited,
+                _ => false,
+            },
+            _ => false,
+        };
+        if !is_used_up || self.file_key.is_none() || self.restarts == RESTARTS_MAX {
+            return false;
+        }
+        debug!(%error, "starting anew with the next upload key");
+        self.restarts += 1;
+        self.upload_key = successor(self.upload_key);
+        self.file_key = self.file_key.map(successor);
+        self.descriptor = &self.options.descriptor;
+        (self.evidence_id, self.resumed_from, self.durable) = (None, None, 0);
+        true
+    }
+
     /// Uploads over one connection until the receipt or a failure.
     async fn attempt(&mut self) -> Result<Receipt, ClientError> {
         let (messages, receiver) = mpsc::channel(MESSAGES_AHEAD);
-        let start = upload_evidence_request::Message::Start(self.start.clone());
+        let start = upload_evidence_request::Message::Start(self.start());
         let start = UploadEvidenceRequest { message: Some(start) };
         messages.try_send(start).expect("a new channel has capacity");
         let request =
@@ -227,10 +303,16 @@ impl Put<'_> {
         let offset = match opened {
             Message::Started(started) => {
                 let evidence_id = EvidenceId::from_proto(started.evidence)?;
-                self.evidence_id = Some(evidence_id);
+                if self.evidence_id.replace(evidence_id).is_none() {
+                    self.is_inherited = started.durable_offset > 0;
+                }
                 self.resumed_from = Some(started.durable_offset);
                 self.durable = started.durable_offset;
-                let size = self.source.as_ref().map_or(0, SourceFile::size);
+                let source = self.source.as_ref().expect("put back after every attempt");
+                source.check_size(
+                    u64::from(started.chunk_size) * u64::from(limits::EVIDENCE_CHUNKS_MAX),
+                )?;
+                let size = source.size();
                 let durable = self.durable;
                 (self.on_event)(PutEvent::Opened { evidence_id, durable, size });
                 started.durable_offset

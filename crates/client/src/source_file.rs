@@ -3,10 +3,12 @@ use std::{
     io::{self, Read, Seek, SeekFrom},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
+    thread,
+    time::{Duration, Instant},
 };
 
 use bytes::{Bytes, BytesMut};
-use custos_core::{Blake3Hash, Receipt, limits};
+use custos_core::{Blake3Hash, Receipt, limits, text};
 use custos_wire::v1::{
     UploadChunk, UploadEvidenceRequest, UploadFinish, upload_evidence_request::Message,
 };
@@ -16,7 +18,13 @@ use crate::ClientError;
 
 /// Bytes sent in one message.
 const PIECE_BYTES: usize = 512 << 10;
+/// Bytes from the start of a file that its key depends on.
+const HEAD_BYTES: u64 = 16 << 10;
 const _: () = assert!(PIECE_BYTES <= limits::PUSH_DATA_BYTES_MAX);
+/// Interval at which a file is checked while it settles.
+const SETTLE_CHECK: Duration = Duration::from_millis(100);
+/// A file whose time is further in the future has it from a camera in another time zone.
+const CLOCK_AHEAD_MAX: Duration = Duration::from_secs(300);
 
 /// Returns the BLAKE3 hash of a file. Blocks while it reads.
 ///
@@ -35,6 +43,10 @@ pub(crate) struct SourceFile {
     file: File,
     size: u64,
     modified: (i64, i64),
+    /// From then on, the file counts as complete if it has not changed.
+    settled_at: Instant,
+    /// The file was found to be complete after all of it was read.
+    is_complete: bool,
     hasher: blake3::Hasher,
     /// Bytes from the start that are hashed.
     hashed: u64,
@@ -57,6 +69,8 @@ impl SourceFile {
             file,
             size: metadata.len(),
             modified: (metadata.mtime(), metadata.mtime_nsec()),
+            settled_at: Instant::now(),
+            is_complete: false,
             hasher: blake3::Hasher::new(),
             hashed: 0,
         };
@@ -65,6 +79,34 @@ impl SourceFile {
 
     pub(crate) fn size(&self) -> u64 {
         self.size
+    }
+
+    pub(crate) fn check_size(&self, bytes_max: u64) -> Result<(), ClientError> {
+        if self.size <= bytes_max {
+            return Ok(());
+        }
+        let [size, max] = [self.size, bytes_max].map(text::exact_size);
+        let reason = format!("has {size}; evidence can have at most {max}");
+        Err(self.error(io::Error::new(io::ErrorKind::InvalidInput, reason)))
+    }
+
+    /// Delays the end of the upload until the last change of the file is this old.
+    pub(crate) fn settle_for(&mut self, quiet: Duration) {
+        let Ok(modified) = self.file.metadata().and_then(|it| it.modified()) else { return };
+        self.settled_at += match modified.elapsed() {
+            Ok(age) => quiet.saturating_sub(age),
+            // FAT rounds times up, and the clock of a file server can be a little ahead.
+            Err(ahead) if ahead.duration() < CLOCK_AHEAD_MAX => quiet,
+            Err(_) => Duration::ZERO,
+        };
+    }
+
+    /// Returns the first bytes of the file.
+    pub(crate) fn head(&mut self) -> Result<Vec<u8>, ClientError> {
+        self.seek(0)?;
+        let mut head = Vec::new();
+        (&self.file).take(HEAD_BYTES).read_to_end(&mut head).map_err(|it| self.error(it))?;
+        Ok(head)
     }
 
     /// Sends the content from `offset` on, and the final message. Blocks on file and channel.
@@ -99,7 +141,7 @@ impl SourceFile {
                 return Ok(());
             }
         }
-        self.check_unchanged()?;
+        self.check_complete()?;
         let blake3 = self.hash().0.to_vec();
         let finish = Message::Finish(UploadFinish { size: self.size, blake3 });
         // If the channel is closed, the error of the connection says why.
@@ -109,7 +151,10 @@ impl SourceFile {
 
     /// Checks that a receipt is for the current content of the file. Reads what was not read yet.
     pub(crate) fn check_receipt(&mut self, receipt: &Receipt) -> Result<(), ClientError> {
-        self.hash_up_to(self.size)?;
+        if !self.is_complete {
+            self.hash_up_to(self.size)?;
+            self.check_complete()?;
+        }
         if (receipt.size, receipt.blake3) == (self.size, self.hash()) {
             return Ok(());
         }
@@ -154,6 +199,16 @@ impl SourceFile {
     fn seek(&mut self, offset: u64) -> Result<(), ClientError> {
         let sought = self.file.seek(SeekFrom::Start(offset));
         sought.map(|_| ()).map_err(|source| self.error(source))
+    }
+
+    fn check_complete(&mut self) -> Result<(), ClientError> {
+        self.check_unchanged()?;
+        while let Some(rest) = self.settled_at.checked_duration_since(Instant::now()) {
+            thread::sleep(rest.min(SETTLE_CHECK));
+            self.check_unchanged()?;
+        }
+        self.is_complete = true;
+        Ok(())
     }
 
     fn check_unchanged(&self) -> Result<(), ClientError> {

@@ -8,18 +8,18 @@ use axum::{
     http::{
         HeaderMap, HeaderValue, Method, StatusCode,
         header::{
-            ACCEPT_RANGES, AUTHORIZATION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY,
-            CONTENT_TYPE, ETAG, WWW_AUTHENTICATE,
+            ACCEPT_RANGES, AUTHORIZATION, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE,
+            CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, WWW_AUTHENTICATE,
         },
     },
     response::{IntoResponse, Response},
 };
-use custos_core::{Descriptor, EvidenceRecord, RejectionCode, media::Container};
+use custos_core::{Descriptor, EvidenceRecord, RejectionCode, media::Container, text::printable};
 use custos_gateway::{
     Gateway, GatewayError,
     playback::{LinkFile, READ_BYTES_MAX},
 };
-use custos_ledger::tokens::{TokenAccess, id_of};
+use custos_ledger::tokens::{TokenAccess, TokenKind, id_of};
 use custos_media::Playlist;
 use data_encoding::BASE64;
 use futures::{StreamExt, stream};
@@ -113,7 +113,8 @@ pub(crate) async fn serve(
     let file = console.gateway.open_link_file(&access).await?;
     Ok(match resource.as_str() {
         "content" | "content.ts" | "content.mp4" => {
-            content(console.gateway, secret, file, &method, &headers).await?
+            let name = [(CONTENT_DISPOSITION, disposition(&download_name(&access, &file)))];
+            (name, content(console.gateway, secret, file, &method, &headers).await?).into_response()
         }
         "proof" => {
             let proof = file.prove(query.required("start")?..query.required("end")?).await?;
@@ -143,7 +144,8 @@ async fn layout(file: &LinkFile) -> Result<Value, Failure> {
     let codecs: Vec<_> =
         media.iter().flat_map(|it| it.video_codec.iter().chain(&it.audio_codec)).collect();
     let playlist = file.playlist().await?.map(|it| {
-        json!({ "header": it.header.as_ref().map(|it| [it.start, it.end]), "boundaries": it.boundaries })
+        let header = it.header.as_ref().map(|it| [it.start, it.end]);
+        json!({ "header": header, "boundaries": it.boundaries, "restarts": it.restarts })
     });
     Ok(json!({
         "type": media_type(file),
@@ -243,6 +245,38 @@ impl ContentStream {
     }
 }
 
+/// An external party gets the evidence ID instead of the uploader's name for the file, which can name
+/// people. A part must not look like the original.
+fn download_name(access: &TokenAccess, file: &LinkFile) -> String {
+    let EvidenceRecord { evidence_id, descriptor, .. } = file.record();
+    let name = descriptor.file_name.as_deref().unwrap_or_default();
+    let is_extension =
+        |it: &str| it.len() <= 5 && it.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    let dot = name.rfind('.').filter(|at| is_extension(&name[at + 1..]));
+    let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
+    let is_external = matches!(&access.token.kind, TokenKind::Link(it) if it.target.code.is_some());
+    let stem =
+        if is_external || stem.is_empty() { evidence_id.to_string() } else { stem.to_owned() };
+    match (file.is_original(), file.layout().header.is_empty()) {
+        (true, _) => format!("{stem}{extension}"),
+        (false, false) => format!("{stem}-clip{extension}"),
+        (false, true) => format!("{stem}-part.bin"),
+    }
+}
+
+/// Names a file that a browser plays, or else saves (RFC 6266).
+fn disposition(name: &str) -> String {
+    let name = name.replace(printable::is_disturbing, "_");
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+    let plain = name.replace(|c| !is_plain(c) && !" ()".contains(c), "_");
+    let encode = |byte: u8| match char::from(byte) {
+        c if is_plain(c) => c.to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    let encoded: String = name.bytes().map(encode).collect();
+    format!("inline; filename=\"{plain}\"; filename*=UTF-8''{encoded}")
+}
+
 /// The tag of the original is its BLAKE3 hash.
 fn etag(file: &LinkFile) -> String {
     let (hash, layout) = (file.record().parts.blake3, file.layout());
@@ -299,6 +333,9 @@ fn playlist_text(playlist: &Playlist, name: &str) -> String {
         let _ = writeln!(text, "#EXT-X-MAP:URI=\"{name}\",BYTERANGE=\"{}\"", bytes(header));
     }
     for (range, ms) in segments {
+        if playlist.restarts.iter().any(|it| it.0 == range.start) {
+            text.push_str("#EXT-X-DISCONTINUITY\n");
+        }
         let _ = writeln!(text, "#EXTINF:{}.{:03},", ms / 1000, ms % 1000);
         let _ = writeln!(text, "#EXT-X-BYTERANGE:{}\n{name}", bytes(&range));
     }

@@ -4,7 +4,7 @@ use custos_core::{
     NodeIdentity, PlacementGroupId, RunId, SealedParts, ShardDamage, ShardKey, UploadKey,
     UploadSession, ViewSession,
     feed::Feed,
-    records::{GrantScope, RecordsCommand, RecordsPolicy, Revision},
+    records::{AnyCommand, GrantScope, RecordsPolicy, Revision},
 };
 
 use crate::{
@@ -106,6 +106,8 @@ pub enum Command {
         wrapped_key: Vec<u8>,
         /// The gateway that gets the data key. The ledger takes it from the certificate of a caller.
         gateway: String,
+        /// Further ways to find an earlier upload of the file.
+        recognition: Option<crate::Recognition>,
     },
     /// Seals an open upload. Sealing again with the same parts returns the same record.
     Seal {
@@ -241,7 +243,7 @@ pub enum Command {
     /// A command on cases, evidence, holds, grants, dispositions or registers.
     Records {
         /// The command.
-        command: Box<RecordsCommand>,
+        command: Box<AnyCommand>,
         /// The revision that the changed record must have.
         expected_revision: Option<u32>,
     },

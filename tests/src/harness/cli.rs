@@ -73,6 +73,8 @@ pub struct PutReceipt {
     pub empty: bool,
     #[serde(default)]
     pub resumed_from: u64,
+    #[serde(default)]
+    pub already_sealed: bool,
 }
 
 /// Returns the arguments of `custos put --json`.
@@ -123,6 +125,8 @@ impl Cli {
         }
         // Tests must see each failed connection.
         command.env("CUSTOS_CONNECT_FOR", "0s");
+        // Tests upload files that they have just written.
+        command.env("CUSTOS_SETTLE", "0s");
         command.env("HOME", &self.home).envs(self.environment.iter().cloned());
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let words: Vec<_> = args.iter().map(|arg| arg.to_string_lossy()).collect();

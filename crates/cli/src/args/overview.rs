@@ -1,6 +1,9 @@
 //! The list of commands in `custos --help`, grouped by who uses them.
 
-use clap::{Command, CommandFactory};
+use std::any::TypeId;
+
+use clap::{Arg, Command, CommandFactory};
+use custos_core::EvidenceId;
 
 use super::Cli;
 
@@ -39,7 +42,17 @@ pub(crate) fn definition() -> Command {
     template +=
         "\n`custos help COMMAND` explains a command. Your role decides which ones you may run.\n";
     template += &format!("\n{header}Options:{header:#}\n{{options}}{{after-help}}");
-    custos.help_template(template)
+    with_trimmed_ids(custos.help_template(template))
+}
+
+/// Lets every evidence ID have the space, line end and byte order mark that `$(cat FILE)` leaves.
+fn with_trimmed_ids(command: Command) -> Command {
+    let parse = |text: &str| {
+        text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}').parse::<EvidenceId>()
+    };
+    let is_id = |it: &Arg| it.get_value_parser().type_id() == TypeId::of::<EvidenceId>();
+    let command = command.mut_args(|it| if is_id(&it) { it.value_parser(parse) } else { it });
+    command.mut_subcommands(with_trimmed_ids)
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use custos_core::{
 };
 use serde::Serialize;
 
-use super::{amounts, records::named};
+use super::{amounts, records::named, when};
 
 const HELP: &str = "\
 Examples:
@@ -21,12 +21,18 @@ Examples:
   custos put clip.mp4 --json | jq -r .evidence_id
 
 An interrupted upload resumes at the last durable byte: automatically for --retry-for,
-later with the same command. A file that was uploaded before with the same descriptor is
-not uploaded again; its first receipt is printed. Use --again for new evidence.
+later with the same command. One that has expired or was aborted starts anew.
 
-Without --kind, the file extension determines the kind: mp4, mov, mkv, avi, ... video;
-wav, mp3, m4a, ... audio; jpg, png, heic, ... photo; pdf, tif, docx, ... document; all
-others electronic.
+A file with the same bytes, name and description as earlier evidence of the same uploader
+or recorder stays one item, also from another directory or station; its first receipt is
+printed. Use --again for new evidence.
+
+A file that changes, or that a program on this machine has open for writing, is not sealed;
+the exit code is 5. A file can have at most 1 TiB.
+
+Without --kind, the content determines the kind. If its format is unknown, the extension
+does: mp4, mov, mkv, avi, ... video; wav, mp3, m4a, ... audio; jpg, png, heic, ... photo;
+pdf, tif, docx, ... document; all others electronic.
 
 --descriptor takes a JSON object with any of: kind, captured_at, captured_until,
 recorder, officers (a list), case, stage, location, note, file_name, media_type,
@@ -69,6 +75,11 @@ pub(crate) struct PutArgs {
     /// Retry for this long without progress
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = amounts::time_span)]
     pub(crate) retry_for: Duration,
+    /// Seal a file only when it has not changed for this long, at most 1m. With 0s, also seal a file
+    /// that is open for writing
+    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = settle_time)]
+    #[arg(env = "CUSTOS_SETTLE", hide_env_values = true)]
+    pub(crate) settle: Duration,
     /// Read the descriptor from a JSON file
     #[arg(long, value_name = "FILE.json", help_heading = "Description")]
     pub(crate) descriptor: Option<PathBuf>,
@@ -76,11 +87,16 @@ pub(crate) struct PutArgs {
     pub(crate) described: DescriptorArgs,
 }
 
+/// The upload is open meanwhile, and a gateway closes an idle connection after two minutes.
+fn settle_time(text: &str) -> Result<Duration, &'static str> {
+    Some(amounts::time_span(text)?).filter(|it| it.as_secs() <= 60).ok_or("must be at most 1m")
+}
+
 /// Descriptor fields, with the names of the descriptor.
 #[derive(Debug, Default, Args, Serialize)]
 #[command(next_help_heading = "Description")]
 pub(crate) struct DescriptorArgs {
-    /// Kind of evidence [default: from the file extension]
+    /// Kind of evidence [default: from the content or the extension]
     #[arg(long, value_parser = named(EvidenceKind::ALL, EvidenceKind::name))]
     pub(crate) kind: Option<EvidenceKind>,
     /// Case ID
@@ -113,11 +129,11 @@ pub(crate) struct DescriptorArgs {
 #[derive(Debug, Default, Args, Serialize)]
 #[command(next_help_heading = "Description")]
 pub(crate) struct CorrectionArgs {
-    /// Start of the capture, by the device clock (RFC 3339)
-    #[arg(long, value_name = "TIME")]
+    /// Start of the capture, by the device clock, such as "2026-04-17 08:30"
+    #[arg(long, value_name = "TIME", value_parser = when::since)]
     pub(crate) captured_at: Option<Timestamp>,
-    /// End of the capture, by the device clock (RFC 3339)
-    #[arg(long, value_name = "TIME")]
+    /// End of the capture, by the device clock, such as "2026-04-17 08:30"
+    #[arg(long, value_name = "TIME", value_parser = when::until)]
     pub(crate) captured_until: Option<Timestamp>,
     /// Serial number of the recorder
     #[arg(long, value_name = "SERIAL")]
@@ -141,8 +157,8 @@ pub(crate) struct CorrectionArgs {
     /// How far the device clock was ahead of the station clock, in milliseconds (rule R3)
     #[arg(long, value_name = "MS", allow_negative_numbers = true)]
     pub(crate) device_ahead_ms: Option<i64>,
-    /// Station clock at the start of the upload (RFC 3339)
-    #[arg(long, value_name = "TIME")]
+    /// Station clock at the start of the upload, such as "2026-04-17 08:30"
+    #[arg(long, value_name = "TIME", value_parser = when::since)]
     pub(crate) station_at: Option<Timestamp>,
     /// Origin of an electronic record: system, address or account
     #[arg(long, value_name = "TEXT")]

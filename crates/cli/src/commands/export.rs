@@ -12,7 +12,7 @@ use custos_exchange::bulk_export::{self, ExportError};
 use super::Session;
 use crate::{
     error::{CliError, Result},
-    output_file::OutputError,
+    output_file::{OutputError, is_archive_name},
     printable,
     remote::Remote,
 };
@@ -37,6 +37,10 @@ pub(super) async fn run(
         let reason = format!("{} already exists; name a new directory", output.display());
         return Err(CliError::Argument { argument: "--output", reason });
     };
+    if is_archive_name(output) {
+        let reason = format!("{} names an archive; name a new directory", output.display());
+        return Err(CliError::Argument { argument: "--output", reason });
+    }
     let staging = output.with_file_name(format!(".{}.{}", name.display(), std::process::id()));
     fs::create_dir(&staging).map_err(failed)?;
     let staging = Staging(staging);

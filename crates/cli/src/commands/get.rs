@@ -15,7 +15,7 @@ use super::Session;
 use crate::{
     args::GetArgs,
     error::{CliError, Result},
-    output_file::{Existing, OutputFile},
+    output_file::{Existing, OutputError, OutputFile},
     printable,
 };
 
@@ -28,6 +28,10 @@ pub(super) async fn run(session: &Session<'_>, args: &GetArgs) -> Result<()> {
     };
     streamed.map_err(|error| match error {
         CliError::StdoutClosed => CliError::ReaderGone,
+        CliError::Output(OutputError::Exists { .. }) => error.with_advice("--force replaces it"),
+        CliError::Output(OutputError::NotAFile { .. }) => {
+            error.with_advice("`-o -` writes to standard output")
+        }
         // These errors are not about this evidence, or name it.
         CliError::Argument { .. } | CliError::Output(_) => error,
         error => error.about_evidence(args.evidence_id),

@@ -1,25 +1,34 @@
+mod receipt_file;
+mod writers;
+
 use std::{
     collections::HashMap,
-    io::Write,
     mem,
     path::{Path, PathBuf},
     time::Duration,
 };
 
-use custos_client::{ClientError, PutEvent, PutOptions, PutReport, random_upload_key};
-use custos_core::{ErrorKind, Receipt, limits::UPLOADS_WITHOUT_RESERVATION_MAX, text};
-use custos_verify::Invalid;
+use custos_client::{
+    ClientError, FileHandling, PutEvent, PutOptions, PutReport, random_upload_key,
+};
+use custos_core::{
+    Descriptor, ErrorKind, LogIndex, Receipt, RejectionCode,
+    limits::{EVIDENCE_BYTES_MAX, UPLOADS_WITHOUT_RESERVATION_MAX},
+    reference::Reference,
+    text,
+};
+use custos_wire::v1::MergeScope;
 use futures::{StreamExt, stream};
 use serde::Serialize;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
+use self::writers::Writers;
 use super::Session;
 use crate::{
     args::PutArgs,
-    descriptor::DescriptorFields,
+    descriptor::{DescriptorFields, readable_path},
     error::{CliError, Result, severity},
     output::Console,
-    output_file::{Existing, OutputFile},
     printable,
     progress::Transfer,
     table,
@@ -33,6 +42,7 @@ const METADATA_MAX: Duration = Duration::from_secs(5);
 struct Job {
     path: PathBuf,
     options: PutOptions,
+    handling: FileHandling,
     /// File or directory for the signed receipt.
     receipt: Option<PathBuf>,
     /// Address of the gateway that reads the evidence back.
@@ -69,6 +79,9 @@ pub(super) async fn run<'a>(
     connect: impl FnOnce() -> Result<Session<'a>>,
 ) -> Result<()> {
     let jobs = prepare(args, console)?;
+    receipt_file::check(args).await?;
+    let writers =
+        &if args.settle.is_zero() { Writers::default() } else { Writers::find(&args.files) };
     let session = &connect()?;
     console.set_consequence(if args.again {
         "files that are not listed may not be sealed"
@@ -77,14 +90,15 @@ pub(super) async fn run<'a>(
          command completes them"
     });
     let (mut pending, mut parallel) = (jobs.iter().collect::<Vec<_>>(), args.jobs);
-    let mut failed = Vec::new();
+    let (mut failed, mut last_seal) = (Vec::new(), None);
     while !pending.is_empty() {
         // One task is enough: the connection and the threads that read files do the work.
         let puts = stream::iter(mem::take(&mut pending));
-        let puts = puts.map(|job| async move { (job, put(session, job).await) });
+        let puts = puts.map(|job| async move { (job, put(session, job, writers).await) });
         let mut puts = puts.buffer_unordered(parallel.into());
         let reserves_quota = parallel > UPLOADS_WITHOUT_RESERVATION_MAX;
         while let Some((job, put)) = puts.next().await {
+            last_seal = last_seal.max(put.as_ref().ok().map(|it| it.report.receipt.log_index));
             match put {
                 Ok(mut sealed) => match sealed.print() {
                     // Nobody reads the receipts, but the other files must be uploaded.
@@ -103,11 +117,22 @@ pub(super) async fn run<'a>(
         }
         parallel = UPLOADS_WITHOUT_RESERVATION_MAX;
     }
+    if let Some(seal) = last_seal {
+        // The files are sealed, so a slow answer is not awaited. All have the same references.
+        let _slow = timeout(METADATA_MAX, warn(session, &jobs[0].options.descriptor, seal)).await;
+    }
     match failed.iter().copied().max_by_key(|kind| severity(*kind)) {
         None => Ok(()),
         Some(most_severe) => {
             Err(CliError::SomeFailed { failed: failed.len(), total: jobs.len(), most_severe })
         }
+    }
+}
+
+async fn warn(session: &Session<'_>, descriptor: &Descriptor, seal: LogIndex) {
+    session.warn_of_unknown(Reference::all_of(descriptor)).await;
+    if session.is_doubtful(seal).await {
+        session.console.warn("the time of the seal is doubtful; see `custos cluster clock show`");
     }
 }
 
@@ -119,16 +144,10 @@ fn prepare(args: &PutArgs, console: &Console) -> Result<Vec<Job>> {
         let reason = "file_name applies to one file only; put the files one by one".to_owned();
         return Err(CliError::Argument { argument: "--descriptor", reason });
     }
-    if let Some(file) = args.receipt.as_deref().filter(|it| !it.is_dir()) {
-        if args.files.len() > 1 {
-            let reason = "must be an existing directory for several files".to_owned();
-            return Err(CliError::Argument { argument: "--receipt", reason });
-        }
-        // The file can be the receipt of other evidence, or the evidence itself.
-        OutputFile::begin(file, Existing::Keep)?;
-    }
+    // Only the uploader of evidence can have it read back.
+    let scope = if args.read_back.is_some() { MergeScope::Uploader } else { MergeScope::Recorder };
     let job = |path: &PathBuf| -> Result<Job> {
-        let (descriptor, warning) = fields.clone().for_file(path)?;
+        let (descriptor, warning) = fields.for_file(path)?;
         descriptor.check()?;
         if let Some(warning) = warning {
             console.warn(&warning);
@@ -138,8 +157,12 @@ fn prepare(args: &PutArgs, console: &Console) -> Result<Vec<Job>> {
         options.retry_for = args.retry_for;
         options.upload_key = args.again.then(random_upload_key);
         options.sign_receipt = args.receipt.is_some() && args.read_back.is_none();
+        let mut handling = FileHandling::default();
+        handling.merge = (!args.again).then_some(scope);
+        handling.settle = args.settle;
+        handling.former_descriptor = Some(fields.as_first_released(path)?);
         let (receipt, read_back) = (args.receipt.clone(), args.read_back.clone());
-        Ok(Job { path: path.clone(), options, receipt, read_back })
+        Ok(Job { path: path.clone(), options, handling, receipt, read_back })
     };
     args.files.iter().map(job).collect()
 }
@@ -159,12 +182,20 @@ fn check_distinct(files: &[PathBuf]) -> Result<()> {
 }
 
 /// Uploads a file, and reads whether the evidence is unassigned.
-async fn put<'a>(session: &Session<'a>, job: &Job) -> Result<SealedFile<'a>> {
+async fn put<'a>(session: &Session<'a>, job: &Job, writers: &Writers) -> Result<SealedFile<'a>> {
+    if writers.of(&job.path).is_some() {
+        sleep(job.handling.settle).await;
+    }
+    if let Some(writer) = writers.of(&job.path) {
+        return Err(CliError::StillWritten { path: job.path.clone(), writer });
+    }
     let size = file_size(&job.path)?;
-    let name = job.path.display().to_string();
+    let name = readable_path(&job.path);
     let transfer = session.console.progress().begin(&name, size);
     let on_event = |event| show(&transfer, event);
-    let report = session.client.put_file(&job.path, job.options.clone(), on_event).await?;
+    let (options, handling) = (job.options.clone(), job.handling.clone());
+    let report = session.client.put_file_with(&job.path, options, handling, on_event).await;
+    let report = report.map_err(name_the_option)?;
     transfer.finish();
     let evidence_id = report.receipt.evidence_id;
     let console = session.console;
@@ -174,34 +205,23 @@ async fn put<'a>(session: &Session<'a>, job: &Job) -> Result<SealedFile<'a>> {
     let evidence = timeout(METADATA_MAX, session.client.evidence(evidence_id)).await;
     sealed.unassigned = evidence.ok().and_then(Result::ok).and_then(|it| it.unassigned());
     if let Some(target) = &job.receipt {
-        write_receipt(session, target, &sealed.report, job.read_back.as_deref()).await?;
+        receipt_file::write(session, target, &sealed.report, job.read_back.as_deref()).await?;
     }
     Ok(sealed)
 }
 
-/// Writes the signed receipt durably, after checking that it is for the uploaded bytes.
-async fn write_receipt(
-    session: &Session<'_>,
-    target: &Path,
-    report: &PutReport,
-    read_back: Option<&str>,
-) -> Result<()> {
-    let Receipt { evidence_id, size, blake3, .. } = report.receipt;
-    let (text, item) = session.receipt(evidence_id, Some(report), read_back).await?;
-    if (item.size, item.content.blake3) != (size, blake3.0) {
-        return Err(Invalid("the signed receipt is for other content".to_owned()).into());
+/// Adds the way out to an error about an earlier upload of the file.
+fn name_the_option(error: ClientError) -> CliError {
+    let is_other_content = matches!(error, ClientError::OtherContent { .. });
+    let error = CliError::from(error);
+    let has_ended = matches!(
+        error.code(),
+        Some(RejectionCode::EvidenceDestroyed | RejectionCode::UploadAborted)
+    );
+    match is_other_content || has_ended {
+        true => error.with_advice("--again stores the file as new evidence"),
+        false => error,
     }
-    let output = match target.is_dir() {
-        true => {
-            OutputFile::begin(&target.join(format!("{evidence_id}.receipt")), Existing::Replace)?
-        }
-        false => OutputFile::begin(target, Existing::Keep)?,
-    };
-    let mut file = output.writer()?;
-    file.write_all(text.as_bytes())
-        .and_then(|()| file.sync_all())
-        .map_err(|it| output.error(it))?;
-    Ok(output.publish()?)
 }
 
 impl SealedFile<'_> {
@@ -229,6 +249,12 @@ fn file_size(path: &Path) -> Result<u64> {
     };
     if metadata.is_dir() {
         let reason = "is a directory; name the files in it".to_owned();
+        return Err(CliError::InputFile { path, reason });
+    }
+    if metadata.len() > EVIDENCE_BYTES_MAX {
+        let [size, max] = [metadata.len(), EVIDENCE_BYTES_MAX].map(text::exact_size);
+        let reason =
+            format!("has {size}; evidence can have at most {max}, so divide it into segments");
         return Err(CliError::InputFile { path, reason });
     }
     Ok(metadata.len())
@@ -296,7 +322,7 @@ fn lines(file: &str, report: &PutReport, unassigned: Option<bool>) -> Vec<String
 mod tests {
     use std::fs;
 
-    use custos_core::{Blake3Hash, EvidenceId, LogIndex, Sha256Hash, Timestamp};
+    use custos_core::{Blake3Hash, EvidenceId, Sha256Hash, Timestamp};
     use serde_json::json;
 
     use super::*;

@@ -83,11 +83,13 @@ enum Event {
 
 impl RunningUpload {
     async fn run(mut self, actor: &Actor) -> Result<(), GatewayError> {
-        let Some((RequestMessage::Start(start), _)) = self.next_message().await? else {
+        let Some((RequestMessage::Start(mut start), _)) = self.next_message().await? else {
             return Err(WireError::invalid("start", "must be the first message").into());
         };
         let signed_for = start.sign_receipt.then_some(actor);
-        let upload = match self.gateway.open_upload(actor, parse_start(start)?).await? {
+        let recognition = parse("recognition", start.recognition.take())?;
+        let open = parse_start(start)?;
+        let upload = match self.gateway.open_or_recognize(actor, open, recognition).await? {
             Opened::Upload(upload) => upload,
             Opened::Sealed(receipt) => return self.send_receipt(&receipt, signed_for).await,
         };
@@ -207,7 +209,7 @@ impl RunningUpload {
 }
 
 fn parse_start(start: v1::UploadStart) -> Result<OpenUpload, WireError> {
-    let v1::UploadStart { upload_key, descriptor, erasure_profile, sign_receipt: _ } = start;
+    let v1::UploadStart { upload_key, descriptor, erasure_profile, .. } = start;
     let upload_key = UploadKey::from_slice(&upload_key).ok_or_else(|| {
         let len = upload_key.len();
         WireError::invalid("upload_key", format!("is {len} bytes; must be 32"))

@@ -4,10 +4,12 @@ use custos_core::{
     Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, Receipt, RejectionCode, Salt, SealedParts,
     ShardSlot, UploadSession,
 };
-use custos_ledger::{Command, GetEvidence, RecoverEvidence, holdings::Written};
+use custos_ledger::{
+    Command, GetEvidence, GetShardPolicy, Outcome, RecoverEvidence, holdings::Written,
+};
 use custos_ports::LedgerError;
 use custos_wire::WireError;
-use tracing::info;
+use tracing::{info, warn};
 
 use super::{Upload, cleanup};
 use crate::{
@@ -111,6 +113,11 @@ impl Upload {
         let evidence_id = self.session.evidence_id;
         let (size, blake3) = (parts.size, parts.blake3);
         match self.submit_seal(parts).await {
+            Ok(original) if original.evidence_id != evidence_id => {
+                info!(upload = %evidence_id, evidence = %original.evidence_id, "uploaded again");
+                self.delete_shards().await;
+                Ok(original.receipt(true))
+            }
             Ok(record) => {
                 info!(evidence = %evidence_id, size, log_index = record.seal_index.0, "sealed");
                 self.gateway.metrics().sealed.inc();
@@ -130,6 +137,21 @@ impl Upload {
         }
     }
 
+    /// Frees the space of an upload that the ledger has discarded. If that fails, repair does it.
+    async fn delete_shards(&self) {
+        let UploadSession { evidence_id, placement_group, .. } = self.session;
+        match self.gateway.read(GetShardPolicy(evidence_id)).await.map(|it| it.deletion) {
+            Ok(Some(deletion)) => {
+                let upload = (placement_group, evidence_id);
+                cleanup::spawn_aborted(self.gateway.clone(), upload, deletion.ledger_index);
+            }
+            found => {
+                warn!(upload = %evidence_id, error = ?found.err(), "cannot delete stale shards")
+            }
+        }
+    }
+
+    /// Returns the new evidence, or the earlier one with the same content.
     async fn submit_seal(
         &mut self,
         parts: SealedParts,
@@ -137,7 +159,12 @@ impl Upload {
         let mut verifies = false;
         loop {
             let holdings = self.collect_holdings(&parts, verifies).await?;
-            let written = Written { gateway: self.gateway.inner.options.name.clone(), holdings };
+            let written = Written {
+                properties: self.inspector.properties.clone(),
+                gateway: self.gateway.inner.options.name.clone(),
+                holdings,
+                merge: self.merge,
+            };
             let (evidence_id, parts) = (self.session.evidence_id, parts.clone());
             let command = Command::Seal { evidence_id, parts, written };
             match self.gateway.submit(&self.session.actor, command).await {
@@ -150,6 +177,7 @@ impl Upload {
                     }
                     self.gateway.inner.deps.cluster.refresh().await?;
                 }
+                Ok(Outcome::AlreadySealed(original)) => return Ok(original),
                 done => return Ok(done?.try_into()?),
             }
         }

@@ -23,8 +23,8 @@ use custos_core::{
     Receipt, Salt, ShardSlot, UploadKey, UploadSession, limits,
 };
 use custos_ledger::{
-    Command, Outcome,
-    maintenance::{CHARGE_BYTES, ChargeUpload, MaintenanceCommand},
+    Command, MergeScope, Outcome, Recognition,
+    maintenance::{CHARGE_BYTES, ChargeUpload, MaintenanceCommand, PROTOCOL_2},
 };
 use custos_wire::WireError;
 use tokio::task::JoinHandle;
@@ -59,13 +59,15 @@ pub struct Upload {
     gateway: Gateway,
     session: UploadSession,
     upload_key: UploadKey,
+    /// Whose evidence with the same content can take the place of this upload.
+    merge: Option<MergeScope>,
     /// The ledger must count the bytes.
     has_quota: bool,
     key: DataKey,
     /// All complete chunks in order, including those that are being written.
     manifest: Vec<(ManifestEntry, ChainingValue)>,
     sha256: EvidenceSha256,
-    outer_frames: media::OuterFrames,
+    inspector: media::Inspector,
     /// Plaintext bytes from the client.
     received: u64,
     /// Plaintext bytes of durable chunks.
@@ -102,6 +104,19 @@ impl Gateway {
         actor: &Actor,
         open: OpenUpload,
     ) -> Result<Opened, GatewayError> {
+        self.open_or_recognize(actor, open, None).await
+    }
+
+    /// Like [`open_upload`](Self::open_upload), with further ways to find an earlier upload.
+    pub(crate) async fn open_or_recognize(
+        &self,
+        actor: &Actor,
+        open: OpenUpload,
+        mut recognition: Option<Recognition>,
+    ) -> Result<Opened, GatewayError> {
+        if recognition.is_some() && self.protocol().await? < PROTOCOL_2 {
+            recognition = None;
+        }
         let profile = open.profile.unwrap_or(self.inner.options.profile);
         let placement_group = self.choose_placement_group(profile).await?;
         let deps = &self.inner.deps;
@@ -116,6 +131,7 @@ impl Gateway {
             placement_group,
             wrapped_key: deps.key_ring.wrap(&data_key, evidence_id),
             gateway: self.inner.options.name.clone(),
+            recognition,
         };
         let (session, wrapped_key, has_quota) = match self.submit(actor, command).await? {
             Outcome::UploadOpen { session, wrapped_key, has_quota } => {
@@ -131,11 +147,12 @@ impl Gateway {
             gateway: self.clone(),
             session,
             upload_key: open.upload_key,
+            merge: recognition.and_then(|it| it.merge),
             has_quota,
             key,
             manifest: Vec::new(),
             sha256: EvidenceSha256::new(),
-            outer_frames: media::OuterFrames::default(),
+            inspector: media::Inspector::default(),
             received: 0,
             durable: 0,
             current: None,
@@ -232,7 +249,7 @@ impl Upload {
     }
 
     async fn encode(&mut self, mut rest: &[u8]) -> Result<(), GatewayError> {
-        self.outer_frames.push(self.received, rest);
+        self.inspector.push(self.received, rest);
         while !rest.is_empty() {
             if self.current.is_none() {
                 self.current = Some(self.begin_chunk().await?);

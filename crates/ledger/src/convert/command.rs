@@ -47,6 +47,7 @@ impl ProtoField<Stored> for Command {
                 placement_group,
                 wrapped_key,
                 gateway,
+                recognition,
             } => {
                 let layout = Layout {
                     profile: *profile,
@@ -60,6 +61,7 @@ impl ProtoField<Stored> for Command {
                     layout: Some(layout.to_proto()),
                     wrapped_key: wrapped_key.clone(),
                     gateway: gateway.clone(),
+                    recognition: recognition.to_proto(),
                 })
             }
             Self::Seal { evidence_id, parts, written } => Stored::Seal(proto::Seal {
@@ -200,6 +202,7 @@ impl ProtoField<Stored> for Command {
                     placement_group,
                     wrapped_key: it.wrapped_key,
                     gateway: it.gateway,
+                    recognition: field("recognition", it.recognition)?,
                 }
             }
             Stored::Seal(it) => Self::Seal {

@@ -34,6 +34,10 @@ pub struct Written {
     pub gateway: String,
     /// At most [`HOLDINGS_MAX`].
     pub holdings: Vec<Holding>,
+    /// What the gateway has read from the content, from version 2 of the protocols on.
+    pub properties: Option<custos_core::media::FileProperties>,
+    /// Whose evidence with the same content can take the place of the upload.
+    pub merge: Option<crate::MergeScope>,
 }
 
 /// Asks a disk to sign for the shards of one slot that match a manifest.

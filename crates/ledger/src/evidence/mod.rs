@@ -4,7 +4,9 @@
 //! Start at `uploads.rs`, then read `seal.rs` and `views.rs`. `retention/` destroys evidence.
 
 pub(crate) mod classify;
+pub(crate) mod duplicates;
 pub mod holdings;
+pub mod inspections;
 pub(crate) mod metadata;
 pub(crate) mod node_signatures;
 pub(crate) mod queries;
@@ -14,3 +16,4 @@ pub(crate) mod recover;
 pub(crate) mod seal;
 pub(crate) mod uploads;
 pub(crate) mod views;
+pub(crate) mod zones;

@@ -2,15 +2,17 @@
 
 use custos_core::{
     Blake3Hash, CustodyAction, Descriptor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey,
-    Parameters, Rejection, RejectionCode, Rule, SealedParts, Sha256Hash, SignatureCheck, Stage,
-    Timestamp, UploadSession,
+    Parameters, Rejection, RejectionCode, Role, Rule, SealedParts, Sha256Hash, SignatureCheck,
+    Stage, Timestamp, UploadSession,
     limits::EVIDENCE_BYTES_MAX,
     records::{Case, CaseState, Record, RecordsPolicy},
 };
 use custos_verify::note::is_signature;
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 
-use super::{metadata::volume_of, node_signatures, quotas};
+use super::{
+    duplicates, inspections, metadata::volume_of, node_signatures, quotas, uploads::discard,
+};
 use crate::{
     Envelope, Kv, KvRead, Outcome,
     access::reading::unit_of,
@@ -27,7 +29,7 @@ use crate::{
     retention::{policy, retention_status},
     stored::{
         clock::Clock,
-        custody_log,
+        custody_log, duplicates as content_index,
         evidence::{self, EvidenceLifecycle},
         listing::{self, Listing},
         record_index, recorder_seen, revisions, uploads,
@@ -72,22 +74,59 @@ pub(crate) fn seal(
             return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
         }
         EvidenceLifecycle::Aborted(aborted) => {
+            let original = |(id, scope)| duplicates::still_original(kv, &envelope.actor, id, scope);
+            let original = aborted.duplicate_of.zip(written.merge).and_then(original);
+            if let Some(record) = original.filter(|it| duplicates::has_content(it, parts)) {
+                return Ok(Outcome::AlreadySealed(record));
+            }
             let reason = format!("was aborted at {}", aborted.aborted_at);
             return reject(RejectionCode::UploadAborted, Rule::I3, "evidence", reason);
         }
     };
     check_parts(parts)?;
+    inspections::check(written.properties.as_ref())?;
     check_line("gateway", &written.gateway, NAME_BYTES_MAX)?;
     let coverage = node_signatures::check_holdings(kv, &session, parts, &written.holdings)?;
+    if let Some(scope) = written.merge.filter(|_| duplicates::is_enabled(kv))
+        && let Some(original) = duplicates::original(kv, &session, parts, scope)
+    {
+        merge(kv, envelope, clock.time, &session, &original);
+        return Ok(Outcome::AlreadySealed(original));
+    }
     let gateway = Some(written.gateway.as_str()).filter(|it| !it.is_empty());
-    Ok(complete(kv, envelope, clock, session, parts, Stored { gateway, coverage }))
+    Ok(complete(
+        kv,
+        envelope,
+        clock,
+        session,
+        parts,
+        Stored { gateway, coverage, properties: written.properties.as_ref() },
+    ))
 }
 
-/// What is known about the shards of new evidence.
+/// Discards a complete upload in favour of the evidence with the same content.
+fn merge(
+    kv: &mut impl Kv,
+    envelope: &Envelope,
+    now: Timestamp,
+    session: &UploadSession,
+    original: &EvidenceRecord,
+) {
+    let parameters = Parameters::default().with(ParameterKey::Code, RejectionCode::AlreadyExists);
+    discard(kv, envelope, now, session, parameters, Some(original.evidence_id));
+    if session.actor.role == Role::Station {
+        content_index::add_uploader(kv, original.evidence_id, &session.actor);
+    }
+    let policy = policy::current(kv);
+    quotas::charge(kv, &policy, &session.actor, now, original.parts.size % CHARGE_BYTES);
+}
+
+/// What is known about the shards and the content of new evidence.
 #[derive(Clone, Copy)]
 pub(crate) struct Stored<'a> {
     pub(crate) gateway: Option<&'a str>,
     pub(crate) coverage: Coverage,
+    pub(crate) properties: Option<&'a custos_core::media::FileProperties>,
 }
 
 /// Seals an open upload after all checks.
@@ -122,12 +161,16 @@ pub(crate) fn complete(
     };
     let sampling = assign(kv, &policy, &record);
     enter(kv, envelope, clock.time, &record, sampling, recorder_key, stored);
+    inspections::save_first(kv, &policy, &record, stored.properties);
     listing::add(kv, Listing::All, evidence_id);
     if let Some(case) = &record.descriptor.case {
         listing::add(kv, Listing::Case(case), evidence_id);
     }
     if let Some(recording) = &record.descriptor.recording {
         listing::add(kv, Listing::Recording(recording), evidence_id);
+    }
+    if duplicates::is_enabled(kv) {
+        content_index::add(kv, &record);
     }
     moves::add_sealed(kv, &record, stored.coverage);
     uploads::remove_open(kv, &record.actor);
@@ -240,7 +283,7 @@ fn enter(
     record: &EvidenceRecord,
     sampling: Option<SamplingUnit>,
     recorder_key: Option<String>,
-    Stored { gateway, coverage }: Stored<'_>,
+    Stored { gateway, coverage, .. }: Stored<'_>,
 ) {
     let parts = &record.parts;
     let missing = Some(parts.missing_shards).filter(|count| *count > 0);

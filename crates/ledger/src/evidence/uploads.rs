@@ -1,13 +1,16 @@
 //! Opening and aborting uploads.
 
 use custos_core::{
-    CustodyAction, Descriptor, Epoch, EvidenceId, ParameterKey, Parameters, Rejection,
+    CustodyAction, Descriptor, Epoch, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule, Timestamp, UploadKey, UploadSession,
     limits::OPEN_UPLOADS_PER_ACTOR_MAX,
     records::{IncompleteDescriptor, RecordsPolicy},
 };
 
-use super::quotas;
+use super::{
+    duplicates::{self, MergeScope, Recognition},
+    quotas,
+};
 use crate::{
     ABORT_REASON_BYTES_MAX, Command, Envelope, Kv, KvRead, Outcome, UPLOAD_DAYS_MAX,
     WRAPPED_KEY_BYTES_MAX,
@@ -32,26 +35,48 @@ use crate::{
 /// A request to open or continue an upload.
 pub(crate) struct RequestedUpload<'a> {
     pub(crate) upload_key: UploadKey,
+    pub(crate) recognition: Recognition,
     pub(crate) wrapped_key: &'a [u8],
     pub(crate) gateway: &'a str,
     pub(crate) session: UploadSession,
 }
 
-/// Returns the upload with the requested key, if there is one. Its actor can continue it without
+impl RequestedUpload<'_> {
+    /// Returns the keys of the upload, in the order in which they are looked up.
+    fn keys(&self, kv: &impl KvRead) -> Vec<UploadKey> {
+        let file_key = self.recognition.file_key.filter(|_| duplicates::is_enabled(kv));
+        let file_key = file_key.map(|it| uploads::of_file_key(&self.session.actor, it));
+        [self.upload_key].into_iter().chain(file_key).collect()
+    }
+
+    /// Lets the keys that are still free name an open upload.
+    fn save_keys(&self, kv: &mut impl Kv, id: EvidenceId) {
+        for key in self.keys(kv) {
+            if uploads::evidence_of(kv, key).is_none() {
+                uploads::save(kv, key, id);
+            }
+        }
+    }
+}
+
+/// Returns the upload with a requested key, if there is one. Its actor can continue it without
 /// the permission to open uploads, so that no recording is lost.
 pub(crate) fn find(
-    kv: &impl KvRead,
-    RequestedUpload { upload_key, wrapped_key, gateway, session: requested }: &RequestedUpload<'_>,
+    kv: &mut impl Kv,
+    request: &RequestedUpload<'_>,
 ) -> Result<Option<Outcome>, Rejection> {
+    let RequestedUpload { recognition, wrapped_key, gateway, session: requested, .. } = request;
     requested.descriptor.check()?;
     check_wrapped_key(wrapped_key)?;
     check_line("gateway", gateway, operation::NAME_BYTES_MAX)?;
-    let Some(id) = uploads::evidence_of(kv, *upload_key) else { return Ok(None) };
+    let found = request.keys(kv).into_iter().find_map(|key| uploads::evidence_of(kv, key));
+    let Some(id) = found else { return Ok(None) };
     let lifecycle = evidence::load(kv, id).expect("the evidence of an upload key is stored");
     check_opener(lifecycle.actor(), &requested.actor)?;
     let (code, reason) = match lifecycle {
         EvidenceLifecycle::Open(session) => {
             check_same_descriptor(&session.descriptor, &requested.descriptor)?;
+            request.save_keys(kv, id);
             let (policy, wrapped_key) = (policy::current(kv), data_key::load(kv, id));
             let has_quota =
                 !quotas::of(kv, &policy, &session.actor, requested.opened_at).is_empty();
@@ -66,6 +91,11 @@ pub(crate) fn find(
             (RejectionCode::EvidenceDestroyed, reason)
         }
         EvidenceLifecycle::Aborted(aborted) => {
+            let scope = recognition.merge.unwrap_or(MergeScope::Recorder);
+            let original = |id| duplicates::still_original(kv, &requested.actor, id, scope);
+            if let Some(record) = aborted.duplicate_of.and_then(original) {
+                return Ok(Some(Outcome::AlreadySealed(record)));
+            }
             let reason = format!("its upload was aborted at {}; use a new key", aborted.aborted_at);
             (RejectionCode::UploadAborted, reason)
         }
@@ -101,17 +131,21 @@ fn check_same_descriptor(current: &Descriptor, given: &Descriptor) -> Result<(),
 pub(crate) fn open(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
-    RequestedUpload { upload_key, wrapped_key, gateway, session: requested }: RequestedUpload<'_>,
+    request: RequestedUpload<'_>,
 ) -> Result<Outcome, Rejection> {
+    let RequestedUpload { recognition, wrapped_key, gateway, session: ref requested, .. } = request;
     let descriptor = &requested.descriptor;
     check_permission(kv, context, descriptor)?;
     check_complete(&context.policy, descriptor)?;
+    if let Some(record) = duplicates::probable(kv, requested, recognition) {
+        return Ok(Outcome::AlreadySealed(record));
+    }
     let evidence_id = requested.evidence_id;
     if evidence::load(kv, evidence_id).is_some() {
         let reason = "was already used for another upload";
         return reject(RejectionCode::AlreadyExists, Rule::I3, "evidence", reason);
     }
-    check_placement_group(kv, &requested)?;
+    check_placement_group(kv, requested)?;
     let open = uploads::open_count(kv, &requested.actor);
     if open >= OPEN_UPLOADS_PER_ACTOR_MAX as u64 {
         let reason = format!("has {open} open uploads, which is the maximum; seal or abort some");
@@ -119,7 +153,7 @@ pub(crate) fn open(
     }
     let has_quota = quotas::check_new_upload(kv, &context.policy, &requested.actor, context.now)?;
 
-    uploads::save(kv, upload_key, evidence_id);
+    request.save_keys(kv, evidence_id);
     uploads::add_open(kv, &requested.actor);
     group_items::add_upload(kv, requested.placement_group, evidence_id);
     let parameters = Parameters::default()
@@ -133,7 +167,7 @@ pub(crate) fn open(
     custody::enter(kv, &NewEntry { evidence_id, descriptor, ..entry });
     let retain_until =
         retention_status::initial(&context.policy, &requested.descriptor, context.latest_time);
-    let session = Box::new(UploadSession { retain_until, ..requested });
+    let session = Box::new(UploadSession { retain_until, ..request.session });
     data_key::save(kv, session.evidence_id, wrapped_key);
     evidence::save(kv, session.evidence_id, &EvidenceLifecycle::Open(session.clone()));
     Ok(Outcome::UploadOpen { session, wrapped_key: wrapped_key.to_vec(), has_quota })
@@ -220,25 +254,39 @@ pub(crate) fn abort(
     if !(has_expired && envelope.actor.role == Role::System) {
         check_opener(lifecycle.actor(), &envelope.actor)?;
     }
-    match &lifecycle {
-        EvidenceLifecycle::Open(it) => group_items::remove_upload(kv, it.placement_group, id),
+    let session = match &lifecycle {
+        EvidenceLifecycle::Open(session) => session,
         EvidenceLifecycle::Aborted(aborted) => return Ok(Outcome::Aborted(aborted.abort_index)),
         EvidenceLifecycle::Sealed(_) | EvidenceLifecycle::Destroyed(_) => {
             let reason = "was sealed and destroyed";
             return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
         }
-    }
-
+    };
     let parameters = Parameters::default()
         .with_all(ParameterKey::Reason, Some(reason).filter(|it| !it.is_empty()));
+    Ok(Outcome::Aborted(discard(kv, envelope, now, session, parameters, None)))
+}
+
+/// Ends an open upload without a seal. Returns the entry that authorizes the deletion of its shards.
+pub(super) fn discard(
+    kv: &mut impl Kv,
+    envelope: &Envelope,
+    now: Timestamp,
+    session: &UploadSession,
+    parameters: Parameters,
+    duplicate_of: Option<EvidenceId>,
+) -> LogIndex {
+    let id = session.evidence_id;
+    group_items::remove_upload(kv, session.placement_group, id);
+    let parameters = parameters.with_all(ParameterKey::Evidence, duplicate_of);
     let entry = NewEntry::new(envelope, now, CustodyAction::UploadAborted, parameters);
     let abort_index = custody::enter(kv, &NewEntry { evidence_id: Some(id), ..entry });
-    let actor = lifecycle.actor().clone();
+    let actor = session.actor.clone();
     uploads::remove_open(kv, &actor);
     data_key::delete(kv, id);
-    let aborted = AbortedUpload { actor, aborted_at: now, abort_index };
+    let aborted = AbortedUpload { actor, aborted_at: now, abort_index, duplicate_of };
     evidence::save(kv, id, &EvidenceLifecycle::Aborted(aborted));
-    Ok(Outcome::Aborted(abort_index))
+    abort_index
 }
 
 /// An upload from before a restore never expires: it can have been sealed after the backup, and its

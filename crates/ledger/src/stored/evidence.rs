@@ -25,6 +25,8 @@ pub(crate) struct AbortedUpload {
     pub(crate) actor: Actor,
     pub(crate) aborted_at: Timestamp,
     pub(crate) abort_index: LogIndex,
+    /// The evidence that has the same content and has taken its place.
+    pub(crate) duplicate_of: Option<EvidenceId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +49,7 @@ pub(crate) struct DestroyedEvidence {
 }
 
 proto_message!(AbortedUpload => proto::AbortedUpload {
-    abort_index,
+    abort_index, duplicate_of,
 } required { actor } renamed { aborted_at as aborted_at_ms });
 proto_message!(DestroyedEvidence => proto::DestroyedEvidence {
     size, blake3, sha256, seal_index, disposition, authorization_index, destruction_index, org_unit,

@@ -7,6 +7,7 @@
 use custos_core::{Actor, EvidenceId, UploadKey};
 use custos_wire::ProtoField;
 use prost::Message;
+use sha2::{Digest, Sha256};
 
 use super::{partitioned_key, prefix};
 use crate::{Kv, KvRead, proto};
@@ -21,6 +22,13 @@ pub(crate) fn save(kv: &mut impl Kv, upload_key: UploadKey, id: EvidenceId) {
     let stored = proto::UploadName { evidence_id: id.to_proto() };
     let key = partitioned_key(prefix::UPLOAD_NAME, upload_key.as_bytes());
     kv.put(&key, stored.encode_to_vec());
+}
+
+/// Returns the upload key under which the file key of an actor is stored.
+pub(crate) fn of_file_key(actor: &Actor, file_key: UploadKey) -> UploadKey {
+    UploadKey(
+        Sha256::new_with_prefix(file_key.0).chain_update(actor_bytes(actor)).finalize().into(),
+    )
 }
 
 pub(crate) fn open_count(kv: &impl KvRead, actor: &Actor) -> u64 {
@@ -41,6 +49,9 @@ pub(crate) fn remove_open(kv: &mut impl Kv, actor: &Actor) {
 }
 
 fn open_key(actor: &Actor) -> Vec<u8> {
-    let (role, name) = (actor.role.name().as_bytes(), actor.name.as_bytes());
-    [&[prefix::OPEN_UPLOADS], role, &[0], name].concat()
+    [&[prefix::OPEN_UPLOADS][..], &actor_bytes(actor)].concat()
+}
+
+pub(super) fn actor_bytes(actor: &Actor) -> Vec<u8> {
+    [actor.role.name().as_bytes(), &[0], actor.name.as_bytes()].concat()
 }

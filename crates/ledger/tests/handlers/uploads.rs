@@ -44,6 +44,7 @@ fn i3_an_upload_is_stored_as_requested_and_found_by_its_key() {
         placement_group: PlacementGroupId(9),
         wrapped_key: vec![1],
         gateway: String::new(),
+        recognition: None,
     };
     let renewed = Actor { fingerprint: [0xee; 32], ..station() };
     let done = world.execute(&renewed, again);

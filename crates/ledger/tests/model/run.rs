@@ -429,6 +429,7 @@ fn command(request: &Request, expected_revision: Option<u32>) -> Command {
                 placement_group: PlacementGroupId(1),
                 wrapped_key: vec![0x5a; 60],
                 gateway: String::new(),
+                recognition: None,
             }
         }
         Request::Seal(id) => {

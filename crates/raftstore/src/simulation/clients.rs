@@ -167,6 +167,7 @@ fn some_command(random: &mut Random) -> Command {
             placement_group: PlacementGroupId(0),
             wrapped_key: vec![9; 32],
             gateway: String::new(),
+            recognition: None,
         },
         3 => Command::AbortUpload { evidence_id: evidence(upload), reason: "aborted".to_owned() },
         // Always rejected, because the evidence does not exist.

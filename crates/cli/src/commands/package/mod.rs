@@ -13,7 +13,7 @@ use super::{Session, verify};
 use crate::{
     args::ExportArgs,
     error::{CliError, Result},
-    output_file::{Existing, OutputError, OutputFile},
+    output_file::{Existing, OutputError, OutputFile, is_archive_name},
     progress::Transfer,
     remote::Remote,
 };
@@ -22,7 +22,14 @@ pub(super) async fn export(session: &Session<'_>, args: &ExportArgs) -> Result<(
     session
         .console
         .set_consequence("no package was written; the custody log has the copies so far");
-    let is_archive = args.output.extension().is_some_and(|it| it == "tar");
+    let is_archive = args.output.extension().is_some_and(|it| it.eq_ignore_ascii_case("tar"));
+    if !is_archive && is_archive_name(&args.output) {
+        let name = args.output.display();
+        let reason = format!(
+            "{name} names a format that is not written; end the name with .tar, or name a directory"
+        );
+        return Err(CliError::Argument { argument: "--output", reason });
+    }
     // Before the first copy, which the custody log records and which uses the grant.
     let archive =
         is_archive.then(|| OutputFile::begin(&args.output, Existing::Keep)).transpose()?;

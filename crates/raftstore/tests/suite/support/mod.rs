@@ -82,6 +82,7 @@ pub(crate) fn open_upload(number: u64) -> Envelope {
             placement_group: PlacementGroupId(0),
             wrapped_key: vec![9; 64],
             gateway: String::new(),
+            recognition: None,
         },
     )
 }

@@ -1,0 +1,106 @@
+//! Sealed evidence by its description and content (ADR 39).
+//!
+//! - `0x28 ‖ description (16) ‖ start of BLAKE3 (8) ‖ evidence ID` → nothing.
+//! - `0x29` → the ID up to which evidence from before version 2 of the protocols is in this index;
+//!   empty when all of it is.
+//! - `0x2a ‖ evidence ID ‖ role ‖ 0x00 ‖ name` → nothing: this actor has uploaded the evidence again.
+
+use custos_core::{Actor, Blake3Hash, Descriptor, EvidenceId, EvidenceRecord};
+use custos_wire::{ProtoField, v1};
+use prost::Message;
+use sha2::{Digest, Sha256};
+
+use super::{prefix, scan_after, uploads::actor_bytes};
+use crate::{Kv, KvRead};
+
+/// What two uploads of one file have in common, apart from the hash of the content.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Description([u8; 32]);
+
+impl Description {
+    /// Leaves out what a station measures anew at each docking. The uploader counts only if the
+    /// descriptor names no recorder.
+    pub(crate) fn new(uploader: &Actor, descriptor: &Descriptor, size: u64) -> Self {
+        let mut same = Descriptor { station_at: None, device_ahead_ms: None, ..descriptor.clone() };
+        same.officers.sort();
+        let message: v1::Descriptor = same.to_proto();
+        let mut digest = Sha256::new_with_prefix(size.to_be_bytes());
+        digest.update(message.encode_length_delimited_to_vec());
+        if same.recorder.is_none() {
+            digest.update(actor_bytes(uploader));
+        }
+        Self(digest.finalize().into())
+    }
+
+    pub(crate) fn of(record: &EvidenceRecord) -> Self {
+        Self::new(&record.actor, &record.descriptor, record.parts.size)
+    }
+
+    fn prefix(self, blake3: Option<Blake3Hash>) -> Vec<u8> {
+        let hash = blake3.as_ref().map_or(&[][..], |it| &it.0[..8]);
+        [&[prefix::LIST_BY_CONTENT], &self.0[..16], hash].concat()
+    }
+}
+
+fn key(record: &EvidenceRecord) -> Vec<u8> {
+    let prefix = Description::of(record).prefix(Some(record.parts.blake3));
+    [&prefix[..], record.evidence_id.as_bytes()].concat()
+}
+
+pub(crate) fn add(kv: &mut impl Kv, record: &EvidenceRecord) {
+    kv.put(&key(record), Vec::new());
+}
+
+pub(crate) fn remove(kv: &mut impl Kv, record: &EvidenceRecord) {
+    kv.delete(&key(record));
+}
+
+/// Returns up to `limit` items. The index has shortened hashes, so the caller must compare them.
+pub(crate) fn candidates(
+    kv: &impl KvRead,
+    description: Description,
+    blake3: Option<Blake3Hash>,
+    limit: usize,
+) -> Vec<EvidenceId> {
+    let found = scan_after(kv, &description.prefix(blake3), None, limit);
+    found
+        .iter()
+        .filter_map(|(key, _)| key.last_chunk().copied().map(EvidenceId::from_bytes))
+        .collect()
+}
+
+/// How much of the older evidence is in the index.
+#[derive(Clone, Copy)]
+pub(crate) enum Indexed {
+    UpTo(Option<EvidenceId>),
+    All,
+}
+
+impl Indexed {
+    pub(crate) fn load(kv: &impl KvRead) -> Self {
+        match kv.get(&[prefix::CONTENT_INDEXED]) {
+            Some(id) if id.is_empty() => Self::All,
+            id => Self::UpTo(id.and_then(|id| EvidenceId::from_slice(&id))),
+        }
+    }
+
+    pub(crate) fn save(self, kv: &mut impl Kv) {
+        match self {
+            Self::UpTo(None) => {}
+            Self::UpTo(Some(id)) => kv.put(&[prefix::CONTENT_INDEXED], id.as_bytes().to_vec()),
+            Self::All => kv.put(&[prefix::CONTENT_INDEXED], Vec::new()),
+        }
+    }
+}
+
+fn uploader_key(id: EvidenceId, actor: &Actor) -> Vec<u8> {
+    [&[prefix::FURTHER_UPLOADER][..], id.as_bytes(), &actor_bytes(actor)].concat()
+}
+
+pub(crate) fn add_uploader(kv: &mut impl Kv, id: EvidenceId, actor: &Actor) {
+    kv.put(&uploader_key(id, actor), Vec::new());
+}
+
+pub(crate) fn has_uploaded(kv: &impl KvRead, id: EvidenceId, actor: &Actor) -> bool {
+    kv.get(&uploader_key(id, actor)).is_some()
+}
