@@ -8,7 +8,10 @@ use crate::{
     ServerError,
     config::{GatewayConfig, LedgerConfig, ServerConfig},
     durable_file,
-    keys::{KekId, KeyFile},
+    keys::{
+        KekId, KeyFile,
+        backup_key::{self, BackupKeyFile},
+    },
 };
 
 /// What the data directory says about this process.
@@ -52,6 +55,10 @@ impl Identity {
                 _ => load_key()?,
             };
             return Ok(Self { manifest: Some(manifest), kek, stage: Stage::Initialized });
+        }
+        // A damaged file must stop the start before a draft is written or a member is replaced.
+        if let Some(ledger) = &config.ledger {
+            BackupKeyFile::load(&backup_key::path(dir, Some(ledger)))?;
         }
         let stage = Stage::FirstStart;
         // With other members, `raft_start` decides whether this process founds the cluster.

@@ -233,8 +233,6 @@ impl Wiring<'_> {
         let (data_dir, entropy) = (self.deps.data_dir.path(), &self.deps.entropy);
         let dir = data_dir.join(LEDGER_DIR);
         let key_file = backup_key::path(data_dir, Some(config));
-        // A damaged file must stop the start before the group has replaced a member.
-        backup_key::BackupKeyFile::load(&key_file)?;
         let mut member = config
             .raft
             .as_ref()
