@@ -47,7 +47,7 @@ impl fmt::Display for ClipError {
                 return write!(
                     f,
                     "spans a cut or pause in the file's edit list at {}, where some players would \
-                     show hidden frames; apply for one clip before that time and one after it",
+                     show other frames; apply for one clip before that time and one after it",
                     Position(at)
                 );
             }

@@ -4,7 +4,9 @@ use std::ops::{ControlFlow, Range};
 
 use super::SAMPLES_MAX;
 use super::edits::Edit;
+use crate::fields::be;
 use crate::mp4::samples::{Movie, Sample, Track};
+use crate::mp4::value;
 use crate::playback::{ClipError, REORDER_FRAMES_MAX, Times, closed_length, millis};
 use crate::reader::Reader;
 
@@ -46,7 +48,9 @@ pub(super) fn select(
             return Err(ClipError::TooLong(SAMPLES_MAX));
         }
         let part = Part { samples, shown: edit.times(&ticks), ticks };
-        if let Some(last) = parts.last().filter(|it| track.is_video() && !it.joins(&part)) {
+        if let Some(last) = parts.last().filter(|_| track.is_video())
+            && !(last.joins(&part) && resets_decoder(file, track, &part.samples[0]) == Some(true))
+        {
             return Err(ClipError::Edit(millis(last.shown.end)));
         }
         parts.push(part);
@@ -60,6 +64,25 @@ impl Part {
         millis(next.shown.start - self.shown.end) == 0
             && self.samples.iter().all(|it| it.shown_at() < self.ticks.end)
             && next.samples.iter().all(|it| it.shown_at() >= next.ticks.start)
+    }
+}
+
+/// Whether a key frame can follow any other frame. In H.264 and H.265, only an IDR picture can.
+fn resets_decoder(file: &mut Reader, track: &Track, key: &Sample) -> Option<bool> {
+    let is_h264 = match value(file, &track.stbl, b"stsd")?.get(12..16)? {
+        b"avc1" | b"avc3" => true,
+        b"hvc1" | b"hev1" => false,
+        _ => return Some(true),
+    };
+    let mut rest = key.span();
+    loop {
+        let unit = file.read(&rest, 5)?;
+        let code = *unit.get(4)?;
+        match (is_h264, code & 0x1f, code >> 1) {
+            (true, kind @ 1..=5, _) => return Some(kind == 5),
+            (false, _, kind @ 0..=31) => return Some(matches!(kind, 19 | 20)),
+            _ => rest.start += 4 + be(&unit, 0, 4)?,
+        }
     }
 }
 

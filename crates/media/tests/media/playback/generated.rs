@@ -186,6 +186,7 @@ fn record(player: &Player, rng: &mut Rng, kind: Kind, seconds: u64) -> Recording
             let mut more = player.play("second", &second);
             let joint = (seconds * 1000) as f64;
             more.shift(joint - more.frames[0].0);
+            joints.push(more.sound[0].0 as u64);
             shown.frames.extend(more.frames);
             shown.sound.retain(|it| it.0 < joint);
             shown.sound.extend(more.sound.into_iter().filter(|it| it.0 >= joint));
