@@ -20,6 +20,9 @@ pub struct Signed {
     pub key_sets: String,
 }
 
+/// A new key set discards the signed checkpoint, so the members are asked to sign this often.
+const SIGNING_ATTEMPTS: usize = 3;
+
 fn keys_have_changed() -> GatewayError {
     GatewayError::new(ErrorKind::Unavailable, "the keys of the ledger have just changed; retry")
 }
@@ -30,12 +33,15 @@ impl Gateway {
     /// # Errors
     /// No quorum of the ledger signs it.
     pub async fn signed_checkpoint(&self, min_size: u64) -> Result<Signed, GatewayError> {
-        let SignedCheckpoint { note, key_sets } =
-            self.read(GetSignedCheckpoint { min_size }).await?;
-        let note = note.ok_or_else(keys_have_changed)?;
-        let parsed = Note::parse(&note).and_then(|it| note::Checkpoint::of(&it));
-        let note::Checkpoint { origin, size, root } = parsed.map_err(GatewayError::internal)?;
-        Ok(Signed { checkpoint: Checkpoint { origin, size, root }, note, key_sets })
+        for _ in 0..SIGNING_ATTEMPTS {
+            let SignedCheckpoint { note, key_sets } =
+                self.read(GetSignedCheckpoint { min_size }).await?;
+            let Some(note) = note else { continue };
+            let parsed = Note::parse(&note).and_then(|it| note::Checkpoint::of(&it));
+            let note::Checkpoint { origin, size, root } = parsed.map_err(GatewayError::internal)?;
+            return Ok(Signed { checkpoint: Checkpoint { origin, size, root }, note, key_sets });
+        }
+        Err(keys_have_changed())
     }
 
     pub(crate) async fn signed_receipt(
@@ -44,7 +50,10 @@ impl Gateway {
         evidence_id: EvidenceId,
     ) -> Result<String, GatewayError> {
         let mut receipt = self.read_as(reader, GetReceipt { evidence_id }).await?;
-        if receipt.text.is_none() {
+        for _ in 0..SIGNING_ATTEMPTS {
+            if receipt.text.is_some() {
+                break;
+            }
             let min_size = receipt.read_back.unwrap_or(receipt.seal_index).0 + 1;
             self.read(GetSignedCheckpoint { min_size }).await?;
             receipt = self.read_as(reader, GetReceipt { evidence_id }).await?;

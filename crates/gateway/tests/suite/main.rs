@@ -5,6 +5,7 @@ mod fallbacks;
 mod grants;
 mod i1_durable;
 mod i2_genuine;
+mod key_changes;
 mod large_chunks;
 mod operation;
 mod read_back;

@@ -18,7 +18,7 @@ use custos_gateway::{
 };
 use custos_ledger::ViewRequest;
 use custos_ports::{
-    Cluster,
+    Cluster, Ledger,
     fakes::{CountingEntropy, Fault, FixedClock, MemoryCluster, MemoryLedger, MemoryShardStore},
 };
 
@@ -52,6 +52,16 @@ impl Rig {
     }
 
     pub(crate) fn with_options(disks: usize, hosts: usize, options: GatewayOptions) -> Self {
+        Self::with_ledger(disks, hosts, options, |ledger| ledger)
+    }
+
+    /// The gateways call the ledger through what `wrap` returns.
+    pub(crate) fn with_ledger(
+        disks: usize,
+        hosts: usize,
+        options: GatewayOptions,
+        wrap: fn(Arc<MemoryLedger>) -> Arc<dyn Ledger>,
+    ) -> Self {
         let now: Timestamp = "2026-03-01T08:00:00Z".parse().expect("a time");
         let hosts: Vec<_> = (0..disks).map(|disk| format!("host {}", disk % hosts)).collect();
         let hosts: Vec<&str> = hosts.iter().map(String::as_str).collect();
@@ -65,7 +75,7 @@ impl Rig {
         let metrics = GatewayMetrics::default();
         let entropy = Arc::new(CountingEntropy::default());
         let deps = || GatewayDeps {
-            ledger: ledger.clone(),
+            ledger: wrap(ledger.clone()),
             cluster: cluster.clone(),
             node_admin: nodes.clone(),
             ledger_admin: group.clone(),
