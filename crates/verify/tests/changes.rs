@@ -5,6 +5,7 @@ mod hostile;
 
 use std::fs;
 
+use custos_testkit::short_or_long;
 use custos_verify::{
     bag,
     entry::{HISTORY_ENTRIES_MAX, Leaf},
@@ -44,7 +45,7 @@ fn i7_with_new_manifests_a_change_is_detected_or_changes_no_claim() {
     let (golden, trusted, mut random) = (Package::golden(), trusted(), random());
     let genuine = golden.verify(&trusted).expect("the golden package verifies");
     let payload: Vec<_> = golden.0.keys().filter(|path| path.starts_with("data/")).collect();
-    for _ in 0..10_000 {
+    for _ in 0..short_or_long(2000, 10_000) {
         let (mut package, path) = (golden.clone(), *random.choice(&payload).expect("not empty"));
         let bytes = package.0.get_mut(path).expect("exists");
         let (start, end) = (random.usize(..bytes.len()), random.usize(..=bytes.len()));

@@ -60,6 +60,8 @@ impl Suite {
         }
         let skips = workspace.target().join(format!("skipped-{}.txt", std::process::id()));
         command.args(filters).envs(tools).env("CUSTOS_TEST_SKIPS", &skips);
+        // `custos put` would wait for each file that a test has just written.
+        command.env("CUSTOS_SETTLE", "0s");
         Ok(Self { command, skips })
     }
 
@@ -93,7 +95,7 @@ fn short_command(workspace: &Workspace) -> Result<Command> {
         // Most tests of processes wait more than they compute. `.config/nextest.toml` keeps the
         // others apart.
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        command.arg(format!("--test-threads={}", cores + 1));
+        command.arg(format!("--test-threads={}", cores + 2));
     }
     Ok(command)
 }
