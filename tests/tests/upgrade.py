@@ -149,21 +149,7 @@ def kept_data():
         stop(server)
 
 
-# A stand-in for the next release: protocol 2 adds a field to a command.
-NEXT_PROTOCOL = [
-    ("crates/ledger/src/cluster/maintenance.rs", "= 1..=1;", "= 1..=2;"),
-    ("proto/custos/v1/cluster_service.proto", "  bool is_ledger_member = 6;", "  bool is_ledger_member = 6;\n  string build = 99;"),
-    ("crates/core/src/keys.rs", "    pub is_ledger_member: bool,", "    pub is_ledger_member: bool,\n    pub build: String,"),
-    ("crates/wire/src/convert/status.rs", "is_ledger_member,", "is_ledger_member, build,"),
-    ("crates/server/src/connections/tls.rs", "is_ledger_member:", "build: String::new(), is_ledger_member:"),
-    ("crates/server/src/running/reports.rs", "let report = ProcessReport { kek, key_file_problem, ..report };", """
-        let is_known = self.ledger.read(custos_ledger::GetCluster).await?.is_some_and(|it| it.protocol >= 2);
-        let build = if is_known { "the-next-build".into() } else { String::new() };
-        let report = ProcessReport { kek, key_file_problem, build, ..report };"""),
-]
-
-
-def build(name, commit, changes):
+def build(name, commit):
     """Returns `custosd` of a commit."""
     target = Path(custosd).resolve().parents[1] / "upgrade"
     source = target / "source"
@@ -171,25 +157,18 @@ def build(name, commit, changes):
     source.mkdir(parents=True)
     run("git", "-C", ROOT, "archive", "-o", target / "source.tar", commit)
     run("tar", "--touch", "-xf", target / "source.tar", "-C", source)
-    for file, old, new in changes:
-        text = (source / file).read_text()
-        assert text.count(old) == 1, f"{file} must have {old} once"
-        (source / file).write_text(text.replace(old, new))
     run("cargo", "build", "--locked", "-p", "custos-server", "--target-dir", target, cwd=source, env=os.environ | {"CARGO_INCREMENTAL": "0"})
     return Path(shutil.copy(target / "debug/custosd", name)).resolve()
 
 
-def reports():
-    import grpc
-
-    files = [Path(f"keys/{it}.pem").read_bytes() for it in ("ca", "dev.key", "dev")]
-    with grpc.secure_channel(f"localhost:{ports[0]}", grpc.ssl_channel_credentials(*files)) as channel:
-        return channel.unary_unary("/custos.v1.ClusterService/GetClusterStatus")(b"").count(b"the-next-build")
+def set_zone(code):
+    """Only protocol 2 has this command."""
+    return run(custos_program, "--config", "keys/at-n1.toml", "station", "zone", "dock", "+06:00", code=code).stderr
 
 
 def rolling_upgrade():
-    old = build("old", (RELEASE / "commit").read_text().strip(), [])
-    new = build("new", "HEAD", NEXT_PROTOCOL)
+    old = build("old", (RELEASE / "commit").read_text().strip())
+    new = custosd
     members = [f"https://localhost:{it}" for it in ports[3:]]
     configure(3, lambda it: f'raft = {{ name = "n{it}", listen = "127.0.0.1:{ports[3 + it]}", endpoint = "{members[it]}", members = {json.dumps(members)} }}')
     servers = [ready(it) for it in [start(old, f"n{it}") for it in range(3)]]
@@ -214,10 +193,13 @@ def rolling_upgrade():
     threads = [threading.Thread(target=load, args=[f"at-n{it}"], daemon=True) for it in range(3)]
     [it.start() for it in threads]
     # One process is rolled back on the way.
-    assert [replace(*it) for it in ((0, new), (1, new), (0, old), (2, new))] == [1, 1, 1, 1] and reports() == 0
+    assert [replace(*it) for it in ((0, new), (1, new), (0, old), (2, new))] == [1, 1, 1, 1]
+    custos("unit add city")
+    custos("station add dock --unit city")
+    assert "all servers of the cluster are upgraded" in set_zone(2)
     replace(0, new)
-    until(lambda: reports() == 3)
-    assert custos("cluster status")[0]["protocol"] == 2
+    until(lambda: custos("cluster status")[0]["protocol"] == 2)
+    set_zone(0)
     done.set()
     [it.join() for it in threads]
     assert not failures, failures

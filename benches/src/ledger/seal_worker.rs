@@ -178,8 +178,12 @@ mod tests {
         let now = Timestamp::from_millis(BEGIN_MS);
         let mut begin = stations[0].open();
         begin.actor = Actor::system();
-        begin.command =
-            Command::InitCluster { origin: "custos.bench/1".to_owned(), policy, production: false };
+        begin.command = Command::InitCluster {
+            origin: "custos.bench/1".to_owned(),
+            policy,
+            production: false,
+            protocol: custos_ledger::maintenance::PROTOCOL_NEWEST,
+        };
         assert_eq!(apply(&mut kv, &begin, now), Ok(Outcome::Initialised));
         for number in 0..10 {
             let commands = &mut stations[number % 2];

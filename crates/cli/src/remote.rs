@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use custos_client::{Client, ClientError, StreamOptions};
 use custos_core::{
     ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
-    records::{ExportRecords, GrantScope, RecordKind, RecordsCommand, Revision},
+    records::{AnyCommand, ExportRecords, GrantScope, RecordKind, Revision},
     statistics::{GetStatistics, Statistics},
 };
 use custos_exchange::{
@@ -132,17 +132,17 @@ impl import::Records for Remote<'_> {
 
     async fn execute(
         &self,
-        command: RecordsCommand,
+        command: AnyCommand,
         base: Option<&Revision>,
     ) -> Result<(LogIndex, Option<Revision>)> {
         match command {
-            RecordsCommand::UpdateOrgUnit(it) => execute(self.0, it, base).await,
-            RecordsCommand::UpdatePerson(it) => execute(self.0, it, base).await,
-            RecordsCommand::UpdateRecorder(it) => execute(self.0, it, base).await,
-            RecordsCommand::UpdateStation(it) => execute(self.0, it, base).await,
-            RecordsCommand::CreateCase(it) => execute(self.0, it, base).await,
-            RecordsCommand::UpdateCase(it) => execute(self.0, it, base).await,
-            RecordsCommand::SetCaseParties(it) => execute(self.0, it, base).await,
+            AnyCommand::UpdateOrgUnit(it) => execute(self.0, it, base).await,
+            AnyCommand::UpdatePerson(it) => execute(self.0, it, base).await,
+            AnyCommand::UpdateRecorder(it) => execute(self.0, it, base).await,
+            AnyCommand::UpdateStation(it) => execute(self.0, it, base).await,
+            AnyCommand::CreateCase(it) => execute(self.0, it, base).await,
+            AnyCommand::UpdateCase(it) => execute(self.0, it, base).await,
+            AnyCommand::SetCaseParties(it) => execute(self.0, it, base).await,
             other => unreachable!("no file contains {other:?}"),
         }
     }

@@ -52,7 +52,7 @@ impl Client {
     ) -> Result<(LogIndex, Option<Revision>), ClientError> {
         let request = command.to_request(random_request_id(), etag);
         // The server reports an invalid request.
-        let parts = request.clone().into_parts().ok();
+        let parts = request.clone().into_any_parts().ok();
         if let Some(command) = parts.as_ref().map(|it| &it.command) {
             let (len, bytes_max) = (request.encoded_len(), limits::command_bytes_max(command));
             if len > bytes_max {
@@ -63,8 +63,7 @@ impl Client {
                 ));
             }
         }
-        let statement =
-            parts.and_then(|it| statement::of_request(&it.command, it.expected_revision));
+        let statement = parts.and_then(|it| statement::to_sign(&it.command, it.expected_revision));
         let call = || async {
             match &statement {
                 Some(statement) => self.call_signed(request.clone(), statement).await,

@@ -10,16 +10,16 @@ use custos_core::{
     Actor, Calendar, Timestamp,
     media::Position,
     records::{
-        ApproveGrant, AssignEvidence, AssignVolume, Clip, CloseFinding, CreateFinding, CreateGrant,
-        CreateHold, CreateLegalReview, CreateNote, CreateReview, CreateSample, DenyGrant,
-        EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, RecordsCommand,
-        ReleaseHold, ReplyToFinding, RevokeGrant,
+        AnyCommand, ApproveGrant, AssignEvidence, AssignVolume, Clip, CloseFinding, CreateFinding,
+        CreateGrant, CreateHold, CreateLegalReview, CreateNote, CreateReview, CreateSample,
+        DenyGrant, EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, ReleaseHold,
+        ReplyToFinding, RevokeGrant,
     },
     search::{Search, SearchFilter},
     when::Direction,
 };
 use custos_ledger::tokens::{LinkTarget, RevokeLink, SignOut};
-use custos_wire::{CommandParts, WireError, parse_request_id, statement};
+use custos_wire::{AnyCommandParts, WireError, parse_request_id, statement};
 use serde_json::json;
 
 use crate::{
@@ -80,13 +80,12 @@ pub(crate) async fn perform(
         _ => {
             let calendar = console.policy(&actor).await?.supervision.calendar();
             let command = command(&name, &form, calendar, page.now)?;
-            if let Some(statement) =
-                statement::of_request(&command, None).filter(|_| form.has("sign"))
+            if let Some(statement) = statement::to_sign(&command, None).filter(|_| form.has("sign"))
             {
                 return to_sign(statement).await;
             }
             let request_id = parse_request_id(&form.text("request_id"))?;
-            let parts = CommandParts { request_id, expected_revision: None, command };
+            let parts = AnyCommandParts { request_id, expected_revision: None, command };
             let (_, revision) = gateway.execute(&actor, parts).await?;
             let mut message = revision.as_ref().map(|it| confirmation(&page, &it.record));
             if let ("hold", Some(message), Some(hold)) = (name.as_str(), &mut message, &revision) {
@@ -116,7 +115,7 @@ async fn coverage(console: &Console, page: &Page, actor: &Actor, hold: &str) -> 
     text.replace("{}", &count.unwrap_or_default().to_string())
 }
 
-fn sample(form: &Form, calendar: Calendar, now: Timestamp) -> Result<RecordsCommand, Failure> {
+fn sample(form: &Form, calendar: Calendar, now: Timestamp) -> Result<AnyCommand, Failure> {
     let period =
         calendar.parse(&form.text("since"), now).map_err(|it| WireError::invalid("since", it))?;
     let (size, is_count) = (Some(form.required("size")?), form.text("measure") == "count");
@@ -136,7 +135,7 @@ fn command(
     form: &Form,
     calendar: Calendar,
     now: Timestamp,
-) -> Result<RecordsCommand, Failure> {
+) -> Result<AnyCommand, Failure> {
     let (grant, reason) = (form.text("grant"), form.text("reason"));
     let position = |name| Ok::<_, Failure>(form.parse::<Position>(name)?.map(|it| it.0));
     // From the start of a minute, so that a prompt retry is the same request.

@@ -1,6 +1,6 @@
 //! Limits of the store (invariant I10). Sizes are in bytes, `_ITEMS_` are counts.
 
-use crate::records::RecordsCommand;
+use crate::records::AnyCommand;
 
 pub const EVIDENCE_BYTES_MAX: u64 = 1 << 40;
 /// Most chunks of an evidence item. It is the lower limit only for chunks of 1 MiB.
@@ -50,11 +50,9 @@ pub const UPLOADS_WITHOUT_RESERVATION_MAX: u16 = 16;
 
 /// Returns the size limit of a command on records.
 #[must_use]
-pub fn command_bytes_max(command: &RecordsCommand) -> usize {
+pub fn command_bytes_max(command: &AnyCommand) -> usize {
     match command {
-        RecordsCommand::UpdatePolicy(_) | RecordsCommand::ApproveChange(_) => {
-            POLICY_COMMAND_BYTES_MAX
-        }
+        AnyCommand::UpdatePolicy(_) | AnyCommand::ApproveChange(_) => POLICY_COMMAND_BYTES_MAX,
         _ => COMMAND_BYTES_MAX,
     }
 }

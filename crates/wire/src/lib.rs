@@ -13,8 +13,8 @@ mod proto_field;
 pub mod statement;
 
 pub use convert::{
-    CommandParts, CommandRequest, GetRequest, ListRequest, PartialUpdate, PublicCommand, Resource,
-    parse_etag, parse_request_id,
+    AnyCommandParts, CommandParts, CommandRequest, GetRequest, ListRequest, PartialUpdate,
+    PublicCommand, Resource, parse_etag, parse_request_id,
 };
 pub use error::WireError;
 pub use proto_field::{FieldError, ProtoField, parse_field};

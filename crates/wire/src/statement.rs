@@ -3,7 +3,7 @@
 
 use custos_core::{
     Blake3Hash, EvidenceId, UploadKey,
-    records::{GrantScope, RecordsCommand, rules::Signature},
+    records::{AnyCommand, GrantScope, RecordsCommand, rules::Signature},
 };
 use serde_json::json;
 
@@ -21,9 +21,9 @@ pub const REINSPECTION: &str = "read the properties again";
 
 macro_rules! all_fields {
     ($($name:ident $permission:tt { $($field:ident),+ })+) => {
-        fn all_fields(command: &RecordsCommand) -> Statement {
+        fn all_fields(command: &AnyCommand) -> Statement {
             match command {$(
-                RecordsCommand::$name(it) => {
+                AnyCommand::$name(it) => {
                     json!({ "command": command.name(), $(stringify!($field): it.$field),+ })
                 }
             )+}
@@ -35,17 +35,18 @@ custos_core::with_commands!(all_fields);
 /// Returns `None` for a command that needs no signature. A signature covers all fields, except for
 /// the commands that are named here.
 #[must_use]
-pub fn of_records(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
+#[doc(hidden)]
+pub fn of_command(command: &AnyCommand, expected_revision: Option<u32>) -> Option<Statement> {
     if command.rules().signature == Signature::None {
         return None;
     }
     let name = command.name();
     let mut statement = match command {
-        RecordsCommand::RecoverKey(it) => json!({ "command": name, "reason": it.reason }),
-        RecordsCommand::UpdateCase(it) => json!({
+        AnyCommand::RecoverKey(it) => json!({ "command": name, "reason": it.reason }),
+        AnyCommand::UpdateCase(it) => json!({
             "command": name, "case": it.case, "add_officers": it.add_officers, "reason": it.reason,
         }),
-        RecordsCommand::ApproveGrant(it) => json!({
+        AnyCommand::ApproveGrant(it) => json!({
             "command": name, "grant": it.grant, "reason": it.reason,
             "valid_until_ms": it.valid_until.map(|it| it.as_millis()), "max_uses": it.max_uses,
         }),
@@ -59,18 +60,19 @@ pub fn of_records(command: &RecordsCommand, expected_revision: Option<u32>) -> O
 
 /// Returns what a client signs for a command. For a clip, that is the view of its index.
 #[must_use]
-pub fn of_request(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
+#[doc(hidden)]
+pub fn to_sign(command: &AnyCommand, expected_revision: Option<u32>) -> Option<Statement> {
     match command {
-        RecordsCommand::CreateGrant(it) if it.clip.is_some() => {
+        AnyCommand::CreateGrant(it) if it.clip.is_some() => {
             Some(view(*it.evidence.first()?, GrantScope::View, None, Some(CLIP_INDEX)))
         }
-        _ => of_records(command, expected_revision),
+        _ => of_command(command, expected_revision),
     }
 }
 
 /// Returns the field of a command that takes the most space, to name it if the command is too large.
 #[must_use]
-pub fn largest_field(command: &RecordsCommand) -> String {
+pub fn largest_field(command: &AnyCommand) -> String {
     let fields = all_fields(command);
     let (mut name, mut value) = ("command", &fields);
     let size = |(_, value): &(&String, &Statement)| value.to_string().len();
@@ -78,6 +80,18 @@ pub fn largest_field(command: &RecordsCommand) -> String {
         (name, value) = (largest.0, largest.1);
     }
     name.to_owned()
+}
+
+/// Returns what the signature of a command covers, or `None` if it needs none.
+#[must_use]
+pub fn of_records(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
+    of_command(&command.clone().into(), expected_revision)
+}
+
+/// Returns what a client signs for a command. For a clip, that is the view of its index.
+#[must_use]
+pub fn of_request(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
+    to_sign(&command.clone().into(), expected_revision)
 }
 
 /// It has no range, because a view gives the gateway the key of the whole evidence.

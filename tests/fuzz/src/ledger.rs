@@ -40,7 +40,7 @@ pub(crate) fn command(input: &[u8]) -> bool {
     let (step, bytes) = select(&STEPS, input);
     let Ok(envelope) = Envelope::decode(bytes) else { return false };
     if let Command::Records { command, expected_revision } = &envelope.command {
-        let _ = custos_wire::statement::of_request(command, *expected_revision);
+        let _ = custos_wire::statement::to_sign(command, *expected_revision);
     }
     let mut later = step.state.clone();
     let outcome = apply(&mut later, &envelope, step.now);

@@ -109,7 +109,7 @@ fn completed<M: PartialUpdate<Fields: Default>>(bytes: &[u8]) -> bool {
     let Ok(mut request) = M::decode(bytes) else { return false };
     request.base().is_ok()
         && request.complete(M::Fields::default()).is_ok()
-        && request.into_parts().is_ok()
+        && request.into_any_parts().is_ok()
 }
 
 pub(crate) fn request_seeds() -> Vec<Vec<u8>> {

@@ -700,4 +700,50 @@ commands! {
         action: CustodyAction::Rejected,
         subject: Subject::NONE,
     }
+
+    /// Replaces the parties of a case, to correct or remove some.
+    SetCaseParties = "set_case_parties" {
+        case: String,
+        parties: Vec<Party>,
+        reason: String,
+    } => |it| {
+        permission: RunCase,
+        signature: Signature::None,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::CaseChanged,
+        subject: Subject::record(RecordKind::Case, &it.case),
+    }
+
+    /// Sets the zone of the local times in the files of a recorder or station.
+    SetZone = "set_zone" {
+        /// Recorder or station.
+        kind: RecordKind,
+        id: String,
+        /// If absent, the device no longer has a zone of its own.
+        utc_offset_minutes: Option<i32>,
+    } => |it| {
+        permission: Issue,
+        signature: Signature::Certificate,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::DirectoryChanged,
+        subject: Subject::record(it.kind, &it.id),
+    }
+
+    /// Records the properties that a gateway has read from sealed evidence, unless they are current.
+    RecordInspection = "reinspect" {
+        evidence: EvidenceId,
+        /// The view with which it has read them. The actor has signed that view.
+        view: crate::LogIndex,
+        properties: Option<crate::media::FileProperties>,
+        reason: Option<String>,
+    } => |it| {
+        permission: View,
+        signature: Signature::None,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::EvidenceUpdated,
+        subject: Subject::evidence(it.evidence),
+    }
 }

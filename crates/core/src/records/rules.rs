@@ -88,11 +88,13 @@ macro_rules! commands {
         }
     )+) => {
         /// A change of cases, evidence, holds, grants, dispositions, the directory or the policy.
+        /// It grows with each new command, so it is only for the crates of Custos.
+        #[doc(hidden)]
         #[derive(Debug, Clone, PartialEq, Eq)]
         #[allow(clippy::large_enum_variant, reason = "the ledger's `Command` has it in a box")]
-        pub enum RecordsCommand { $($name($name)),+ }
+        pub enum AnyCommand { $($name($name)),+ }
 
-        impl RecordsCommand {
+        impl AnyCommand {
             /// Returns the name that signatures and the custody log use.
             #[must_use]
             pub fn name(&self) -> &'static str {
@@ -110,7 +112,7 @@ macro_rules! commands {
             #[derive(Debug, Clone, PartialEq, Eq)]
             pub struct $name { $($(#[$field_doc])* pub $field: $kind),+ }
 
-            impl From<$name> for RecordsCommand {
+            impl From<$name> for AnyCommand {
                 fn from(command: $name) -> Self {
                     Self::$name(command)
                 }

@@ -27,7 +27,7 @@ mod step;
 
 use std::fmt;
 
-use custos_core::records::{RecordKind, RecordsCommand};
+use custos_core::records::{AnyCommand, RecordKind};
 
 use crate::table;
 use sheet::Sheet;
@@ -146,7 +146,7 @@ pub struct Planned {
     /// ID of the record.
     pub id: String,
     /// Creates the record.
-    pub command: RecordsCommand,
+    pub command: AnyCommand,
     /// The columns that the file lacks. An existing record keeps their values.
     pub left_out: Vec<&'static str>,
 }
@@ -154,7 +154,7 @@ pub struct Planned {
 impl Planned {
     fn parent(&self) -> Option<&str> {
         match &self.command {
-            RecordsCommand::UpdateOrgUnit(it) => it.org_unit.parent.as_deref(),
+            AnyCommand::UpdateOrgUnit(it) => it.org_unit.parent.as_deref(),
             _ => None,
         }
     }

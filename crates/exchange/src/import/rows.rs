@@ -6,7 +6,7 @@ use custos_core::{
     UnknownName,
     limits::{CASE_BYTES_MAX, CASE_OFFICERS_MAX, CASE_PARTIES_MAX, ID_BYTES_MAX, TITLE_BYTES_MAX},
     records::{
-        Classification, CreateCase, OrgUnit, Party, Person, Recorder, RecordsCommand, Station,
+        AnyCommand, Classification, CreateCase, OrgUnit, Party, Person, Recorder, Station,
         UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
     text::{self, quoted},
@@ -50,7 +50,7 @@ struct Row<'s, 'p> {
 }
 
 impl<'s> Row<'s, '_> {
-    fn command(&mut self, kind: ImportKind) -> Option<RecordsCommand> {
+    fn command(&mut self, kind: ImportKind) -> Option<AnyCommand> {
         match kind {
             ImportKind::Units => self.org_unit().map(|org_unit| UpdateOrgUnit { org_unit }.into()),
             ImportKind::Persons => self.person().map(|person| UpdatePerson { person }.into()),
@@ -58,7 +58,7 @@ impl<'s> Row<'s, '_> {
                 self.recorder().map(|recorder| UpdateRecorder { recorder }.into())
             }
             ImportKind::Stations => self.station().map(|station| UpdateStation { station }.into()),
-            ImportKind::Cases => self.case().map(RecordsCommand::from),
+            ImportKind::Cases => self.case().map(AnyCommand::from),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use custos_core::records::{Case, CreateCase, Record, RecordsCommand, SetCaseParties, UpdateCase};
+use custos_core::records::{AnyCommand, Case, CreateCase, Record, SetCaseParties, UpdateCase};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -12,11 +12,11 @@ use super::{Fault, Planned, damage};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
     /// Create the record.
-    Add(Box<RecordsCommand>),
+    Add(Box<AnyCommand>),
     /// Change the columns that differ.
     Change {
         /// One command, or two if a case loses a party and changes otherwise too.
-        commands: Vec<RecordsCommand>,
+        commands: Vec<AnyCommand>,
         /// The columns that differ.
         differences: Vec<Difference>,
     },
@@ -28,7 +28,7 @@ pub enum Step {
 
 impl Step {
     /// Returns the commands in the order of their execution.
-    pub fn commands(&self) -> &[RecordsCommand] {
+    pub fn commands(&self) -> &[AnyCommand] {
         match self {
             Self::Add(command) => std::slice::from_ref(&**command),
             Self::Change { commands, .. } => commands,
@@ -86,7 +86,7 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
     let mut command = line.command.clone();
     let Some(existing) = existing else { return Step::Add(command.into()) };
     let differences = match (&mut command, existing) {
-        (RecordsCommand::UpdateOrgUnit(wanted), Record::OrgUnit(it)) => {
+        (AnyCommand::UpdateOrgUnit(wanted), Record::OrgUnit(it)) => {
             if !compare!(line, it, wanted.org_unit, parent).is_empty() {
                 let current = match &it.parent {
                     Some(parent) => format!("the parent is {parent}"),
@@ -97,7 +97,7 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
             }
             compare!(line, it, wanted.org_unit, title, active)
         }
-        (RecordsCommand::UpdatePerson(wanted), Record::Person(it)) => {
+        (AnyCommand::UpdatePerson(wanted), Record::Person(it)) => {
             compare!(
                 line,
                 it,
@@ -110,7 +110,7 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
                 active
             )
         }
-        (RecordsCommand::UpdateRecorder(wanted), Record::Recorder(it)) => {
+        (AnyCommand::UpdateRecorder(wanted), Record::Recorder(it)) => {
             compare!(
                 line,
                 it,
@@ -122,10 +122,10 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
                 active
             )
         }
-        (RecordsCommand::UpdateStation(wanted), Record::Station(it)) => {
+        (AnyCommand::UpdateStation(wanted), Record::Station(it)) => {
             compare!(line, it, wanted.station, org_unit = "unit", active)
         }
-        (RecordsCommand::CreateCase(wanted), Record::Case(it)) => {
+        (AnyCommand::CreateCase(wanted), Record::Case(it)) => {
             return case_step(line, wanted, it, reason);
         }
         (_, other) => {

@@ -233,11 +233,11 @@ fn a_long_cycle_of_units_is_abbreviated() {
     );
 }
 
-fn planned(command: impl Into<RecordsCommand>, id: &str) -> Planned {
+fn planned(command: impl Into<AnyCommand>, id: &str) -> Planned {
     Planned { line: 7, id: id.to_owned(), command: command.into(), left_out: Vec::new() }
 }
 
-fn change(step: Step) -> (Vec<RecordsCommand>, Vec<&'static str>) {
+fn change(step: Step) -> (Vec<AnyCommand>, Vec<&'static str>) {
     let Step::Change { commands, differences } = step else { panic!("{step:?}") };
     (commands, differences.iter().map(|it| it.column).collect())
 }
@@ -375,7 +375,7 @@ proptest! {
         prop_assert_eq!(commands.len(), units.len());
         let mut seen = std::collections::HashSet::new();
         for planned in &commands {
-            let RecordsCommand::UpdateOrgUnit(UpdateOrgUnit { org_unit }) = &planned.command else { panic!("a unit") };
+            let AnyCommand::UpdateOrgUnit(UpdateOrgUnit { org_unit }) = &planned.command else { panic!("a unit") };
             prop_assert_eq!(org_unit, &units[usize::try_from(planned.line).unwrap() - 2]);
             prop_assert!(org_unit.parent.as_ref().is_none_or(|parent| seen.contains(parent)));
             prop_assert!(seen.insert(org_unit.id.clone()));

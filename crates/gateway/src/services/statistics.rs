@@ -5,7 +5,7 @@ use custos_core::{
 };
 use custos_remote::actor_of;
 use custos_wire::{
-    CommandParts, ProtoField, WireError, parse_field, parse_request_id,
+    AnyCommandParts, ProtoField, WireError, parse_field, parse_request_id,
     v1::{
         ExportRecordsRequest, ExportRecordsResponse, GetStatisticsRequest, GetStatisticsResponse,
         ListCountedRecordsRequest, ListCountedRecordsResponse,
@@ -65,7 +65,7 @@ impl StatisticsService for Api {
         let export = ExportRecords::from_proto(request.into_inner()).map_err(WireError::from)?;
         export.filter.check().map_err(WireError::from)?;
         let filter = export.filter.clone();
-        let parts = CommandParts { request_id, expected_revision: None, command: export.into() };
+        let parts = AnyCommandParts { request_id, expected_revision: None, command: export.into() };
         let log_index = gateway.execute(&reader, parts).await?.0.0;
         let pages = stream::try_unfold((0, None), move |(list, after): (usize, _)| {
             let (reader, gateway, filter) = (reader.clone(), gateway.clone(), filter.clone());

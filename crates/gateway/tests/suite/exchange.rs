@@ -10,8 +10,8 @@ use async_trait::async_trait;
 use custos_core::{
     Actor, ErasureProfile, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
     records::{
-        ApproveGrant, Clip, CreateGrant, CreateNote, GrantScope, ListPage, RecordKind, RecordList,
-        RecordsCommand, Revision,
+        AnyCommand, ApproveGrant, Clip, CreateGrant, CreateNote, GrantScope, ListPage, RecordKind,
+        RecordList, Revision,
     },
 };
 use custos_exchange::{
@@ -32,7 +32,7 @@ use custos_verify::{
     note::{Checkpoint, KeyType, SigningKey},
     package::{Trusted, verify},
 };
-use custos_wire::CommandParts;
+use custos_wire::AnyCommandParts;
 use futures::{
     StreamExt, TryStreamExt,
     stream::{self, BoxStream},
@@ -199,11 +199,11 @@ impl Records for Local {
 
     async fn execute(
         &self,
-        command: RecordsCommand,
+        command: AnyCommand,
         base: Option<&Revision>,
     ) -> Result<(LogIndex, Option<Revision>)> {
         let expected_revision = base.map(|it| it.version);
-        let parts = CommandParts { request_id: self.request_id(), expected_revision, command };
+        let parts = AnyCommandParts { request_id: self.request_id(), expected_revision, command };
         self.rig.gateway.execute(&self.actor, parts).await
     }
 

@@ -4,7 +4,7 @@
 use custos_core::{
     Rejection, RejectionCode, Role, Rule,
     records::{
-        ClockState, ClusterMode, GrantScope, RecordsCommand, SigningContext, SigningQuery,
+        AnyCommand, ClockState, ClusterMode, GrantScope, SigningContext, SigningQuery,
         rules::Signature,
     },
 };
@@ -31,7 +31,7 @@ impl Command {
     pub fn statement(&self) -> Option<Statement> {
         match self {
             Self::Records { command, expected_revision } => {
-                statement::of_records(command, *expected_revision)
+                statement::of_command(command, *expected_revision)
             }
             Self::RecordView(it) => {
                 let (grant, purpose) = (it.grant.as_deref(), it.purpose.as_deref());
@@ -101,7 +101,7 @@ impl Command {
         }
     }
 
-    fn records(&self) -> Option<&RecordsCommand> {
+    fn records(&self) -> Option<&AnyCommand> {
         match self {
             Self::Records { command, .. } => Some(command),
             _ => None,
@@ -124,7 +124,7 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     let Envelope { actor, signature, command, .. } = envelope;
     let credential = match (command, command.records()) {
         // The recovery key or the provider vouches for the actor's key.
-        (_, Some(RecordsCommand::RecoverKey(_))) => Credential::Certificate,
+        (_, Some(AnyCommand::RecoverKey(_))) => Credential::Certificate,
         (Command::Token(TokenCommand::SignOn(_)), _) => Credential::Session,
         _ => keys::check(kv, actor)?,
     };
@@ -140,7 +140,7 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     let Some(signature) = signature else {
         // Their handlers check that the grace period has ended, or that the upload has expired.
         let is_due = actor.role == Role::System
-            && (matches!(command.records(), Some(RecordsCommand::ExecuteDisposition(_)))
+            && (matches!(command.records(), Some(AnyCommand::ExecuteDisposition(_)))
                 || matches!(command, Command::AbortUpload { .. }));
         let reason = "is required in the metadata `custos-signature`";
         return if is_development || is_due { Ok(()) } else { required(reason) };

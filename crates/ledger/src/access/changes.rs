@@ -3,9 +3,7 @@
 
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    records::{
-        ApproveChange, Change, ChangeState, Record, RecordKind, RecordsCommand, RejectChange,
-    },
+    records::{AnyCommand, ApproveChange, Change, ChangeState, Record, RecordKind, RejectChange},
 };
 use custos_wire::{ProtoField, statement};
 use prost::Message;
@@ -35,26 +33,26 @@ const APPROVAL_PART: u32 = u32::MAX;
 pub(crate) fn propose(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
-    command: &RecordsCommand,
+    command: &AnyCommand,
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
     let (name, _, record) = dispatch::attempted(command);
     match (command, &record) {
-        (RecordsCommand::RotateKek(it), _) => {
+        (AnyCommand::RotateKek(it), _) => {
             check_reason(&it.reason)?;
             maintenance_handlers::next_kek(kv, context.now, &it.key)?;
         }
         (_, Some(record)) => context.check_revision(kv, record)?,
         _ => return reject(RejectionCode::InvalidValue, Rule::R26, "id", "is empty or invalid"),
     }
-    if let RecordsCommand::AddKey(it) = command {
+    if let AnyCommand::AddKey(it) = command {
         keys::check_new(kv, &it.key)?;
     }
     // The approval must not undo what has changed since.
     let expected_revision =
         record.map(|it| revisions::load(kv, it.kind, &it.id).map_or(0, |it| it.version));
     let stored = proto::RecordsCommand { command: Some(command.to_proto()), expected_revision };
-    let request = statement::of_records(command, context.expected_revision).expect("it is signed");
+    let request = statement::of_command(command, context.expected_revision).expect("it is signed");
     let change = Change {
         id: revisions::next_id(kv, RecordKind::Change),
         request: request.to_string(),
@@ -102,7 +100,7 @@ fn approve(
         return reject(RejectionCode::InvalidState, Rule::I8, "change", reason);
     }
     let stored = proto::RecordsCommand::decode(&change.command[..]).expect("a stored command");
-    let command = stored.command.and_then(|it| RecordsCommand::from_proto(it).ok());
+    let command = stored.command.and_then(|it| AnyCommand::from_proto(it).ok());
     let command = command.expect("a stored command");
     let mut approved = CommandContext::new(kv, context.envelope, clock)?;
     (approved.expected_revision, approved.is_approved) = (stored.expected_revision, true);

@@ -6,7 +6,7 @@ use std::{cell::Cell, ops::Deref};
 use custos_core::{
     CustodyAction, ErrorKind, EvidenceId, Parameters, Rejection, RejectionCode,
     records::{
-        ClusterMode, Record, RecordKind, RecordName, RecordsCommand,
+        AnyCommand, ClusterMode, Record, RecordKind, RecordName,
         rules::{Approval, Subject},
     },
 };
@@ -52,11 +52,11 @@ pub(crate) use handlers;
 
 macro_rules! declared {
     ($($name:ident($permission:ident) $fields:tt)+) => {
-        fn permission_of(command: &RecordsCommand) -> Permission {
-            match command { $(RecordsCommand::$name(_) => Permission::$permission),+ }
+        fn permission_of(command: &AnyCommand) -> Permission {
+            match command { $(AnyCommand::$name(_) => Permission::$permission),+ }
         }
 
-        impl Handler for RecordsCommand {
+        impl Handler for AnyCommand {
             fn handle(
                 &self,
                 kv: &mut impl Kv,
@@ -87,7 +87,7 @@ impl<'a> Deref for RecordsContext<'a> {
 }
 
 impl<'a> RecordsContext<'a> {
-    fn new(common: &'a CommandContext<'a>, command: &RecordsCommand) -> Self {
+    fn new(common: &'a CommandContext<'a>, command: &AnyCommand) -> Self {
         let (permission, action) = (permission_of(command), command.rules().action);
         Self { common, permission, is_permitted: Cell::new(false), action }
     }
@@ -124,7 +124,7 @@ pub(crate) fn dispatch(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     clock: &mut Clock,
-    command: &RecordsCommand,
+    command: &AnyCommand,
 ) -> Result<Outcome, Rejection> {
     let context = RecordsContext::new(context, command);
     let outcome = command.handle(kv, &context, clock)?;
@@ -139,7 +139,7 @@ pub(crate) fn execute(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     clock: &mut Clock,
-    command: &RecordsCommand,
+    command: &AnyCommand,
 ) -> Result<Outcome, Rejection> {
     if command.rules().approval != Approval::None && cluster::mode(kv) == ClusterMode::Production {
         return changes::propose(kv, &RecordsContext::new(context, command), command);
@@ -159,7 +159,7 @@ pub(crate) fn execute(
 
 /// Returns the name and the subject of a command, for the entry that records its rejection.
 pub(crate) fn attempted(
-    command: &RecordsCommand,
+    command: &AnyCommand,
 ) -> (&'static str, Option<EvidenceId>, Option<RecordName>) {
     let Subject { evidence, record, .. } = command.rules().subject;
     // An invalid ID must not become part of a key.

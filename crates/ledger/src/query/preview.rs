@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use custos_core::{
     Actor, Rejection,
-    records::{Record, RecordsCommand},
+    records::{AnyCommand, Record},
 };
 use custos_wire::{
     FieldError, ProtoField, proto_message,
@@ -25,7 +25,7 @@ pub const COMMANDS_MAX: usize = 1000;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PreviewImport {
     /// Commands that `custos.v1.ImportCommand` can hold.
-    pub commands: Vec<RecordsCommand>,
+    pub commands: Vec<AnyCommand>,
 }
 
 /// What a command would do.
@@ -56,7 +56,7 @@ pub(crate) fn respond(
     };
     let [mut executed, mut approved] =
         [kv; 2].map(|base| Overlay { base, changes: BTreeMap::new() });
-    let mut judge = |command: &RecordsCommand| {
+    let mut judge = |command: &AnyCommand| {
         let envelope = Envelope {
             request_id: [0; 16],
             actor: actor.clone(),
@@ -125,7 +125,7 @@ macro_rules! import_commands {
         impl ProtoField<v1::PreviewImportRequest> for PreviewImport {
             fn to_proto(&self) -> v1::PreviewImportRequest {
                 let sent = self.commands.iter().map(|command| match command {
-                    $(RecordsCommand::$name(it) => Some(Sent::$name(it.to_proto())),)+
+                    $(AnyCommand::$name(it) => Some(Sent::$name(it.to_proto())),)+
                     // The receiver rejects it.
                     _ => None,
                 });
@@ -135,7 +135,7 @@ macro_rules! import_commands {
 
             fn from_proto(sent: v1::PreviewImportRequest) -> Result<Self, FieldError> {
                 let parsed = sent.commands.into_iter().map(|sent| match sent.command {
-                    $(Some(Sent::$name(it)) => ProtoField::from_proto(it).map(RecordsCommand::$name),)+
+                    $(Some(Sent::$name(it)) => ProtoField::from_proto(it).map(AnyCommand::$name),)+
                     None => Err(FieldError::required()),
                 });
                 let commands = parsed.collect::<Result<_, _>>();

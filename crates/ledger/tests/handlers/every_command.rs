@@ -106,7 +106,7 @@ fn i8_the_manual_lists_what_each_command_signs() {
         .to_owned();
     for (method, command) in examples::on_records() {
         let (name, rules) = (command.name(), command.rules());
-        let Some(signed) = statement::of_records(&command, None) else {
+        let Some(signed) = statement::of_command(&command, None) else {
             assert_eq!(
                 rules.approval,
                 Approval::None,

@@ -133,7 +133,7 @@ structs! {
 macro_rules! on_records {
     ($($name:ident $permission:tt $fields:tt)+) => {
         /// Every command on records, with the name of its method.
-        pub(crate) fn on_records() -> Vec<(&'static str, RecordsCommand)> {
+        pub(crate) fn on_records() -> Vec<(&'static str, AnyCommand)> {
             vec![$((stringify!($name), filled!($name $fields).into())),+]
         }
     };

@@ -13,6 +13,16 @@ pub trait CommandRequest: Rpc {
     /// The field that has no valid value.
     fn into_parts(self) -> Result<CommandParts, FieldError>;
 
+    /// Also parses the commands that are newer than [`RecordsCommand`].
+    #[doc(hidden)]
+    fn into_any_parts(self) -> Result<AnyCommandParts, FieldError>
+    where
+        Self: Sized,
+    {
+        let CommandParts { request_id, expected_revision, command } = self.into_parts()?;
+        Ok(AnyCommandParts { request_id, expected_revision, command: command.into() })
+    }
+
     /// Returns the response for a command that was executed.
     fn response(log_index: LogIndex, revision: Option<&Revision>) -> Self::Response;
 }
@@ -25,6 +35,24 @@ pub struct CommandParts {
     /// The command fails if the record has another revision.
     pub expected_revision: Option<u32>,
     pub command: RecordsCommand,
+}
+
+/// [`CommandParts`] for every command.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AnyCommandParts {
+    pub request_id: [u8; 16],
+    pub expected_revision: Option<u32>,
+    pub command: AnyCommand,
+}
+
+impl AnyCommandParts {
+    fn of_first_release(&self) -> Result<CommandParts, FieldError> {
+        let Self { request_id, expected_revision, .. } = *self;
+        let newer = || FieldError::new("is a command that `RecordsCommand` does not have");
+        let command = self.command.of_first_release().ok_or_else(newer)?;
+        Ok(CommandParts { request_id, expected_revision, command })
+    }
 }
 
 /// A command with a public request.
@@ -51,12 +79,16 @@ macro_rules! command {
     ) => {
         impl CommandRequest for v1::$request {
             fn into_parts(self) -> Result<CommandParts, FieldError> {
+                self.into_any_parts()?.of_first_release()
+            }
+
+            fn into_any_parts(self) -> Result<AnyCommandParts, FieldError> {
                 #[allow(unused_mut)]
                 let mut expected_revision = None;
                 $(if !self.$etag.is_empty() {
                     expected_revision = Some(parse_etag(&self.$etag)?);
                 })?
-                Ok(CommandParts {
+                Ok(AnyCommandParts {
                     request_id: parse_request_id(&self.request_id)?,
                     expected_revision,
                     command: $command::from_proto(self)?.into(),
@@ -242,6 +274,11 @@ command!(ExecuteDisposition(ExecuteDispositionRequest [etag]) -> ExecuteDisposit
 proto_message!(ConfirmClock => v1::ConfirmClockRequest { reason } header { request_id });
 command!(ConfirmClock(ConfirmClockRequest) -> ConfirmClockResponse {});
 
+proto_message!(SetCaseParties => v1::SetCasePartiesRequest {
+    case, parties, reason,
+} header { request_id, etag });
+command!(SetCaseParties(SetCasePartiesRequest [etag]) -> SetCasePartiesResponse { case: Case });
+
 proto_message!(MarkCaseMajor => v1::MarkCaseMajorRequest { case, reason } header { request_id, etag });
 command!(MarkCaseMajor(MarkCaseMajorRequest [etag]) -> MarkCaseMajorResponse { case: Case });
 
@@ -295,3 +332,6 @@ command!(ApproveChange(ApproveChangeRequest) -> ApproveChangeResponse { change: 
 
 proto_message!(RejectChange => v1::RejectChangeRequest { change, reason } header { request_id });
 command!(RejectChange(RejectChangeRequest) -> RejectChangeResponse { change: Change });
+
+proto_message!(SetZone => v1::SetZoneRequest { kind, id, utc_offset_minutes } header { request_id, etag });
+command!(SetZone(SetZoneRequest [etag]) -> SetZoneResponse {});

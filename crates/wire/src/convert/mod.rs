@@ -11,7 +11,9 @@ mod status;
 mod supervision;
 mod update_mask;
 
-pub use commands::{CommandParts, CommandRequest, PublicCommand, parse_request_id};
+pub use commands::{
+    AnyCommandParts, CommandParts, CommandRequest, PublicCommand, parse_request_id,
+};
 pub use reads::{GetRequest, ListRequest};
 pub use records::{Resource, parse_etag};
 pub use update_mask::PartialUpdate;

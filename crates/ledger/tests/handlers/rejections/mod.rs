@@ -19,8 +19,8 @@ mod views;
 use custos_core::{
     Actor, CustodyAction, LogIndex, Rejection, RejectionCode, Rule, Stage,
     records::{
-        GrantScope, OrgUnit, Person, Recorder, RecordsCommand, Station, UpdateOrgUnit,
-        UpdatePerson, UpdateRecorder, UpdateStation,
+        AnyCommand, GrantScope, OrgUnit, Person, Recorder, Station, UpdateOrgUnit, UpdatePerson,
+        UpdateRecorder, UpdateStation,
     },
 };
 use custos_ledger::{Command, Outcome, ViewRequest};
@@ -194,7 +194,7 @@ impl ToCommand for Command {
     }
 }
 
-impl ToCommand for RecordsCommand {
+impl ToCommand for AnyCommand {
     fn to_command(self, agency: &Agency) -> Command {
         match self {
             Self::UpdatePolicy(_) => expecting(agency.policy().1, self),
@@ -207,7 +207,7 @@ macro_rules! to_command {
     ($($kind:ident $permission:tt $fields:tt)+) => {$(
         impl ToCommand for custos_core::records::$kind {
             fn to_command(self, agency: &Agency) -> Command {
-                RecordsCommand::from(self).to_command(agency)
+                AnyCommand::from(self).to_command(agency)
             }
         }
     )+};
@@ -235,13 +235,13 @@ impl Agency {
 /// A register entry.
 trait Entry {
     /// Returns the command that stores the entry.
-    fn save(self) -> RecordsCommand;
+    fn save(self) -> AnyCommand;
 }
 
 macro_rules! entries {
     ($($kind:ident => $command:ident { $field:ident }),+ $(,)?) => {$(
         impl Entry for $kind {
-            fn save(self) -> RecordsCommand {
+            fn save(self) -> AnyCommand {
                 $command { $field: self }.into()
             }
         }
@@ -256,13 +256,13 @@ entries!(
 );
 
 /// Deactivates a unit.
-fn close_unit(id: &str) -> RecordsCommand {
+fn close_unit(id: &str) -> AnyCommand {
     let parent = UNITS.iter().find(|(unit, _)| *unit == id).expect("a unit of the agency").1;
     OrgUnit { active: false, ..org_unit(id, parent) }.save()
 }
 
 /// Deactivates a person.
-fn dismiss(actor: fn() -> Actor) -> RecordsCommand {
+fn dismiss(actor: fn() -> Actor) -> AnyCommand {
     Person { active: false, ..person(&actor()) }.save()
 }
 

@@ -12,7 +12,7 @@ use custos_core::{
     Role, Timestamp,
     keys::{KekPublicKey, ProcessReport},
     records::{
-        AddKey, ApproveChange, Change, Person, Record, RecordKind, RecordName, RecordsCommand,
+        AddKey, AnyCommand, ApproveChange, Change, Person, Record, RecordKind, RecordName,
         RecoverKey, RejectChange, Revision, RevokeKey, RotateKek, UpdatePerson,
     },
 };
@@ -183,7 +183,7 @@ impl Sequence<'_> {
         }
     }
 
-    fn command(&self, by: &Administrator, request: Request) -> RecordsCommand {
+    fn command(&self, by: &Administrator, request: Request) -> AnyCommand {
         let reason = "as agreed".to_owned();
         match request {
             Request::UpdatePerson { name, role, active } => {

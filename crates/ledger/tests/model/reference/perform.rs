@@ -2,7 +2,7 @@
 
 use custos_core::{
     Actor, CustodyAction, EvidenceId, EvidenceRecord, LogIndex,
-    records::{DispositionState, ExcludedEvidence, GrantScope, Record, RecordsCommand},
+    records::{AnyCommand, DispositionState, ExcludedEvidence, GrantScope, Record},
 };
 
 use super::Model;
@@ -108,31 +108,31 @@ impl Model {
     fn perform_records(
         &mut self,
         actor: &Actor,
-        command: &RecordsCommand,
+        command: &AnyCommand,
         seen: &Seen<'_>,
     ) -> Expected {
         let (record, action) = match command {
-            RecordsCommand::UpdateOrgUnit(it) => {
+            AnyCommand::UpdateOrgUnit(it) => {
                 self.units.insert(it.org_unit.id.clone(), it.org_unit.clone());
                 (Record::OrgUnit(it.org_unit.clone()), CustodyAction::DirectoryChanged)
             }
-            RecordsCommand::UpdatePerson(it) => {
+            AnyCommand::UpdatePerson(it) => {
                 self.persons.insert(it.person.id.clone(), it.person.clone());
                 (Record::Person(it.person.clone()), CustodyAction::DirectoryChanged)
             }
-            RecordsCommand::UpdateRecorder(it) => {
+            AnyCommand::UpdateRecorder(it) => {
                 self.recorders.insert(it.recorder.id.clone(), it.recorder.clone());
                 (Record::Recorder(it.recorder.clone()), CustodyAction::DirectoryChanged)
             }
-            RecordsCommand::UpdateStation(it) => {
+            AnyCommand::UpdateStation(it) => {
                 self.stations.insert(it.station.id.clone(), it.station.clone());
                 (Record::Station(it.station.clone()), CustodyAction::DirectoryChanged)
             }
-            RecordsCommand::UpdatePolicy(it) => {
+            AnyCommand::UpdatePolicy(it) => {
                 self.policies.push(it.policy.clone());
                 (Record::Policy(it.policy.clone()), CustodyAction::PolicySet)
             }
-            RecordsCommand::ConfirmClock(it) => {
+            AnyCommand::ConfirmClock(it) => {
                 match self.confirmed_by.take() {
                     Some(_) => {
                         self.now = self.latest_time();
@@ -143,56 +143,56 @@ impl Model {
                 }
                 return Expected::entry(CustodyAction::ClockConfirmed, None);
             }
-            RecordsCommand::ReportInvalidPolicy(_) => {
+            AnyCommand::ReportInvalidPolicy(_) => {
                 return Expected::entry(CustodyAction::Rejected, None);
             }
-            RecordsCommand::CreateCase(it) => {
+            AnyCommand::CreateCase(it) => {
                 (Record::Case(self.do_create_case(it)), CustodyAction::CaseOpened)
             }
-            RecordsCommand::UpdateCase(it) => {
+            AnyCommand::UpdateCase(it) => {
                 (Record::Case(self.do_update_case(it)), CustodyAction::CaseChanged)
             }
-            RecordsCommand::ChangeCaseStage(it) => {
+            AnyCommand::ChangeCaseStage(it) => {
                 (Record::Case(self.do_change_case_stage(it)), CustodyAction::CaseChanged)
             }
-            RecordsCommand::CloseCase(it) => {
+            AnyCommand::CloseCase(it) => {
                 (Record::Case(self.do_close_case(it)), CustodyAction::CaseClosed)
             }
-            RecordsCommand::ArchiveCase(it) => {
+            AnyCommand::ArchiveCase(it) => {
                 (Record::Case(self.do_archive_case(it)), CustodyAction::CaseArchived)
             }
-            RecordsCommand::ReopenCase(it) => {
+            AnyCommand::ReopenCase(it) => {
                 (Record::Case(self.do_reopen_case(it)), CustodyAction::CaseReopened)
             }
-            RecordsCommand::ClassifyCase(it) => {
+            AnyCommand::ClassifyCase(it) => {
                 (Record::Case(self.do_classify_case(actor, it)), CustodyAction::Classified)
             }
-            RecordsCommand::AssignEvidence(it) => {
+            AnyCommand::AssignEvidence(it) => {
                 (Record::Evidence(self.do_assign_evidence(it)), CustodyAction::Assigned)
             }
-            RecordsCommand::CreateNote(it) => {
+            AnyCommand::CreateNote(it) => {
                 (Record::Note(self.do_create_note(actor, it)), CustodyAction::Noted)
             }
-            RecordsCommand::UpdateEvidence(it) => {
+            AnyCommand::UpdateEvidence(it) => {
                 (Record::Evidence(self.do_update_evidence(it)), CustodyAction::EvidenceUpdated)
             }
-            RecordsCommand::CreateRelation(it) => {
+            AnyCommand::CreateRelation(it) => {
                 (Record::Relation(self.do_create_relation(it)), CustodyAction::Related)
             }
-            RecordsCommand::ClassifyEvidence(it) => {
+            AnyCommand::ClassifyEvidence(it) => {
                 (Record::Evidence(self.do_classify_evidence(actor, it)), CustodyAction::Classified)
             }
-            RecordsCommand::ExtendRetention(it) => {
+            AnyCommand::ExtendRetention(it) => {
                 (Record::Evidence(self.do_extend_retention(it)), CustodyAction::RetentionExtended)
             }
-            RecordsCommand::CreateMediaCopy(it) => {
+            AnyCommand::CreateMediaCopy(it) => {
                 let copy = self.do_create_media_copy(actor, it);
                 (Record::MediaCopy(copy), CustodyAction::CopyRegistered)
             }
-            RecordsCommand::CreateHold(it) => {
+            AnyCommand::CreateHold(it) => {
                 (Record::Hold(self.do_create_hold(actor, it)), CustodyAction::HoldPlaced)
             }
-            RecordsCommand::ReleaseHold(it) => {
+            AnyCommand::ReleaseHold(it) => {
                 let hold = self.do_release_hold(actor, it);
                 let action = match hold.released.is_some() {
                     true => CustodyAction::HoldReleased,
@@ -200,35 +200,35 @@ impl Model {
                 };
                 (Record::Hold(hold), action)
             }
-            RecordsCommand::CreateGrant(it) => {
+            AnyCommand::CreateGrant(it) => {
                 (Record::Grant(self.do_create_grant(actor, it)), CustodyAction::GrantRequested)
             }
-            RecordsCommand::ApproveGrant(it) => {
+            AnyCommand::ApproveGrant(it) => {
                 (Record::Grant(self.do_approve_grant(actor, it)), CustodyAction::GrantApproved)
             }
-            RecordsCommand::DenyGrant(it) => {
+            AnyCommand::DenyGrant(it) => {
                 (Record::Grant(self.do_deny_grant(actor, it)), CustodyAction::GrantDenied)
             }
-            RecordsCommand::RevokeGrant(it) => {
+            AnyCommand::RevokeGrant(it) => {
                 (Record::Grant(self.do_revoke_grant(actor, it)), CustodyAction::GrantRevoked)
             }
-            RecordsCommand::CreateDisposition(it) => {
+            AnyCommand::CreateDisposition(it) => {
                 let disposition = self.do_create_disposition(actor, it);
                 (Record::Disposition(disposition), CustodyAction::DispositionProposed)
             }
-            RecordsCommand::ApproveDisposition(it) => {
+            AnyCommand::ApproveDisposition(it) => {
                 let disposition = self.do_approve_disposition(actor, it);
                 (Record::Disposition(disposition), CustodyAction::DispositionApproved)
             }
-            RecordsCommand::CancelDisposition(it) => {
+            AnyCommand::CancelDisposition(it) => {
                 let disposition = self.do_cancel_disposition(actor, it);
                 (Record::Disposition(disposition), CustodyAction::DispositionCancelled)
             }
-            RecordsCommand::ExecuteDisposition(it) => {
+            AnyCommand::ExecuteDisposition(it) => {
                 let disposition = self.do_execute_disposition(it, seen);
                 (Record::Disposition(disposition), CustodyAction::DispositionExecuted)
             }
-            RecordsCommand::CompleteDestruction(it) => {
+            AnyCommand::CompleteDestruction(it) => {
                 (Record::Disposition(self.do_complete_destruction(it)), CustodyAction::Destroyed)
             }
             _ => crate::request::not_modelled(),
