@@ -25,10 +25,15 @@ mod records;
 mod remote;
 mod table;
 
-use std::{env, ffi::OsString, process::ExitCode};
+use std::{
+    env,
+    ffi::OsString,
+    io::{self, Write},
+    process::ExitCode,
+};
 
 use clap::FromArgMatches;
-use custos_exchange::printable;
+use custos_core::text::printable;
 use tokio::runtime::Runtime;
 
 use crate::{args::Cli, error::CliError, output::Console};
@@ -70,11 +75,19 @@ fn main() -> ExitCode {
 fn reject_usage(usage: &clap::Error, arguments: &[OsString]) -> ExitCode {
     let is_json = arguments.iter().take_while(|it| *it != "--").any(|it| it == "--json");
     let is_help = usage.kind() == clap::error::ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
+    let is_disturbing = |it: &OsString| it.to_string_lossy().contains(printable::is_disturbing);
     if usage.use_stderr() && is_json && !is_help {
-        eprintln!("{}", error_report::usage_json(usage));
+        eprintln!("{}", printable::json(&error_report::usage_json(usage).to_string()));
+    } else if usage.use_stderr() && arguments.iter().any(is_disturbing) {
+        eprint!("{}", printable::lines(&usage.to_string()));
     } else {
         // A closed standard error is not reported anywhere.
-        let _closed = usage.print();
+        if let Err(error @ CliError::Stdout { .. }) = usage.print().map_err(CliError::from)
+            && !usage.use_stderr()
+        {
+            let _closed = writeln!(io::stderr(), "custos: {error}");
+            return ExitCode::from(error.exit_code());
+        }
     }
     match usage.use_stderr() {
         true => ExitCode::from(custos_core::ErrorKind::Invalid.exit_code()),

@@ -28,6 +28,7 @@ mod period;
 pub mod placement;
 mod profile;
 pub mod records;
+pub mod reference;
 pub mod repair;
 pub mod search;
 mod shard;
@@ -36,6 +37,7 @@ mod status;
 pub mod text;
 mod time;
 pub mod units;
+pub mod when;
 
 pub use actor::{Actor, Role};
 pub use cluster::{

@@ -5,6 +5,7 @@ mod chaos;
 mod copies;
 mod disks;
 mod founding;
+mod mounts;
 mod nodes_lost;
 mod repair;
 mod services;

@@ -1,6 +1,7 @@
 //! The ledger in real processes: elections, partitions, damage, backups and restores.
 
 mod backup;
+mod clock;
 mod damage;
 mod group;
 mod network;

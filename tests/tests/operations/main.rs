@@ -1,5 +1,6 @@
 //! What an operator does: start, deploy, monitor, upgrade and measure.
 
+mod accidents;
 mod alerts;
 mod bad_start;
 mod deployment;

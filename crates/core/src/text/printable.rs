@@ -15,10 +15,13 @@ pub fn lines(text: &str) -> String {
 }
 
 /// Escapes an error message, and leaves out the middle of a very long line. Parsers repeat the line
-/// of a file that they reject.
+/// of a file that they reject, so this also shows the spaces that only look like valid ones.
 pub fn message(text: &str) -> String {
     let shortened = |line: &str| {
-        let (line, half) = (lines(line), MESSAGE_LINE_BYTES_MAX / 2);
+        let (mut line, half) = (lines(line), MESSAGE_LINE_BYTES_MAX / 2);
+        for space in ['\u{a0}', '\u{200b}', '\u{3000}', '\u{feff}'] {
+            line = line.replace(space, &space.escape_default().to_string());
+        }
         if line.len() <= MESSAGE_LINE_BYTES_MAX {
             return line;
         }
@@ -81,6 +84,7 @@ mod tests {
         assert_eq!(lines("a\u{9b}b\nc"), "a\\u{9b}b\nc");
         assert_eq!(line("gpj.\u{202e}exe"), "gpj.\\u{202e}exe");
         assert_eq!(json("\"a\u{9b}\u{200f}\"\n"), "\"a\\u009b\\u200f\"\n");
+        assert_eq!(message("key\u{a0}= 1"), "key\\u{a0}= 1");
         assert_eq!(line("南门市场"), "南门市场");
     }
 }

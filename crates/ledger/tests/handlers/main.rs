@@ -2,12 +2,14 @@
 
 mod agency;
 mod approvals;
+mod clock;
 mod cluster;
 mod cluster_world;
 mod custody_log;
 mod damage;
 mod data_keys;
 mod dispositions;
+mod duplicates;
 mod encoding;
 mod every_command;
 mod examples;
@@ -16,6 +18,7 @@ mod golden;
 mod history;
 mod holdings;
 mod holds;
+mod inspections;
 mod listing;
 mod lists;
 mod maintenance;
@@ -26,6 +29,7 @@ mod reading;
 mod records_golden;
 #[path = "../../../wire/tests/generators/mod.rs"]
 mod records_values;
+mod references;
 mod rejections;
 mod repair;
 mod repeats;
