@@ -6,7 +6,10 @@ Examples:
   custos ls --case C-2026-17 --long
   custos ls --recording R-2026-0301-7
   custos ls --limit 20
-  custos ls --json | jq -r 'select(.unassigned) | .evidence_id'";
+  custos ls --json | jq -r 'select(.unassigned) | .evidence_id'
+
+The order is that of the IDs, which begin with the gateway's time at the start of the upload.
+If that clock was wrong, the item is out of place; `custos log show` has the true order.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
