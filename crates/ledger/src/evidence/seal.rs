@@ -140,9 +140,8 @@ pub(crate) fn complete(
 ) -> Outcome {
     let evidence_id = session.evidence_id;
     let policy = policy::current(kv);
-    // Retention starts at this time, so it must not be too early when the clock is confirmed.
-    let sealed_at = clock.latest_time();
-    let retain_until = retention_status::initial(&policy, &session.descriptor, sealed_at);
+    let sealed_at = clock.seal_time();
+    let retain_until = retention_status::initial(&policy, &session.descriptor, clock.latest_time());
     let (recorder_signature, recorder_key) = check_signature(kv, &session.descriptor, parts);
     let record = EvidenceRecord {
         recorder_signature,
