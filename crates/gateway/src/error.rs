@@ -139,15 +139,21 @@ pub(crate) enum DirectReadError {
 }
 
 /// Joins failures of the form `store: ...: cause`. Messages have a limited length, so a store with the
-/// same long cause as an earlier one is only named.
+/// same long cause as an earlier one is only named, and so is one whose long cause no longer fits.
 pub(crate) fn join_failures<E: Display>(failures: &[E]) -> String {
     const REPEATED_BYTES_MAX: usize = 100;
+    const CAUSES_BYTES_MAX: usize = 800;
     let mut joined: Vec<(String, String)> = Vec::new();
     for text in failures.iter().map(ToString::to_string) {
         let store = text.split(": ").next().unwrap_or_default();
         let cause = text.rsplit(": ").next().unwrap_or_default();
+        let used: usize = joined.iter().map(|(_, it)| it.len()).sum();
+        let fits = used == 0 || used + text.len() <= CAUSES_BYTES_MAX;
         match joined.iter_mut().find(|it| it.0 == cause && cause.len() > REPEATED_BYTES_MAX) {
             Some((_, first)) => first.extend(["; likewise ", store]),
+            None if !fits && text.len() > REPEATED_BYTES_MAX => {
+                joined.push((String::new(), format!("{store} failed too")));
+            }
             None => joined.push((cause.to_owned(), text)),
         }
     }
@@ -157,6 +163,14 @@ pub(crate) fn join_failures<E: Display>(failures: &[E]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_different_causes_leave_room_to_name_every_store() {
+        let failure = |disk| format!("disk {disk}: {} d{disk}", "not mounted ".repeat(25));
+        let joined = join_failures(&(0..6).map(failure).collect::<Vec<_>>());
+        assert!(joined.starts_with(&failure(0)), "{joined}");
+        assert!(joined.ends_with("disk 5 failed too") && joined.len() < 900, "{joined}");
+    }
 
     #[test]
     fn a_client_does_not_retry_an_upload_that_a_newer_connection_serves() {

@@ -341,10 +341,10 @@ impl FanOut<'_> {
     fn rejection(&self) -> GatewayError {
         let failures = join_failures(&self.failures);
         let unavailable = |message| GatewayError::new(ErrorKind::Unavailable, message);
-        if let Err(error) = self.check_reachability() {
-            return unavailable(format!("{error} ({failures})"));
-        }
         let (written, needed) = (self.durable.len(), self.target.profile.ack_quorum());
+        if let Err(error) = self.check_reachability() {
+            return unavailable(format!("{error}, and {needed} writable disks ({failures})"));
+        }
         if written >= needed {
             let domains: BTreeSet<FailureDomainId> =
                 self.durable.values().map(|disk| self.assigned.domain(*disk)).collect();
