@@ -182,7 +182,7 @@ pub(crate) enum Command {
     Stats(Box<StatsArgs>),
     /// Assess a unit or an officer with the weights of the policy
     Assessment(Box<AssessmentArgs>),
-    /// Import directory entries and cases from CSV files
+    /// Import directory entries and cases from CSV and Excel files
     Import(ImportArgs),
     /// Show the cluster, create placement groups, back up the ledger
     #[command(subcommand)]
