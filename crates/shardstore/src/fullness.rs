@@ -20,6 +20,15 @@ pub(crate) struct Holdings {
 }
 
 impl Options {
+    /// Explains why a disk is full although it may have many free bytes.
+    pub(crate) fn lack_of_inodes(&self, space: &DiskSpace, holdings: &Holdings) -> Option<String> {
+        let DiskSpace { free_inodes: free, total_inodes: total, .. } = *space;
+        let level = self.level(holdings.files, free.saturating_sub(INODES_RESERVED));
+        (total > 0 && level == Fullness::Full).then(|| {
+            format!("only {free} of its {total} inodes are free; delete other files, or enlarge it")
+        })
+    }
+
     /// The fullness by bytes or by inodes, whichever is higher: the share of the data of this disk
     /// in its capacity. The size of the file system is not used, because other disks and other data
     /// can share it.

@@ -436,7 +436,9 @@ impl ShardStore for LocalDisk {
         DiskReport {
             kind: Some(DiskKind::Local),
             offline: self.state.offline.read().clone(),
-            suspect: self.read_only_reason(),
+            suspect: self
+                .read_only_reason()
+                .or_else(|| self.state.options.lack_of_inodes(&space, &holdings)),
             shards: counters.shards,
             payload_bytes: counters.payload_bytes,
             stored_bytes: holdings.held_bytes + holdings.ahead_bytes,

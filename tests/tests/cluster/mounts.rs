@@ -213,6 +213,7 @@ fn i1_more_empty_disks_than_the_profile_survives_wait_for_a_confirmation() {
 }
 
 #[test]
+#[ignore = "only with --long, because it starts nine processes"]
 fn i1_nodes_that_boot_together_with_empty_disks_write_nothing() {
     let scratch = Scratch::new("empty-nodes");
     let mut cluster = NodeCluster::start_nodes(&scratch, 6, None);
@@ -254,6 +255,7 @@ fn i9_a_decommissioned_disk_serves_again_when_it_returns_in_the_place_of_its_suc
 }
 
 #[test]
+#[ignore = "only with --long, because it waits for a whole replacement"]
 fn i1_a_decommissioned_disk_serves_its_shards_when_too_few_other_disks_are_left() {
     let mut server = Server::start("disk-needed", "2+1");
     let aside = server.replace_first_disk();
@@ -335,7 +337,10 @@ fn i9_read_only_disks_serve_reads_and_repair_and_take_writes_when_they_are_writa
     server.expect_evidence();
     server.wait_for("three read-only disks", |it| read_only(it) == 3);
     let rejected = server.try_put().expect_err("no disk takes writes");
-    assert!(rejected.contains("read-only"), "{rejected}");
+    assert!(
+        rejected.contains("read-only") && rejected.contains("and 3 writable disks"),
+        "{rejected}"
+    );
     server.expect_evidence();
 
     wipe(server.devices[2].path());

@@ -47,7 +47,7 @@ fn a_directory_with_foreign_files_is_rejected_and_not_changed() {
 }
 
 #[test]
-fn missing_and_swapped_disks_are_skipped_and_not_created_again() {
+fn a_moved_disk_serves_and_missing_disks_are_not_created_again() {
     let dir = tempfile::tempdir().expect("tempdir");
     let data = dir.path().join("data");
     let node = Node::dev(&data);
@@ -59,9 +59,9 @@ fn missing_and_swapped_disks_are_skipped_and_not_created_again() {
     let node = Node::dev(&data);
     node.ready();
     let log = node.stop();
-    for disk in ["disk 0", "disk 1", "disk 2"] {
-        let is_skipped = |line: &str| line.contains("not put into service") && line.contains(disk);
-        assert!(log.lines().any(is_skipped), "{disk}: {log}");
+    let (skipped, serving) = ("not put into service", "disk in service");
+    for (disk, state) in [("disk 0", skipped), ("disk 1", serving), ("disk 2", skipped)] {
+        assert!(log.lines().any(|it| it.contains(state) && it.contains(disk)), "{disk}: {log}");
     }
     assert!(!data.join("disks/0").exists() && !data.join("disks/2").exists());
 }
