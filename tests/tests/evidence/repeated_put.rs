@@ -226,7 +226,7 @@ fn a_file_that_is_still_being_written_is_not_sealed() {
     child.wait().expect_exit(5).expect_message(&["1000 bytes before, 1004 now"]);
 
     let stalled = append();
-    stalled.set_modified(SystemTime::now() - Duration::from_secs(3600)).expect("changed");
+    stalled.set_modified(modified(&file) - Duration::from_secs(3600)).expect("changed");
     let cli = settling(&cli, "1s");
     cli.run(put_args(&file, &[])).expect_exit(5).expect_message(&["still open for writing"]);
     assert_eq!(cli.list_ids(), [""; 0]);
