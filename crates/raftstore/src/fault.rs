@@ -1,9 +1,16 @@
 use std::{path::Path, sync::Arc};
 
-use custos_ports::LedgerError;
+use custos_ports::{LedgerError, names_shortage};
 use tokio::sync::watch;
 
 use crate::{damage::SUSPECT_FILE, durable, error::StoreError};
+
+const VANISHED: &str = "its directory has vanished; mount the volume again";
+
+/// Returns whether a fault with this reason can end while the process runs.
+pub(crate) fn can_pass(reason: &str) -> bool {
+    reason == VANISHED || names_shortage(reason)
+}
 
 /// The first fatal error of the store. After a failed write or fsync, the state of the disk is
 /// unknown, so nothing is retried: all later calls fail until the store is opened again.
@@ -48,7 +55,9 @@ impl Fault {
 
     /// Raises the fault, unless one was raised before.
     pub(crate) fn raise(&self, reason: impl Into<Arc<str>>) {
-        let reason = reason.into();
+        // The files of a volume that is not mounted only seem to be missing.
+        let has_vanished = self.dir.as_ref().is_some_and(|it| matches!(it.try_exists(), Ok(false)));
+        let reason = if has_vanished { VANISHED.into() } else { reason.into() };
         self.reason.send_if_modified(|kept| {
             if kept.is_some() {
                 return false;

@@ -4,15 +4,13 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use custos_core::{ClusterMap, LedgerMemberId, LedgerMemberStatus, RaftVote};
 use custos_ledger::{Envelope, KvRead, Outcome, Query, QueryResponse};
-use custos_ports::{
-    Ledger, LedgerError, LedgerState, PeerFault, PeerInbox, RaftPeer, names_shortage,
-};
+use custos_ports::{Ledger, LedgerError, LedgerState, PeerFault, PeerInbox, RaftPeer};
 
 use crate::{
     damage::Scrub,
     dir_lock::LockEnd,
     export::LedgerExport,
-    fault::Fault,
+    fault::{Fault, can_pass},
     lifecycle::{Lifecycle, retryable_if_passing},
     members::MemberReply,
     network::MemberChange,
@@ -203,9 +201,7 @@ impl Ledger for RaftStoreHandle {
     async fn submit(&self, envelope: Envelope) -> Result<Outcome, LedgerError> {
         let router = self.running()?.services.router.clone();
         router.submit(envelope).await.map_err(|error| match error {
-            LedgerError::Fault { reason } if names_shortage(&reason) => {
-                LedgerError::Unknown { reason }
-            }
+            LedgerError::Fault { reason } if can_pass(&reason) => LedgerError::Unknown { reason },
             error => error,
         })
     }

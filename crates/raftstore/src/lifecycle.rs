@@ -1,6 +1,8 @@
 //! Whether a store is open, closed by a [shortage](crate::shortage), or stopped for good.
 
 use std::{
+    os::unix::fs::MetadataExt,
+    path::Path,
     sync::{Arc, Weak},
     time::Duration,
 };
@@ -16,7 +18,7 @@ use tokio::{
 use crate::{
     dir_lock::LockEnd,
     error::unavailable,
-    fault::Fault,
+    fault::{Fault, can_pass},
     handle::Running,
     options::Options,
     shortage::{self, PAUSE_MAX, PAUSE_MIN},
@@ -39,6 +41,8 @@ enum Stage {
 
 pub(crate) struct Lifecycle {
     options: Options,
+    /// Of the directory, when the store first opened.
+    inode: Option<(u64, u64)>,
     stage: RwLock<Stage>,
     /// Locked while the store closes or opens.
     lock_end: Mutex<LockEnd>,
@@ -51,7 +55,9 @@ impl Lifecycle {
         let fault = running.fault.clone();
         let (failure, mut failed) = watch::channel(None);
         let stage = RwLock::new(Stage::Open(Arc::new(running)));
-        let this = Arc::new(Self { options, stage, lock_end: Mutex::new(lock_end), failure });
+        let inode = inode_of(&options.dir);
+        let this =
+            Arc::new(Self { options, inode, stage, lock_end: Mutex::new(lock_end), failure });
         let supervising = supervise(Arc::downgrade(&this), fault);
         tokio::spawn(async move {
             tokio::select! {
@@ -147,6 +153,15 @@ impl Lifecycle {
         if self.has_stopped() {
             return None;
         }
+        // Only the start of a process checks that a ledger is that of its cluster.
+        if inode_of(&self.options.dir).is_some_and(|it| Some(it) != self.inode) {
+            let reason = format!(
+                "{} was replaced while it was in use; check its volume, and start again",
+                self.options.dir.display()
+            );
+            self.failure.send_replace(Some(reason.into()));
+            return None;
+        }
         match shortage::open_again(self.options.clone()).await {
             Ok((running, end)) => {
                 let fault = running.fault.clone();
@@ -172,7 +187,7 @@ impl Lifecycle {
 /// Lets callers retry after a fault that passes. The call that has failed must have had no effect.
 pub(crate) fn retryable_if_passing(error: LedgerError) -> LedgerError {
     match error {
-        LedgerError::Fault { reason } if names_shortage(&reason) => unavailable(reason),
+        LedgerError::Fault { reason } if can_pass(&reason) => unavailable(reason),
         error => error,
     }
 }
@@ -184,7 +199,7 @@ async fn supervise(store: Weak<Lifecycle>, mut fault: Fault) -> Option<()> {
             cause = fault.wait() => cause,
             _ = catch_up(&store) => fault.wait().await,
         };
-        if !names_shortage(&cause) {
+        if !can_pass(&cause) {
             store.upgrade()?.failure.send_replace(Some(cause));
             return None;
         }
@@ -218,6 +233,10 @@ async fn catch_up(store: &Weak<Lifecycle>) -> Option<()> {
         *stage = Stage::Open(running.clone());
     }
     Some(())
+}
+
+fn inode_of(dir: &Path) -> Option<(u64, u64)> {
+    dir.metadata().ok().map(|it| (it.dev(), it.ino()))
 }
 
 fn live(store: &Weak<Lifecycle>) -> Option<Arc<Lifecycle>> {

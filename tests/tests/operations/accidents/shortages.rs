@@ -12,7 +12,7 @@ use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 
 use super::{
     site::{LIMIT, SINGLE, Site, until_success},
-    volume::mount,
+    volume::{State, mount},
 };
 
 #[test]
@@ -59,6 +59,21 @@ fn i9_the_search_index_keeps_its_files_through_a_shortage() {
     drop(inodes);
     expect_whole(&mut site);
     assert!(!log(&site).contains("will be rebuilt"), "{}", log(&site));
+}
+
+#[test]
+#[ignore = "only with --long, because it waits for the scrub of the ledger"]
+fn i9_a_server_returns_after_its_data_volume_was_unmounted() {
+    let scratch = Scratch::new("data-unmounted");
+    let mut site = Site::found(&scratch, SINGLE);
+    let unmounted = State::Empty.apply(&site.hosts[0].data);
+    // The open files still take writes, so this can get a receipt.
+    site.upload();
+    wait_for_line(&site, 0, &["cannot open the ledger yet", "mount its volume"]);
+    site.cli.run(["ls"]).expect_exit(6).expect_message(&["mount the volume again"]);
+    assert!(!site.hosts[0].data.join("ledger").exists());
+    drop(unmounted);
+    expect_whole(&mut site);
 }
 
 /// Fills the data volume of a single server until its ledger closes. `meanwhile` gets the file that
