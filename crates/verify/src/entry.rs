@@ -226,7 +226,25 @@ pub struct Content {
     pub sha256: Hash,
 }
 
+/// Starts a salt that continues with a corrected time.
+const CORRECTED_TAG: &[u8; 8] = b"settime:";
+
 impl Content {
+    /// Puts the corrected time of the seal into the first half of the salt. A receipt lacks the
+    /// private part, and proves that time in this way.
+    #[must_use]
+    pub fn with_corrected_time(mut self, time_ms: i64) -> Self {
+        self.salt[..8].copy_from_slice(CORRECTED_TAG);
+        self.salt[8..16].copy_from_slice(&time_ms.to_be_bytes());
+        self
+    }
+
+    /// Returns the cluster time of the seal, if the time of its leaf was ahead of that.
+    #[must_use]
+    pub fn corrected_time_ms(&self) -> Option<i64> {
+        Some(i64::from_be_bytes(*self.salt.strip_prefix(CORRECTED_TAG)?.first_chunk()?))
+    }
+
     pub(crate) fn parse(line: &str) -> Result<Self> {
         let [word, hashes @ ..] = text::fields::<4>(line)?;
         ensure(word == "content", "has no line with the hashes of the content")?;

@@ -179,7 +179,7 @@ impl Item {
         };
         let (index, time) = (self.seal_index, format_time(self.sealed_at_ms));
         let mut lines = vec![format!("{subject} sealed in entry {index}, which is dated {time}.")];
-        if let Some(time) = self.private.as_ref().and_then(Private::corrected_time) {
+        if let Some(time) = self.content.corrected_time_ms().map(format_time) {
             lines.push(format!(
                 "That date is from a clock that had been ahead; the entry corrects it to {time}."
             ));

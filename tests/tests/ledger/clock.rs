@@ -174,8 +174,12 @@ fn r3_r18_two_people_bring_back_the_time_after_a_start_20_days_ahead() {
         }
     }
     let keys = scratch.text_file("keys", text(&cli.run_json(&["log", "keys"]), "text"));
-    let audit =
-        ["log", "audit", &format!("http://{log_address}"), "--keys", keys.to_str().expect("UTF-8")];
+    let receipt = scratch.path().join("receipt");
+    fs::write(&receipt, cli.run(["receipt", "get", &right.evidence_id]).stdout).expect("written");
+    let [receipt, key_file] = [&receipt, &keys].map(|it| it.to_str().expect("UTF-8"));
+    let report = cli.run_json(&["receipt", "verify", receipt, "--keys", key_file]).to_string();
+    assert!(report.contains(&format!("corrects it to {}", right.sealed_at)), "{report}");
+    let audit = ["log", "audit", &format!("http://{log_address}"), "--keys", key_file];
     wait_until("the audit has both seals", LIMIT, || cli.run_json(&audit)["accepted"] == 2);
 }
 

@@ -47,25 +47,28 @@ fn everything_unconfirmed_is_an_issue_with_the_command_to_run() {
         status
     };
     let ahead = Timestamp::from_millis(86_400_000);
-    for (status, start) in [
+    for (status, start, end) in [
         (
             clock(&|it| it.restored = Some(restored.clone())),
             "views, grants and dispositions are suspended because the ledger was restored from \
                  backup 7: repeat what was done since, then ",
+            "",
         ),
         (
             clock(&|it| it.proposed_time = Some(ahead)),
             "cluster time does not follow the clock of the ledger, which is at \
                  1970-01-02T00:00:00.000Z: correct this clock, or ",
+            "",
         ),
         (
             clock(&|it| it.unconfirmed_ms = 7_200_000),
             "2 h 00 min 00.000 s of cluster time do not count for retention until ",
+            "; if the time is wrong, correct the clock of the ledger first",
         ),
     ] {
         let command =
             "two people with different roles run `custos cluster clock confirm --reason TEXT`";
-        assert_eq!(messages(&status), [(Error, format!("{start}{command}"))]);
+        assert_eq!(messages(&status), [(Error, format!("{start}{command}{end}"))]);
     }
 }
 

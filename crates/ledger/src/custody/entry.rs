@@ -1,5 +1,6 @@
 use custos_core::{
-    Actor, Blake3Hash, CustodyAction, Descriptor, EvidenceId, Parameters, Sha256Hash, Timestamp,
+    Actor, Blake3Hash, CustodyAction, CustodyEntry, Descriptor, EvidenceId, Parameters, Sha256Hash,
+    Timestamp,
     records::{RecordKind, RecordName},
 };
 use custos_verify::entry::{Content, private_commitment};
@@ -98,10 +99,18 @@ impl PrivatePart {
         private_commitment(&self.disclosed())
     }
 
-    /// Returns the hashes of the content that this entry seals. Their salt reveals nothing else.
+    /// Returns the hashes of the content that this entry seals. Their salt reveals nothing else
+    /// but a corrected time.
     pub(crate) fn content(&self, blake3: Blake3Hash, sha256: Sha256Hash) -> Content {
         let salt = Sha256::new().chain_update([4]).chain_update(&self.0.salt).finalize().into();
-        Content { salt, blake3: blake3.0, sha256: sha256.0 }
+        let content = Content { salt, blake3: blake3.0, sha256: sha256.0 };
+        self.corrected_time().map_or(content, |it| content.with_corrected_time(it.as_millis()))
+    }
+
+    fn corrected_time(&self) -> Option<Timestamp> {
+        let body = proto::CustodyPrivateBody::decode(&self.0.body[..]).ok()?;
+        let mut times = body.parameters.iter().filter(|it| it.key() == proto::ParameterKey::Time);
+        times.find_map(|it| it.value.strip_prefix(CustodyEntry::CORRECTED)?.parse().ok())
     }
 
     /// Returns the name of the actor, the parameters, and the path of the case.

@@ -73,20 +73,22 @@ pub(super) fn follow(
     if verdict == Verdict::Proposed {
         let is_behind = reading.clock < from;
         tracking.proposal_index = match before.proposed_time {
-            // Evidence is sealed at cluster time while the clock is behind, and else at the clock's.
+            // A proposal that changes its direction keeps the entries that can be too early.
             Some(_) if is_behind => early_index,
             Some(_) if !was_behind => tracking.proposal_index,
             _ => index,
         };
         tracking.wrong_index = match is_behind {
             true => propose_going_back(kv, envelope, clock, &tracking, step),
+            // A jump of a running clock contradicts at least the last entry.
+            false if is_measured => early_index.min(index.saturating_sub(1)),
             false => early_index,
         };
     } else if clock.proposed_time.is_none() && step_ms > TOLERANCE_MS {
         let is_doubtful =
             has_returned || (is_measured && reading.elapsed_ms <= FIRST_SETTING_MS_MAX);
         add_error(kv, early_index..index, step_ms, is_doubtful);
-    } else if has_returned && !was_behind {
+    } else if has_returned && before.time < before.seal_time() {
         // Evidence was sealed at the proposed time.
         add_error(kv, tracking.proposal_index..index, 0, true);
     }
@@ -126,6 +128,7 @@ fn propose_going_back(
 /// Applies the second confirmation.
 pub(super) fn confirm(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock) {
     let (from, log_time, index) = (clock.time, clock.log_time(), custody_log::size(kv));
+    let seal_time = clock.seal_time();
     clock.confirm();
     let Some(mut tracking) = clock.tracking else { return };
     let (to, step_ms) = (clock.time, between_ms(from, clock.time));
@@ -135,8 +138,7 @@ pub(super) fn confirm(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock) 
         expiry::move_tokens_forward(kv, &mut tracking, step_ms);
         let is_doubtful = tracking.reading.elapsed_ms <= FIRST_SETTING_MS_MAX;
         add_error(kv, tracking.wrong_index..tracking.proposal_index, step_ms, is_doubtful);
-        // Evidence was sealed at the proposed time, so only the entries are too early.
-        add_error(kv, tracking.proposal_index..index, 0, true);
+        add_error(kv, tracking.proposal_index..index, between_ms(seal_time, to), true);
     } else if step_ms < 0 {
         tracking.correction_index = index;
         tracking.lead_time = plus_ms(tracking.lead_time, step_ms);

@@ -62,6 +62,15 @@ impl Clock {
         self.proposed_time.map_or(self.time, |it| it.max(self.time))
     }
 
+    /// The time of a seal. A proposed time counts only if it can be the end of a long outage, which
+    /// casts no doubt on earlier entries. Otherwise its confirmation lengthens the retention.
+    pub(crate) fn seal_time(&self) -> Timestamp {
+        match self.tracking {
+            Some(it) if it.wrong_index < it.proposal_index => self.time,
+            _ => self.latest_time(),
+        }
+    }
+
     /// The time of the next entry of the custody log. It never goes back (invariant I4).
     pub(crate) fn log_time(&self) -> Timestamp {
         self.log_time_ahead().unwrap_or(self.time)

@@ -273,6 +273,24 @@ fn r10_r18_a_clock_that_is_behind_after_an_outage_shortens_no_retention_and_no_l
 }
 
 #[test]
+fn r3_r10_a_seal_does_not_take_a_jump_that_cluster_time_does_not_follow() {
+    for is_right in [false, true] {
+        let mut office = Office::new();
+        office.set_clock(AtStart, 0);
+        office.set_clock(Running, 10 * DAY_MS);
+        let record = office.agency.unassigned();
+        assert_eq!(record.sealed_at, office.true_time());
+        if !is_right {
+            office.set_clock(Running, 0);
+        }
+        office.confirm();
+        let until = office.agency.retention_status(record.evidence_id).retain_until;
+        assert_eq!(until, record.sealed_at.plus_days(if is_right { 740 } else { 730 }));
+        assert_eq!(office.doubtful().contains(record.seal_index), is_right);
+    }
+}
+
+#[test]
 fn r10_a_correction_by_mistake_shortens_no_retention() {
     let mut office = Office::new();
     office.set_clock(AtStart, -300 * DAY_MS);
