@@ -29,6 +29,12 @@ impl Gateway {
         })
     }
 
+    /// Gives back the turn of a choice that no upload has used. Otherwise a client that opens each
+    /// upload twice would reach only every second group, and so perhaps only half of the disks.
+    pub(crate) fn return_placement_group_turn(&self) {
+        self.inner.placement_group_turn.fetch_sub(1, Ordering::Relaxed);
+    }
+
     fn next_placement_group(
         &self,
         map: &ClusterMap,

@@ -137,7 +137,10 @@ impl Gateway {
             Outcome::UploadOpen { session, wrapped_key, has_quota } => {
                 (*session, wrapped_key, has_quota)
             }
-            Outcome::AlreadySealed(record) => return Ok(Opened::Sealed(record.receipt(true))),
+            Outcome::AlreadySealed(record) => {
+                self.return_placement_group_turn();
+                return Ok(Opened::Sealed(record.receipt(true)));
+            }
             _ => return Err(GatewayError::unexpected("OpenUpload")),
         };
         let fenced = self.inner.active_uploads.take_over(session.evidence_id);
