@@ -250,7 +250,7 @@ def dry_run_of_an_import() -> None:
     Path("units.csv").write_text("id,title,parent\ncoast,C,city\nharbour,H,coast\nlost,L,nowhere\n")
     shown = run(custos_program, "--config", "keys/ann.toml", "import", "units", "units.csv", "--dry-run").stdout
     assert "harbour: would be proposed\n" in shown and "lost: would be proposed, but its approval would fail" in shown, shown
-    rejected("3 of 3 lines would be rejected", "li", "import units units.csv --dry-run")
+    rejected("3 of 3 lines would be rejected", "ops", "import units units.csv --dry-run")
 
 
 def policy_at_its_limits() -> None:
@@ -273,7 +273,7 @@ def policy_at_its_limits() -> None:
         scopes = [{entries("@", 256, 256)}]
         roles = {{ {roles} }}""")
     change = custos("ann", "policy set large.toml")
-    rejected("at most 65536", "li", "policy set large.toml", code=2)
+    rejected("at most 65536", "ops", "policy set large.toml", code=2)
 
     def signed_digest(request: dict[str, str]) -> str:
         text = json.dumps({"command": "approve_change", **request}, sort_keys=True, separators=(",", ":"), ensure_ascii=False)

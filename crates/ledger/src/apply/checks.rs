@@ -4,14 +4,9 @@ use custos_core::{Actor, Rejection, RejectionCode, Rule};
 
 use crate::ACTOR_NAME_BYTES_MAX;
 
-/// Longest reason, purpose or other short text: 512 bytes.
-pub(crate) const REASON_BYTES_MAX: usize = 512;
-/// Longest name for people: 256 bytes.
-pub(crate) const TITLE_BYTES_MAX: usize = 256;
-/// Longest ID of a unit, person, recorder or station, and longest role of a party: 64 bytes.
-pub(crate) const ID_BYTES_MAX: usize = 64;
-/// Longest ID of a case: 128 bytes.
-pub(crate) const CASE_BYTES_MAX: usize = 128;
+pub(crate) use custos_core::limits::{
+    CASE_BYTES_MAX, ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX,
+};
 
 /// Returns a rejection as the result of a check or command.
 pub(crate) fn reject<T>(
