@@ -76,7 +76,7 @@ def every_internal_call():
 
 
 LENGTHS = {"upload_key": 32, "blake3": 32, "sha256": 32, "fingerprint": 32, "key_id": 8, "manifest_root": 32,
-           "root": 32, "path": 32, "signing_key": 32, "package": 32, "layout_sha256": 32}
+           "root": 32, "path": 32, "signing_key": 32, "package": 32, "layout_sha256": 32, "file_key": 32}
 VALUES = {"role": "station", "data_shards": 4, "parity_shards": 2, "chunk_log2": 23, "origin": "custos.test/1",
           "identity": "custos://gateway/x", "feed": "evidence", "figure": "upload-rate",
           "screenshot": "018f0000-0000-7000-8000-000000000001"}

@@ -279,10 +279,12 @@ def gateway_reads_and_alters():
             continue
         value = {"records": dict(retention_status=dict(evidence=str(evidence))), "by": dict(reader=record.actor, query=dict(entries={})),
                  "proof": dict(list_tile_items=dict(count=256)), "changes": dict(feed="evidence"), "search": dict(filter={}),
+                 "inspections": dict(evidence=[evidence.bytes]), "zone": dict(kind="RECORD_KIND_STATION", id="station-1"),
                  "statistics": dict(filter=dict(period=period)), "counted": dict(filter=dict(period=period), figure="items", limit=1000)}
         request = {field.name: value.get(field.name, {field.TYPE_BYTES: evidence.bytes, field.TYPE_MESSAGE: {}}.get(field.type, 1))}
         needs_reader = field.name in ("changes", "search", "counted")
-        response = query(by=dict(reader=record.actor, query=request)) if needs_reader or field.name in ("links", "permissions", "statistics") else query(**request)
+        is_personal = field.name in ("links", "permissions", "statistics", "references", "preview", "inspections", "zone")
+        response = query(by=dict(reader=record.actor, query=request)) if needs_reader or is_personal else query(**request)
         assert key[9:] not in response.SerializeToString(), field.name
         assert not needs_reader or str(evidence).encode() in response.SerializeToString(), field.name
     assert key[9:] not in call(*submit, submission(owner, seal=dict(evidence_id=evidence.bytes, parts=record.parts)))

@@ -194,7 +194,7 @@ def rolling_upgrade():
     [it.start() for it in threads]
     # One process is rolled back on the way.
     assert [replace(*it) for it in ((0, new), (1, new), (0, old), (2, new))] == [1, 1, 1, 1]
-    custos("unit add city")
+    custos("unit add city --title City")
     custos("station add dock --unit city")
     assert "all servers of the cluster are upgraded" in set_zone(2)
     replace(0, new)
