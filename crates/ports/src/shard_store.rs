@@ -219,7 +219,7 @@ pub enum ShardError {
     Conflict { store: String, key: Box<ShardKey> },
     #[error("{store}: range {start}..{end} is not within a shard of {len} bytes")]
     Range { store: String, start: u64, end: u64, len: u64 },
-    #[error("{store}: no space left ({free_bytes} bytes free)")]
+    #[error("{store}: no space left, or no inodes ({free_bytes} bytes free)")]
     Full { store: String, free_bytes: u64 },
     #[error("{store}: cluster map of epoch {given} is out of date; the current epoch is {current}")]
     Stale { store: String, given: Epoch, current: Epoch },
