@@ -95,7 +95,7 @@ fn short_command(workspace: &Workspace) -> Result<Command> {
         // Most tests of processes wait more than they compute. `.config/nextest.toml` keeps the
         // others apart.
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        command.arg(format!("--test-threads={}", cores + 2));
+        command.arg(format!("--test-threads={}", cores + 1));
     }
     Ok(command)
 }
