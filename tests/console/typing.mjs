@@ -76,6 +76,20 @@ for (const [language, texts] of Object.entries({
   });
 }
 
+await step('a note that is begun before the player has loaded is saved', async () => {
+  const slow = await signIn(browser, 'li.na');
+  let release;
+  const released = new Promise((resolve) => { release = resolve; });
+  await slow.route('**/player.js', (route) => released.then(() => route.continue()));
+  await slow.goto(`${origin}/evidence/${item}`, { waitUntil: 'commit' });
+  await slow.locator('#note [name=text]').fill('begun early');
+  release();
+  await slow.locator('#purpose').waitFor();
+  await slow.keyboard.press('Enter');
+  await slow.locator('#notes').getByText('begun early').waitFor();
+  await slow.close();
+});
+
 await step('the code of a link can have full-width characters', async () => {
   const { id } = await custos('li.na', words(`grant apply --scope view --purpose p --evidence ${item} --for Wei --relationship party`));
   await custos('wu.gang', words(`grant approve ${id} --reason r`));

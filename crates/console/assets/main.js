@@ -87,12 +87,6 @@ setInterval(keepProven, 15_000);
 if (element('sign-in')) startSignIn(element('sign-in'));
 if (element('PROOF_MISSING')) resume();
 if (element('selection')) startSelection(element('selection'));
-if (element('player')) {
-  import('./player.js').then(async ({ Player }) => {
-    const player = new Player(element('player'));
-    if (element('review')) (await import('./review.js')).startReview(player);
-  });
-}
 if (element('cluster')) {
   const update = async () => {
     const isCurrent = await refresh({ isBackground: true }).then(() => true, () => false);

@@ -1,6 +1,7 @@
 // Plays one or several videos on one clock. `position` is in seconds from the earliest start.
 
 import { continues, notify, openDialog, showFailure } from './forms.js';
+import { startReview } from './review.js';
 import { Screen } from './screen.js';
 import { text } from './session.js';
 import { saveStill } from './still.js';
@@ -21,7 +22,7 @@ const once = (target, name, ms) => new Promise((resolve) => {
   setTimeout(resolve, ms);
 });
 
-export class Player {
+class Player {
   position = 0;
   isPlaying = false;
   marks = {};
@@ -110,7 +111,8 @@ export class Player {
     const given = element('review')?.dataset.purpose;
     purpose.value ||= given ?? sessionStorage.getItem('purpose') ?? '';
     form.hidden = false;
-    (purpose.value ? form.querySelector('button') : purpose).focus({ preventScroll: true });
+    const isWriting = element('note')?.contains(document.activeElement);
+    if (!isWriting) (purpose.value ? form.querySelector('button') : purpose).focus({ preventScroll: true });
     form.addEventListener('submit', async (event) => {
       event.preventDefault();
       if (form.ariaBusy === 'true') return;
@@ -202,6 +204,8 @@ export class Player {
     const form = element('note');
     if (!form) return;
     const { text: input, position, evidence } = form.elements;
+    // A note can be begun before this script has arrived, or be restored by the browser.
+    evidence.value ||= this.selected.evidence;
     input.addEventListener('focus', () => {
       this.play(false);
       if (input.value) return;
@@ -325,3 +329,6 @@ export class Player {
     }
   }
 }
+
+const player = new Player(element('player'));
+if (element('review')) startReview(player);
