@@ -3,6 +3,7 @@
 Arguments: the attacks as [MODULE:]NAME,NAME, and a JSON file that describes the cluster (see attacks.rs).
 """
 
+import faulthandler
 import importlib
 import json
 import os
@@ -37,11 +38,12 @@ def channel(address, who):
 
 def call(connection, path, request=b"", response=bytes):
     """Calls any method, unary or streaming, and returns the last response."""
-    requests = request if isinstance(request, list) else [request]
     encode = lambda it: it if isinstance(it, bytes) else it.SerializeToString()
     decode = bytes if response is bytes else response.FromString
-    method = connection.stream_stream(path, request_serializer=encode, response_deserializer=decode)
-    return list(method(iter(requests), timeout=20))[-1]
+    # grpc sends a stream from a thread of its own, which outlives a call that fails at once.
+    kind, request = (connection.stream_stream, iter(request)) if isinstance(request, list) else (connection.unary_stream, request)
+    method = kind(path, request_serializer=encode, response_deserializer=decode)
+    return list(method(request, timeout=20))[-1]
 
 
 def code(*arguments):
@@ -179,7 +181,10 @@ def forged_raft_messages():
 
 
 if __name__ == "__main__":
+    faulthandler.dump_traceback_later(600, exit=True)
     module, _, names = sys.argv[1].rpartition(":")
     for attack in names.split(","):
         getattr(importlib.import_module(module or "__main__"), attack)()
-        print(attack, "failed, as it must")
+        print(attack, "failed, as it must", flush=True)
+    # At a normal exit, the finalizers of grpc can wait for threads that the interpreter has stopped.
+    os._exit(0)
