@@ -52,7 +52,9 @@ await step('a link is one view with any number of ranges', async () => {
   const running = await fetch(url);
   assert.deepEqual((await custosAll('li.na', 'link', 'ls')).map((it) => it.id), [id]);
   await custos('li.na', 'link', 'revoke', id);
-  const short = await link('li.na', video, '--purpose review --valid-for 1s');
+  // On a busy machine, it can expire before the response.
+  const short = await until('a short link is created', () => link('li.na', video, '--purpose review --valid-for 1s')
+    .catch((error) => assert.match(error.message, /has expired/)));
   await until('a link expires', async () => await statusOf(short.url) === 403);
   assert.equal(await statusOf(url), 403);
   await assert.rejects(running.arrayBuffer(), 'a running download ends');

@@ -25,6 +25,8 @@ const CLIENTS: usize = 3;
 const LONG_SECONDS: u64 = 90;
 /// A history needs more than this number of uploads, and of reads.
 const TOO_FEW: usize = 10;
+/// For the clients to get that many through between the faults.
+const ENOUGH_SECONDS_MAX: u64 = 360;
 const FAULT_KINDS: usize = 8;
 /// For the cluster to work again after the last fault.
 const HEALED_LIMIT: Duration = Duration::from_secs(60);
@@ -59,7 +61,7 @@ fn expect_linearizable(members: usize) {
         let is_due = || {
             let is_enough = has_enough(&history.lock().expect("no client failed"));
             started.elapsed().as_secs()
-                < if is_enough { seconds } else { seconds.max(LONG_SECONDS) }
+                < if is_enough { seconds } else { seconds.max(ENOUGH_SECONDS_MAX) }
         };
         let mut kinds = HashSet::new();
         let mut faults = Vec::new();

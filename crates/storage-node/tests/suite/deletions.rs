@@ -1,7 +1,9 @@
 //! I3, I8: a shard is deleted only if the custody log authorizes it, and shards of sealed evidence
 //! not before the retention on the disk has ended.
 
+use std::fs;
 use std::sync::Arc;
+use std::time::Duration;
 
 use custos_codec::{
     ChunkEncoder, ChunkLayout, DataKey, EvidenceManifest, ManifestEntry, Sha256Midstate,
@@ -22,6 +24,7 @@ use custos_ports::{
     DeletionAuthorization, Ledger, RemovalReason, ShardError, ShardKey, ShardStore,
 };
 use custos_storage_node::StorageNodeHandle;
+use tokio::time::{sleep, timeout};
 
 use crate::rig::{Rig, now, shard_of, store, submit};
 
@@ -401,8 +404,17 @@ async fn i8_an_authorization_of_a_forged_ledger_is_rejected() {
 async fn i3_nothing_is_deleted_on_the_word_of_a_ledger_that_has_lost_entries() {
     let rig = Rig::new();
     let (node, _) = start(&rig).await;
-    seal(&rig.ledger.records, id(1)).await;
+    let sealed = seal(&rig.ledger.records, id(1)).await;
     node.shutdown().await;
+    // On a slow disk, the write of the last checkpoint outlasts the shutdown.
+    let file = rig.node_dir("a").join("seen-checkpoint");
+    let seen = || fs::read_to_string(&file).ok()?.lines().nth(1)?.parse().ok();
+    let recording = async {
+        while seen() <= Some(sealed.0) {
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    timeout(Duration::from_secs(60), recording).await.expect("the node records the seal");
     // This ledger lacks the seal, and takes the evidence for an abandoned upload.
     let rig = Rig { ledger: Rig::new().ledger, ..rig };
     let (node, store) = start(&rig).await;

@@ -98,14 +98,15 @@ fn i6_a_damaged_member_does_not_elect_one_that_lacks_acknowledged_items() {
 fn i9_a_running_member_finds_damage_repairs_itself_and_signs_again() {
     let scratch = Scratch::new("member-scrubbed");
     let mut group = start(&scratch);
+    let keys = group.cli.run_json(&["log", "keys"]);
     let table = middle_of(&ledger(&group, 0), "log", "sst").0;
     FileDamage::Flip(80).apply(&ledger(&group, 0).join(table));
     let key = ledger(&group, 1).join("signing-key");
     let intact = fs::read(&key).expect("read");
     FileDamage::Flip(8).apply(&key);
     wait_until("the key", LIMIT, || fs::read(&key).expect("read") == intact);
-    let keys = group.cli.run_json(&["log", "keys"]);
-    wait_until("the repair", LIMIT, || group.members[0].daemon.log().contains(REPAIRED));
+    // The scrub pauses a hundred times as long as its last pass has taken.
+    wait_until("the repair", 3 * LIMIT, || group.members[0].daemon.log().contains(REPAIRED));
     expect_healthy(&group, 6);
     wait_until("its new key", LIMIT, || {
         let now = group.cli.run_json(&["log", "keys"]);

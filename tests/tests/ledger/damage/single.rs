@@ -3,14 +3,23 @@
 use std::{fs, io::Write};
 
 use custos_ports::fakes::FileDamage;
-use custos_tests::{DevCluster, DevOptions, Scratch, run_custosd};
+use custos_tests::{DevCluster, DevOptions, Scratch, number, run_custosd, wait_until};
 
-use super::{End, errors, middle_of, replace_dir, upload};
+use super::{End, LIMIT, errors, middle_of, replace_dir, upload};
 
 fn start(scratch: &Scratch) -> DevCluster {
     let cluster = DevCluster::start_with(DevOptions { profile: "2+1", ..DevOptions::new(scratch) });
     upload(&cluster.cli(), scratch, 0..3);
     cluster
+}
+
+/// Waits until the storage node has recorded the current log. A node that stops tries that only for
+/// a moment.
+fn wait_until_seen(cluster: &DevCluster) {
+    let size = number(&cluster.cli().run_json(&["log", "checkpoint"]), "size");
+    let file = cluster.options.data_dir.join("node/seen-checkpoint");
+    let seen = || fs::read_to_string(&file).ok()?.lines().nth(1)?.parse().ok();
+    wait_until("the node to record the checkpoint", LIMIT, || seen() >= Some(size));
 }
 
 #[test]
@@ -74,6 +83,7 @@ fn i5_an_old_copy_of_the_ledger_is_an_error_until_a_restore_is_on_record() {
     replace_dir(&data.join("ledger"), &old);
     cluster.daemon.restart();
     upload(&cli, &scratch, 3..4);
+    wait_until_seen(&cluster);
     cluster.daemon.terminate();
     replace_dir(&old, &data.join("ledger"));
     cluster.daemon.restart();
@@ -94,6 +104,7 @@ fn i5_an_old_copy_of_the_ledger_is_an_error_until_a_restore_is_on_record() {
 
     // The same restore does not excuse a second step back.
     upload(&cli, &scratch, 9..10);
+    wait_until_seen(&cluster);
     cluster.daemon.terminate();
     replace_dir(&restored.join("ledger"), &data.join("ledger"));
     cluster.daemon.restart();
