@@ -1,6 +1,7 @@
 """Rejected requests as a Python client sees them. Runs after the examples of `docs/api.md`."""
 
 import importlib
+import os
 import re
 import subprocess
 import uuid
@@ -104,3 +105,6 @@ upload = channel.stream_stream(
     response_deserializer=uploads.UploadEvidenceResponse.FromString)
 expect(lambda: list(upload(iter([uploads.UploadEvidenceRequest(start=start)]))),
        "INVALID_ARGUMENT", "FIELD_REQUIRED", "finish")
+
+# At a normal exit, the finalizers of grpc can wait for threads that the interpreter has stopped.
+os._exit(0)

@@ -82,3 +82,7 @@ upload()
 assert search(page_token=token).results == second, "an upload does not shift pages"
 for other in [{"oldest_first": True}, {"filter": {"held": True}}]:
     assert code_of(lambda: search(page_token=token, **other)) == "INVALID_ARGUMENT", other
+
+# At a normal exit, the finalizers of grpc can wait for threads that the interpreter has stopped.
+sys.stdout.flush()
+os._exit(0)

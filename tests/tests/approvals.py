@@ -310,3 +310,4 @@ for step in (administrator_creates_two_accounts, gateway_invents_approvals, gate
              certificates_in_the_log, dry_run_of_an_import, policy_at_its_limits, lost_keys):
     step()
     print("ok", step.__name__, flush=True)
+leave()

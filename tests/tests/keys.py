@@ -256,3 +256,4 @@ for step in (key_services, rotation_under_load, old_key_file, crash_during_a_rot
     began = time.time()
     step()
     print(f"ok {step.__name__} ({time.time() - began:.1f} s)", flush=True)
+leave()

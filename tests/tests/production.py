@@ -144,6 +144,13 @@ def start():
     return serve()
 
 
+def leave() -> None:
+    """Ends the servers and the script. At a normal exit, the finalizers of grpc can wait for threads that the interpreter has stopped."""
+    atexit._run_exitfuncs()
+    sys.stdout.flush()
+    os._exit(0)
+
+
 def issues(who="ann"):
     return [it["kind"] for it in custos(who, "cluster status")["health_issues"]]
 
