@@ -88,8 +88,10 @@ fn with_full_ledger(meanwhile: impl FnOnce(&Site<'_>, &SmallDisk, fs::File)) {
     // A database that closes frees the space that it has reserved, and can then open again.
     std::thread::scope(|scope| {
         let closing = scope.spawn(|| {
-            wait_until("a failed upload", LIMIT, || site.upload().exit_code != Some(0));
-            wait_for_line(&site, 0, &["cannot open the ledger yet", "No space left"]);
+            wait_until("a failed upload, and a ledger that stays closed", 2 * LIMIT, || {
+                site.upload().exit_code != Some(0)
+                    && has_line(&site, 0, &["cannot open the ledger yet", "No space left"])
+            });
         });
         wait_until("the ledger to close", 3 * LIMIT, || {
             fill();
@@ -120,9 +122,11 @@ fn expect_whole(site: &mut Site<'_>) {
 
 #[track_caller]
 fn wait_for_line(site: &Site<'_>, from: usize, texts: &[&str]) {
-    wait_until(&format!("{texts:?} in the log"), LIMIT, || {
-        site.hosts[0].log()[from..].lines().any(|line| texts.iter().all(|it| line.contains(it)))
-    });
+    wait_until(&format!("{texts:?} in the log"), LIMIT, || has_line(site, from, texts));
+}
+
+fn has_line(site: &Site<'_>, from: usize, texts: &[&str]) -> bool {
+    site.hosts[0].log()[from..].lines().any(|line| texts.iter().all(|it| line.contains(it)))
 }
 
 fn process_id(site: &Site<'_>) -> u32 {
