@@ -245,8 +245,8 @@ impl RaftService for RaftHandler {
             RaftPhase::Starting | RaftPhase::Replicating(_) => return Err(starting()),
         };
         member.store.wait_until_current().await.map_err(|_| {
-            let message = "the member has data, but reaches no majority; if the others have lost \
-                           theirs, restore a backup";
+            let message = "the member has data, but reaches no majority; start the others with \
+                           their volumes, and only if those are lost, restore a backup";
             WireError::new(custos_core::ErrorKind::Unavailable, message)
         })?;
         check_not_revoked(request.extensions(), &member.store.revocations())?;

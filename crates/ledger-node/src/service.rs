@@ -101,7 +101,7 @@ impl LedgerHandler {
         }
         let reason = format!(
             "the ledger belongs to cluster {}, but the caller to {given:?}; check the ledger \
-             endpoints in the caller's configuration",
+             endpoints in the caller's configuration, and that the ledger's volumes are mounted",
             self.origin
         );
         Err(rejected(Rejection::new(RejectionCode::InvalidState, Rule::R14, "origin", reason)))

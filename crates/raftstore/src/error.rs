@@ -32,10 +32,12 @@ pub enum OpenError {
     #[error("the Raft log in {dir} is lost: replace this node, do not restart it")]
     LogLost { dir: PathBuf },
     #[error(
-        "the group knows {recorded:?}, but the configuration is that of {configured:?}: keep name \
-         and endpoint, or remove the node and let it join again with an empty directory"
+        "{dir} belongs to member {} at {}, but the configuration is that of {} at {}: mount the \
+         right volume, or keep name and endpoint; to move a member, remove it and let it join \
+         again with an empty directory",
+        recorded.name, recorded.endpoint, configured.name, configured.endpoint
     )]
-    Moved { recorded: Box<RaftPeer>, configured: Box<RaftPeer> },
+    Moved { dir: PathBuf, recorded: Box<RaftPeer>, configured: Box<RaftPeer> },
     #[error("the Raft log in {dir} ends at {log_end}, before the last applied entry ({applied})")]
     LogShort { dir: PathBuf, log_end: String, applied: String },
     #[error("the state in {dir} ends at {applied}, but the Raft log is purged up to {purged}")]

@@ -265,7 +265,7 @@ async fn join_group(
         Some(recorded) => {
             let [recorded, configured] =
                 [recorded, member.node()].map(|node| Box::new(node.peer(me)));
-            Err(OpenError::Moved { recorded, configured })
+            Err(OpenError::Moved { dir: options.dir.clone(), recorded, configured })
         }
     }
 }

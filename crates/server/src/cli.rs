@@ -26,7 +26,8 @@ disk full).
 
 Environment: CUSTOS_LOG sets the log filter, such as `info` or `info,custos_gateway=debug`.
 OTEL_EXPORTER_OTLP_ENDPOINT sets the OTLP collector if no flag or file does. CUSTOS_CLUSTER_FILE
-names a file on the system disk that keeps a server without its volumes from founding a new cluster.";
+names a file on the system disk that keeps a server with the role `storage` from founding
+a new cluster when its volumes are missing.";
 
 const RESTORE_NOTES: &str = "\
 Examples:

@@ -20,6 +20,12 @@ pub fn remove_disk(dir: &Path) {
     unwrap_io(&removed, fs::remove_dir_all(&removed));
 }
 
+/// Exchanges two directories, as if their volumes were mounted in each other's place.
+pub fn swap_dirs(one: &Path, other: &Path) {
+    use rustix::fs::{CWD, RenameFlags, renameat_with};
+    renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE).expect("swapped");
+}
+
 /// Deletes everything in a directory, as if a new volume was mounted there.
 pub fn wipe(dir: &Path) {
     // A running server can create and delete files meanwhile.

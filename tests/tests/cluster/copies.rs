@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use custos_tests::{
     ClusterStatus, Content, DiskStatus, Member, NodeCluster, NodeStatus, Scratch, SeededRandom,
-    SourceFile, copy_dir, text, wait_until,
+    SourceFile, copy_dir, swap_dirs, text, wait_until,
 };
 
 /// For a process to find another one with its identity. It reads the cluster map every few seconds.
@@ -26,6 +26,7 @@ fn copies_of_nodes_and_disks_are_rejected_and_the_originals_work_on() {
     let mut copies = Copies { scratch, cluster, random, sealed: Vec::new() };
     copies.sealed = copies.put_some();
     copies.expect_node_rejected();
+    copies.expect_swapped_data_rejected();
     copies.expect_old_disk_rejected();
     copies.expect_disk_rejected_until_release();
 }
@@ -57,6 +58,23 @@ impl Copies {
         assert!(after.node(name).endpoint.contains(&listen), "the original is used");
         self.expect_same(&self.sealed);
         self.expect_same(&meanwhile);
+    }
+
+    /// Starts a node with the data directory of another one.
+    fn expect_swapped_data_rejected(&mut self) {
+        let nodes = [Member::Storage(3), Member::Storage(4)];
+        let [own, other] = nodes.map(|node| {
+            self.cluster.daemon(node).terminate();
+            self.cluster.config(node).data_dir()
+        });
+        swap_dirs(&own, &other);
+        let started = self.cluster.config(nodes[0]).prepare().spawn().wait_until_ready();
+        started.expect_err("the data is foreign").expect(3, &["s3/data", "mount the right volume"]);
+        swap_dirs(&own, &other);
+        for node in nodes {
+            self.cluster.daemon(node).restart();
+        }
+        self.cluster.wait_until_whole();
     }
 
     /// Copies a disk, restarts the original, and adds the copy to another node.

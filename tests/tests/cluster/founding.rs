@@ -4,7 +4,7 @@ use std::{fs, time::Duration};
 
 use custos_tests::{
     Authority, Content, Daemon, DaemonConfig, LedgerGroup, RaftMember, Role, Scratch,
-    StartingDaemon, free_address, http_get, wait_until, wipe,
+    StartingDaemon, free_address, http_get, swap_dirs, wait_until, wipe,
 };
 
 const LIMIT: Duration = Duration::from_secs(60);
@@ -91,6 +91,11 @@ fn i6_a_cluster_is_founded_only_if_all_members_respond_and_are_empty() {
     drop(expect_one_cluster(all, [first, second, spawn(c)]));
     let founded = origin(a);
 
+    swap_dirs(&b.data_dir(), &c.data_dir());
+    let swapped = spawn(b).wait_until_ready().expect_err("it has the data of another member");
+    swapped.expect(2, &["m1/data", "belongs to member m2", "mount the right volume"]);
+    swap_dirs(&b.data_dir(), &c.data_dir());
+
     // The founder has lost its data, and starts before the others.
     wipe(&a.data_dir());
     let first = spawn(a);
@@ -106,6 +111,7 @@ fn i6_a_cluster_is_founded_only_if_all_members_respond_and_are_empty() {
         spawn(member)
     });
     expect_waiting(a, "waiting for the ledger's group");
+    expect_waiting(a, "m0/data has no ledger; unless this member is new, mount its volume");
 }
 
 #[test]

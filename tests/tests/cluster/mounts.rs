@@ -10,7 +10,7 @@ use std::{
 
 use custos_tests::{
     ClusterStatus, Content, DevCluster, DevOptions, DiskStatus, NodeCluster, Scratch, SmallDisk,
-    copy_dir, put_args, remove_disk, wait_until, wipe,
+    copy_dir, put_args, remove_disk, swap_dirs, wait_until, wipe,
 };
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 
@@ -86,7 +86,7 @@ impl Server {
     fn replace_first_disk(&mut self) -> PathBuf {
         let aside = self.scratch.folder("aside");
         self.cluster.daemon.terminate();
-        swap(&self.cluster.disk_dir(0), &aside);
+        swap_dirs(&self.cluster.disk_dir(0), &aside);
         self.cluster.daemon.restart();
         self.wait_for("the decommissioning", |it| it.disks().any(|it| it.state == "removed"));
         aside
@@ -157,11 +157,6 @@ fn shared_file_systems(status: &ClusterStatus) -> Vec<&str> {
     messages.filter(|it| it.contains("share one file system")).collect()
 }
 
-fn swap(one: &Path, other: &Path) {
-    use rustix::fs::{CWD, RenameFlags, renameat_with};
-    renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE).expect("swapped");
-}
-
 #[test]
 fn i1_nothing_is_written_where_the_host_has_not_mounted_a_disk_but_a_new_device_is_filled() {
     let Some(mut server) = Server::start_on_devices("host-mounts", "2+1") else { return };
@@ -198,7 +193,7 @@ fn i1_more_empty_disks_than_the_profile_survives_wait_for_a_confirmation() {
     let dirs =
         [0, 1].map(|it| (server.cluster.disk_dir(it), server.scratch.folder(&it.to_string())));
     server.cluster.daemon.terminate();
-    dirs.iter().for_each(|(disk, aside)| swap(disk, aside));
+    dirs.iter().for_each(|(disk, aside)| swap_dirs(disk, aside));
     server.cluster.daemon.restart();
     (0..2).for_each(|number| server.expect_untouched(number, "than the erasure profile survives"));
     assert!(shared_file_systems(&status)[0].contains("dev/disk 0, dev/disk 1, dev/disk 2"));
@@ -208,7 +203,7 @@ fn i1_more_empty_disks_than_the_profile_survives_wait_for_a_confirmation() {
     assert!(!is_empty(&dirs[0].0) && is_empty(&dirs[1].0));
 
     // The confirmation was a mistake.
-    dirs.iter().for_each(|(disk, aside)| swap(disk, aside));
+    dirs.iter().for_each(|(disk, aside)| swap_dirs(disk, aside));
     server.expect_return(&disk_ids(&status));
 }
 
@@ -224,7 +219,7 @@ fn i1_nodes_that_boot_together_with_empty_disks_write_nothing() {
         .map(|it| (cluster.config(*it).disks()[0].clone(), scratch.folder(&it.to_string())));
     let dirs: Vec<_> = dirs.collect();
     nodes.iter().for_each(|node| cluster.daemon(*node).kill9());
-    dirs.iter().for_each(|(disk, aside)| swap(disk, aside));
+    dirs.iter().for_each(|(disk, aside)| swap_dirs(disk, aside));
     wipe(&cluster.config(nodes[0]).data_dir());
     for node in nodes {
         cluster.daemon(*node).restart();
@@ -233,7 +228,7 @@ fn i1_nodes_that_boot_together_with_empty_disks_write_nothing() {
         assert!(dirs.iter().all(|(disk, _)| is_empty(disk)), "an empty directory was written");
         nodes.iter().all(|it| status.has_health_issue(&it.to_string(), &["profile survives"]))
     });
-    dirs.iter().for_each(|(disk, aside)| swap(disk, aside));
+    dirs.iter().for_each(|(disk, aside)| swap_dirs(disk, aside));
     cluster.wait_for_status(0, "the disks", |it| {
         disk_ids(&before).iter().all(|id| it.disk(id).works())
     });
@@ -247,7 +242,7 @@ fn i9_a_decommissioned_disk_serves_again_when_it_returns_in_the_place_of_its_suc
     let aside = server.replace_first_disk();
     server.put();
 
-    swap(&server.cluster.disk_dir(0), &aside);
+    swap_dirs(&server.cluster.disk_dir(0), &aside);
     server.expect_return(&disks);
     server.wait_for("full redundancy", |it| {
         it.healthy && it.fully_redundant && disk_ids(it) == disks
@@ -313,11 +308,11 @@ fn i9_a_node_finds_its_disks_at_each_other_s_paths() {
     let disks = disk_ids(&server.status());
     let dirs = [0, 1, 2].map(|number| server.cluster.disk_dir(number));
     server.cluster.daemon.terminate();
-    swap(&dirs[0], &dirs[1]);
+    swap_dirs(&dirs[0], &dirs[1]);
     server.cluster.daemon.restart();
     server.expect_evidence();
 
-    swap(&dirs[1], &dirs[2]);
+    swap_dirs(&dirs[1], &dirs[2]);
     server.expect_return(&disks);
     assert_eq!(server.status().disks().count(), 3);
 }

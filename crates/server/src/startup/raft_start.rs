@@ -57,9 +57,11 @@ impl Member {
             service.enter(RaftPhase::Empty(self.config.members.clone()));
         }
         let is_retryable = |error: &ServerError| error.kind().is_retryable();
-        let joined =
-            wait_for("the ledger's group", || self.try_join(obstacle.as_deref()), is_retryable)
-                .await?;
+        let group = format!(
+            "the ledger's group ({} has no ledger; unless this member is new, mount its volume)",
+            data_dir.display()
+        );
+        let joined = wait_for(group, || self.try_join(obstacle.as_deref()), is_retryable).await?;
         service.enter(RaftPhase::Starting);
         match &joined {
             Some(Joined { id, origin, .. }) => {

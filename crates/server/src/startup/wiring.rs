@@ -16,7 +16,7 @@ use custos_ledger_node::{
 use custos_ports::{Clock, Cluster, Entropy, Ledger};
 use custos_raftstore::{Beginning, Options, RaftStore};
 use custos_remote::{Channels, ClusterOptions, ClusterPeers, Joined, access::RejectionLog};
-use custos_storage_node::{StorageDeps, StorageNode, StorageNodeHandle};
+use custos_storage_node::{StartError, StorageDeps, StorageNode, StorageNodeHandle};
 use tokio::net::TcpListener;
 
 use crate::{
@@ -369,7 +369,16 @@ impl Wiring<'_> {
             clock: clock.clone(),
             entropy: entropy.clone(),
         };
-        Ok(StorageNode::start(options, deps).await?)
+        StorageNode::start(options, deps).await.map_err(|error| match &error {
+            StartError::Rejected { rejection, .. } if rejection.field == "client_certificate" => {
+                ServerError::from(error).with_advice(&format!(
+                    "if the certificate is right, {} can be the data directory of another node: \
+                     mount the right volume",
+                    data_dir.path().display()
+                ))
+            }
+            _ => error.into(),
+        })
     }
 
     /// Creates the first placement groups if this process is the whole cluster. Otherwise starts a
