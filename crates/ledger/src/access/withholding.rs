@@ -12,6 +12,7 @@ use super::principal::Principal;
 use crate::{
     Command, Envelope, KvRead, Outcome,
     apply::context::{effective_classification, find_case, metadata_of},
+    references::Comparison,
     stored::{
         evidence::{self, EvidenceLifecycle},
         listing::{self, Listing},
@@ -33,8 +34,12 @@ pub(crate) fn classification(kv: &impl KvRead, record: &Record) -> Classificatio
 }
 
 fn of_target(kv: &impl KvRead, target: &EvidenceFilter) -> Classification {
-    let segments = |id| listing::page(kv, Listing::Recording(id), None, SEGMENTS_MAX + 1);
-    let mut items = target.recording.as_deref().map(segments).unwrap_or_default();
+    let spellings = |id: &String| {
+        Comparison::current(kv).spellings(id, |it| listing::recording_spellings(kv, it))
+    };
+    let segments = |id: String| listing::page(kv, Listing::Recording(&id), None, SEGMENTS_MAX + 1);
+    let recordings = target.recording.iter().flat_map(spellings);
+    let mut items: Vec<_> = recordings.flat_map(segments).take(SEGMENTS_MAX + 1).collect();
     if items.len() > SEGMENTS_MAX {
         return Classification::StateSecret;
     }

@@ -45,6 +45,11 @@ pub(crate) fn remove(kv: &mut impl Kv, listing: Listing<'_>, id: EvidenceId) {
     kv.delete(&listing.key(id));
 }
 
+/// Returns the recordings that have segments and are alike `text`.
+pub(crate) fn recording_spellings(kv: &impl KvRead, text: &str) -> Vec<String> {
+    super::spellings::find_with_length(kv, &[prefix::LIST_BY_RECORDING], text)
+}
+
 /// Returns up to `limit` IDs after `after`, in order.
 pub(crate) fn page(
     kv: &impl KvRead,

@@ -37,7 +37,9 @@ fn r26_new_look_alikes_are_rejected_and_stored_twins_keep_working() {
     let twins = [
         (records(UpdateOrgUnit { org_unit: org_unit("Market", Some("city")) }), "market"),
         (
-            records(UpdatePerson { person: Person { id: "Li.Na".into(), ..person(&custodian()) } }),
+            records(UpdatePerson {
+                person: Person { id: "Li.N\u{430}".into(), ..person(&custodian()) },
+            }),
             "li.na",
         ),
         (
@@ -93,13 +95,13 @@ fn r11_after_the_upgrade_holds_cover_every_spelling_and_earlier_copies_keep_thei
     let descriptor = Descriptor {
         recording: text("R-1"),
         sequence: Some(1),
-        ..descriptor_of("c-１ ", Stage::Investigation)
+        ..descriptor_of("c–１\u{200b} ", Stage::Investigation)
     };
     let evidence = agency.put(&station(), descriptor).evidence_id;
     let covering = [
         of_case("C-1"),
         at_location("century avenue 100"),
-        EvidenceFilter { recording: text(" r-1 "), ..filter() },
+        EvidenceFilter { recording: text(" r\u{200e}—1 "), ..filter() },
         EvidenceFilter { recorder: text("bwc-0042"), ..filter() },
         EvidenceFilter { officer: text("３１０１１５－０００２"), ..filter() },
     ];
@@ -133,7 +135,7 @@ fn r11_after_the_upgrade_holds_cover_every_spelling_and_earlier_copies_keep_thei
 
 #[test]
 fn r19_r23_similar_records_reveal_no_name_or_classified_case_that_the_caller_may_not_read() {
-    use ReferenceKind::{Case, Officer};
+    use ReferenceKind::{Case, Officer, OrgUnit};
     let mut agency = Agency::new();
     upgrade(&mut agency);
     agency.create_case("C-1");
@@ -154,6 +156,10 @@ fn r19_r23_similar_records_reveal_no_name_or_classified_case_that_the_caller_may
     };
     for (reader, kind, text, expected) in [
         (station(), Case, "c-1", "C-1"),
+        (station(), Case, "\u{421}–1\u{200b}", "C-1"),
+        (officer(), OrgUnit, "Office of market", "market (Office of market)"),
+        (harbour_officer(), OrgUnit, "Office of market", ""),
+        (officer(), ReferenceKind::Person, "Li Na", "li.na (li.na)"),
         (station(), Case, "s-1", ""),
         (officer(), Case, "s-1", ""),
         (head(), Case, "s-1", "S-1"),
@@ -175,6 +181,35 @@ fn r19_r23_similar_records_reveal_no_name_or_classified_case_that_the_caller_may
         agency.rejection(&officer(), records(close("s-1"))).reason,
         "there is no case \"s-1\""
     );
+}
+
+#[test]
+fn r19_a_hold_on_a_classified_recording_is_withheld_in_every_spelling() {
+    let mut agency = Agency::new();
+    upgrade(&mut agency);
+    agency.create_case("C-1");
+    let [secret, ..] = ["Raid〔1〕", "raid[1]", "Raid〔1〕2"].map(|it| {
+        let segment = descriptor_of("C-1", Stage::Investigation);
+        let segment = Descriptor { recording: Some(it.to_owned()), sequence: Some(1), ..segment };
+        agency.put(&station(), segment).evidence_id
+    });
+    agency.done(&head(), classify(secret, Classification::StateSecret));
+    for (text, is_secret) in [
+        ("Raid〔1〕", true),
+        ("raid[1]", true),
+        (" ＲAID(１) ", true),
+        ("raid(1)2", false),
+        ("Raid", false),
+    ] {
+        let target = EvidenceFilter { recording: Some(text.to_owned()), ..filter() };
+        let hold = agency.create_hold(&head(), HoldReason::Flight, target.clone());
+        let [cleared, uncleared] = [head(), custodian()].map(|reader| {
+            let query = RecordName { kind: RecordKind::Hold, id: hold.id.clone() };
+            hold_of(ask(&agency.kv, ReadAs { reader, query }).expect("placed")).target
+        });
+        assert_eq!(cleared, target);
+        assert_eq!(uncleared, if is_secret { filter() } else { target }, "{text}");
+    }
 }
 
 #[test]
@@ -214,4 +249,33 @@ fn r13_r26_parties_are_corrected_with_a_reason_until_the_case_is_archived() {
         agency.rejection(&officer(), set(Vec::new(), "why")).code,
         RejectionCode::CaseArchived
     );
+}
+
+#[test]
+fn r11_r19_a_hold_accepts_a_spelling_of_exactly_one_unclassified_case_or_unit() {
+    let mut agency = Agency::new();
+    for case in ["C-1", "T(1)", "T[1]"] {
+        agency.create_case(case);
+    }
+    agency.done(
+        &head(),
+        CreateCase { classification: Classification::StateSecret, ..new_case("S-1") },
+    );
+    let check_unknown = |agency: &mut Agency, case| {
+        let hold = CreateHold {
+            reason: HoldReason::Flight,
+            text: None,
+            reference: None,
+            target: of_case(case),
+            review_at: None,
+        };
+        assert_eq!(agency.rejection(&auditor(), records(hold)).code, RejectionCode::NotFound);
+    };
+    check_unknown(&mut agency, "c-1");
+    upgrade(&mut agency);
+    check_unknown(&mut agency, "t(1)");
+    check_unknown(&mut agency, "s-1");
+    let target = |case, unit: &str| EvidenceFilter { org_unit: Some(unit.into()), ..of_case(case) };
+    let hold = agency.create_hold(&auditor(), HoldReason::Flight, target("c-1", "MARKET"));
+    assert_eq!(hold.target, target("C-1", "market"));
 }
