@@ -19,13 +19,14 @@ use custos_codec::{
     Sha256Midstate,
 };
 use custos_core::{
-    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskId, ErasureProfile, EvidenceId,
-    Receipt, Salt, ShardSlot, UploadKey, UploadSession, limits,
+    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskId, ErasureProfile, ErrorKind,
+    EvidenceId, Receipt, RejectionCode, Salt, ShardSlot, UploadKey, UploadSession, limits,
 };
 use custos_ledger::{
     Command, MergeScope, Outcome, Recognition,
     maintenance::{CHARGE_BYTES, ChargeUpload, MaintenanceCommand, PROTOCOL_2},
 };
+use custos_ports::LedgerError;
 use custos_wire::WireError;
 use tokio::task::JoinHandle;
 use tracing::{Instrument, info_span};
@@ -133,7 +134,16 @@ impl Gateway {
             gateway: self.inner.options.name.clone(),
             recognition,
         };
-        let (session, wrapped_key, has_quota) = match self.submit(actor, command).await? {
+        let outcome = self.submit(actor, command).await.map_err(|error| match error {
+            // The disks of the earlier evidence can return, so the client may retry.
+            GatewayError::Ledger(LedgerError::Rejected(it))
+                if it.code == RejectionCode::InsufficientDisks && it.field == "upload_key" =>
+            {
+                GatewayError::new(ErrorKind::Unavailable, it.reason)
+            }
+            other => other,
+        });
+        let (session, wrapped_key, has_quota) = match outcome? {
             Outcome::UploadOpen { session, wrapped_key, has_quota } => {
                 (*session, wrapped_key, has_quota)
             }

@@ -1,8 +1,10 @@
 //! Recognizes a file that is uploaded a second time, so that it stays one item (ADR 39).
 
 use custos_core::{
-    Actor, Blake3Hash, EvidenceId, EvidenceRecord, Rejection, Role, SealedParts, UploadKey,
-    UploadSession,
+    Actor, Blake3Hash, Descriptor, EvidenceId, EvidenceRecord, Rejection, Role, SealedParts,
+    UploadKey, UploadSession,
+    reference::{Reference, ReferenceKind},
+    repair::SlotSet,
 };
 use custos_wire::{proto_enum, proto_message, v1};
 
@@ -15,9 +17,11 @@ use crate::{
         context::{agency_of, metadata_of},
     },
     maintenance::PROTOCOL_2,
+    references::is_registered,
     stored::{
-        cluster,
+        cluster, cluster_map,
         duplicates::{self as index, Description, Indexed},
+        group_items,
         listing::{self, Listing},
     },
 };
@@ -104,11 +108,23 @@ fn candidates(
     let description = Description::new(&upload.actor, &upload.descriptor, size);
     let ids = index::candidates(kv, description, blake3, CANDIDATES_MAX);
     ids.into_iter().filter_map(|id| sealed(kv, id)).filter(move |it| {
-        Description::of(it) == description && can_stand_in(kv, &upload.actor, it, scope)
+        Description::of(it) == description
+            && !corrects_spelling(kv, &upload.descriptor, &it.descriptor)
+            && can_stand_in(kv, &upload.actor, it, scope)
     })
 }
 
-/// A recorder is wiped because of the receipt, so the evidence must be sound and must stay.
+/// Only the registered spelling assigns evidence to a case, gives an officer access, or finds the key
+/// for a recorder's signature. A merge with a misspelt item would lose that.
+fn corrects_spelling(kv: &impl KvRead, new: &Descriptor, old: &Descriptor) -> bool {
+    let old = Reference::all_of(old);
+    Reference::all_of(new).iter().any(|it| {
+        (it.kind != ReferenceKind::Recorder || new.recorder_signature.is_some())
+            && !old.contains(it)
+            && is_registered(kv, it)
+    })
+}
+
 fn can_stand_in(
     kv: &impl KvRead,
     uploader: &Actor,
@@ -121,9 +137,25 @@ fn can_stand_in(
             .iter()
             .any(|it| matches!(it.role, Role::Officer | Role::Auxiliary));
     let is_own = check_opener(&record.actor, uploader).is_ok();
-    (is_own || (scope == MergeScope::Recorder && !is_apart))
-        && metadata_of(kv, record).authorized_at.is_none()
+    (is_own || (scope == MergeScope::Recorder && !is_apart)) && is_sound(kv, record)
+}
+
+/// A recorder is wiped because of the receipt, so the evidence must be intact and must stay.
+pub(super) fn is_sound(kv: &impl KvRead, record: &EvidenceRecord) -> bool {
+    metadata_of(kv, record).authorized_at.is_none()
         && read_back::Findings::of(kv, record.evidence_id).failed.is_none()
+        && has_enough_shards(kv, record)
+}
+
+/// Judges by what repair has reported, and by the disks that are absent.
+pub(super) fn has_enough_shards(kv: &impl KvRead, record: &EvidenceRecord) -> bool {
+    let (incomplete, repair) = (group_items::incomplete(kv, record), cluster_map::repair_state(kv));
+    let group = cluster_map::placement_group(kv, record.placement_group);
+    let slots = group.iter().flat_map(|it| it.assignments());
+    let absent: SlotSet =
+        slots.filter(|(_, disk)| repair.is_absent(*disk)).map(|(slot, _)| slot).collect();
+    let further = incomplete.slots.union(absent).len() - incomplete.slots.len();
+    absent.len().max(incomplete.missing + further) <= record.profile.parity()
 }
 
 fn may_know(kv: &impl KvRead, actor: &Actor, record: &EvidenceRecord) -> bool {

@@ -9,6 +9,7 @@ use custos_core::{
 
 use super::{
     duplicates::{self, MergeScope, Recognition},
+    queries::sealed,
     quotas,
 };
 use crate::{
@@ -49,6 +50,14 @@ impl RequestedUpload<'_> {
         [self.upload_key].into_iter().chain(file_key).collect()
     }
 
+    /// Returns the upload that a key names. The file key leads only to evidence that is sound.
+    fn earlier(&self, kv: &impl KvRead) -> Option<EvidenceId> {
+        let is_sound = |id| sealed(kv, id).is_none_or(|it| duplicates::is_sound(kv, &it));
+        self.keys(kv).into_iter().find_map(|key| {
+            uploads::evidence_of(kv, key).filter(|id| key == self.upload_key || is_sound(*id))
+        })
+    }
+
     /// Lets the keys that are still free name an open upload.
     fn save_keys(&self, kv: &mut impl Kv, id: EvidenceId) {
         for key in self.keys(kv) {
@@ -69,8 +78,7 @@ pub(crate) fn find(
     requested.descriptor.check()?;
     check_wrapped_key(wrapped_key)?;
     check_line("gateway", gateway, operation::NAME_BYTES_MAX)?;
-    let found = request.keys(kv).into_iter().find_map(|key| uploads::evidence_of(kv, key));
-    let Some(id) = found else { return Ok(None) };
+    let Some(id) = request.earlier(kv) else { return Ok(None) };
     let lifecycle = evidence::load(kv, id).expect("the evidence of an upload key is stored");
     check_opener(lifecycle.actor(), &requested.actor)?;
     let (code, reason) = match lifecycle {
@@ -84,6 +92,14 @@ pub(crate) fn find(
         }
         EvidenceLifecycle::Sealed(record) => {
             check_same_descriptor(&record.descriptor, &requested.descriptor)?;
+            if duplicates::is_enabled(kv) && !duplicates::has_enough_shards(kv, &record) {
+                let reason = format!(
+                    "this file was sealed as {id}, which lacks too many shards to be read; keep \
+                     the file, and if the disks do not return, upload it with a new key \
+                     (`custos put --again`)"
+                );
+                return reject(RejectionCode::InsufficientDisks, Rule::I1, "upload_key", reason);
+            }
             return Ok(Some(Outcome::AlreadySealed(record)));
         }
         EvidenceLifecycle::Destroyed(destroyed) => {

@@ -1,9 +1,10 @@
 //! Which uploads are merged with earlier evidence, and what their uploaders learn.
 
 use custos_core::{
-    Actor, Blake3Hash, CustodyAction, Descriptor, EvidenceId, RejectionCode, RemovalReason, Role,
-    SealedParts, Sha256Hash, UploadKey,
+    Actor, Blake3Hash, CustodyAction, Descriptor, EvidenceId, PlacementGroupId, RejectionCode,
+    RemovalReason, Role, SealedParts, Sha256Hash, ShardSlot, UploadKey,
     records::{Classification, Station, UpdateStation},
+    repair::Absence,
 };
 use custos_ledger::{
     Command, GetEvidenceSummary, GetShardPolicy,
@@ -11,12 +12,15 @@ use custos_ledger::{
     Outcome, ReadAs, Recognition,
     holdings::Written,
     proofs::{ConfirmReadBack, GetReceipt},
+    repair::{RepairCommand, ReportAbsence, ReportSlot, SlotCondition},
 };
 
 use crate::{
     agency::{
         Agency, classify, custodian, disposal, harbour_custodian, head, officer, photo, station_of,
     },
+    cluster_world::{disk_id, with_placement_group},
+    holdings::{self, holding, seal_with},
     world::{
         World, ask, complete, developer, id, numbered, numbered_id, open, other_station, parts,
         policy, station, try_ask,
@@ -172,6 +176,52 @@ fn i1_evidence_that_has_failed_its_read_back_replaces_no_upload() {
 }
 
 #[test]
+fn i1_evidence_without_enough_shards_replaces_no_upload() {
+    // Slots that were written, absent disks, whether a rebuild has failed, and the result.
+    for row @ (written, absent, is_unreadable, is_recognized) in [
+        (6, &[1, 2][..], false, true),
+        (6, &[1, 2, 3], false, false),
+        (5, &[1, 6], false, true),
+        (5, &[1, 2], false, false),
+        (6, &[], true, false),
+    ] {
+        let mut world = with_placement_group();
+        world.kv.insert(vec![0x57], 2_u64.to_be_bytes().to_vec());
+        let file_key = Some(UploadKey([7; 32]));
+        let recognition = Recognition { file_key, merge: Some(Recorder), size: Some(100) };
+        let open = |number| recognizing(holdings::open(number), recognition);
+        world.execute(&station(), open(1)).expect("opened");
+        let held = (0..written).map(|slot| holding(&parts(100), slot + 1, slot, &[0, 1]));
+        world.execute(&station(), seal_with(parts(100), held.collect())).expect("sealed");
+
+        let absence = |it: &u8| Absence {
+            disk: disk_id(*it),
+            since: world.now,
+            failed: true,
+            confirmed: false,
+        };
+        let absent =
+            ReportAbsence { absent: absent.iter().map(absence).collect(), returned: vec![] };
+        let unreadable = ReportSlot {
+            disk: disk_id(1),
+            placement_group: PlacementGroupId(0),
+            slot: ShardSlot(0),
+            evidence: vec![id(if is_unreadable { 1 } else { 9 })],
+            condition: SlotCondition::Unreadable,
+        };
+        let node = Actor { name: "node-1".to_owned(), ..Actor::system() };
+        for report in [RepairCommand::ReportAbsence(absent), RepairCommand::ReportSlot(unreadable)]
+        {
+            world.execute(&node, Command::Repair(report)).expect("reported");
+        }
+        let repeated = world.execute(&station(), open(1)).err().map(|it| it.code);
+        assert_eq!(repeated, (!is_recognized).then_some(RejectionCode::InsufficientDisks));
+        let again = world.execute(&station(), open(2)).expect("accepted");
+        assert_eq!(matches!(again, Outcome::AlreadySealed(_)), is_recognized, "{row:?}");
+    }
+}
+
+#[test]
 fn i3_evidence_that_is_being_destroyed_replaces_no_upload_and_leaves_the_index() {
     let mut agency = agency();
     let ids = agency.expired("C-1", 1);
@@ -213,5 +263,32 @@ fn evidence_from_before_the_second_protocol_enters_the_index_in_steps() {
         [(2, 256, Merged::AtEnd), (3, 257, Merged::AtEnd), (4, 300, Merged::AtStart)]
     {
         assert_eq!(upload(&mut world, &station(), number, noted(old), Some(Recorder)), expected);
+    }
+}
+
+#[test]
+fn r26_another_spelling_is_merged_unless_it_corrects_the_case_or_an_officer() {
+    type Spell = fn(&mut Descriptor, String);
+    let rows: [(Spell, _, _, _); 3] = [
+        (|it, text| it.recorder = Some(text), "BWC-0042", "bwc–0042", Merged::AtStart),
+        (|it, text| it.case = Some(text), "C-1", "c-1 ", Merged::No),
+        (|it, text| it.officers = vec![text], "310115-0001", "３10115-0001", Merged::No),
+    ];
+    for (spell, right, other, corrected) in rows {
+        for (texts, expected) in [([right, other], Merged::AtStart), ([other, right], corrected)] {
+            let mut agency = agency();
+            agency.create_case("C-1");
+            let [first, second] = texts.map(|text| {
+                let mut descriptor = Descriptor { recorder_signature: None, ..complete() };
+                spell(&mut descriptor, text.to_owned());
+                descriptor
+            });
+            agency.put(&station(), first);
+            assert_eq!(
+                upload(&mut agency, &station(), 9, second, Some(Recorder)),
+                expected,
+                "{texts:?}"
+            );
+        }
     }
 }
