@@ -80,7 +80,7 @@ impl ClientConfig {
                 (Ok(rest), Some(home)) if !folder.join(name).exists() => home.join(rest),
                 _ => folder.join(name),
             };
-            let pem = read_text(&file)
+            let pem = read_pem(&file)
                 .map_err(|source| error(format!("{field}: {}: {source}", file.display())))?;
             if !pem.contains("-----BEGIN") {
                 return Err(error(format!("{field}: {} is not a PEM file", file.display())));
@@ -104,9 +104,24 @@ impl ClientConfig {
     }
 }
 
-fn read_text(path: &Path) -> io::Result<String> {
+fn read(path: &Path) -> io::Result<Vec<u8>> {
     let missing = || io::Error::new(io::ErrorKind::NotFound, "No such file or directory");
-    text::decode(&custos_fsutil::read_small(path)?.ok_or_else(missing)?).map_err(io::Error::other)
+    custos_fsutil::read_small(path)?.ok_or_else(missing)
+}
+
+fn read_text(path: &Path) -> io::Result<String> {
+    text::decode(&read(path)?).map_err(io::Error::other)
+}
+
+/// The remarks around the blocks of a PEM file can have any encoding.
+fn read_pem(path: &Path) -> io::Result<String> {
+    let bytes = read(path)?;
+    match text::decode(&bytes) {
+        Err(text::NotText::UnknownEncoding { .. } | text::NotText::MixedEncodings { .. }) => {
+            Ok(String::from_utf8_lossy(&bytes).into_owned())
+        }
+        decoded => decoded.map_err(io::Error::other),
+    }
 }
 
 #[cfg(test)]
@@ -114,6 +129,14 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[test]
+    fn a_pem_file_can_have_remarks_in_another_encoding() {
+        let file = tempfile::NamedTempFile::new().expect("created");
+        fs::write(&file, b"friendlyName: M\xfcller\n-----BEGIN CERTIFICATE-----\n")
+            .expect("written");
+        assert!(read_pem(file.path()).expect("read").ends_with("\n-----BEGIN CERTIFICATE-----\n"));
+    }
 
     fn load(text: &str) -> Result<ClientConfig, ClientError> {
         let folder = tempfile::tempdir().expect("temporary folder");

@@ -6,6 +6,7 @@ use std::{
     io::Write,
     os::unix::ffi::OsStrExt,
     path::{Path, PathBuf},
+    process::{Command, Stdio},
     time::{Duration, SystemTime},
 };
 
@@ -227,10 +228,17 @@ fn a_file_that_is_still_being_written_is_not_sealed() {
 
     let stalled = append();
     stalled.set_modified(modified(&file) - Duration::from_secs(3600)).expect("changed");
+    let mut writer =
+        Command::new("cat").stdin(Stdio::piped()).stdout(stalled).spawn().expect("started");
     let cli = settling(&cli, "1s");
     cli.run(put_args(&file, &[])).expect_exit(5).expect_message(&["still open for writing"]);
     assert_eq!(cli.list_ids(), [""; 0]);
-    drop(stalled);
-    let _reader = File::open(&file).expect("opened");
+    writer.wait().expect("ends with its input");
+
+    // Neither a reader nor the caller of `put` is in the way.
+    let (_own, read_only) = (append(), File::open(&file).expect("opened"));
+    let mut reader =
+        Command::new("cat").stdin(Stdio::piped()).stdout(read_only).spawn().expect("started");
     assert_eq!(put(&cli, &file, &[]).digests.size, 1004);
+    reader.wait().expect("ends with its input");
 }

@@ -216,5 +216,32 @@ type Parties = Vec<Party>;
 
 fn parties(text: &str) -> Result<Parties, &'static str> {
     let parties = split_parties(text).ok().filter(|it| !it.is_empty());
-    parties.ok_or("write NAME=ROLE, such as \"Wei Ming=respondent\", and separate parties by ;")
+    parties
+        .or_else(|| Some(vec![single_party(text)?]))
+        .ok_or("write NAME=ROLE, such as \"Wei Ming=respondent\", and separate parties by ;")
+}
+
+/// A value with only one `=` is no list, so its name and role can have semicolons.
+fn single_party(text: &str) -> Option<Party> {
+    let [name, role] = text.split(['=', '＝']).map(str::trim).collect::<Vec<_>>()[..] else {
+        return None;
+    };
+    (!name.is_empty() && !role.is_empty())
+        .then(|| Party { name: name.to_owned(), role: role.to_owned() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_single_party_can_have_semicolons() {
+        for (name, role) in [("Smith; Sons", "owner"), ("Wei", "witness; driver")] {
+            let party = Party { name: name.to_owned(), role: role.to_owned() };
+            assert_eq!(parties(&format!("{name}={role}")), Ok(vec![party]));
+        }
+        for unclear in ["a; b", "a; b=", "a=x; b; c＝y"] {
+            parties(unclear).expect_err(unclear);
+        }
+    }
 }

@@ -1,9 +1,10 @@
 //! Finds the files that a program on this machine is still writing. A recorder can pause for longer
-//! than any time that `put` could wait.
+//! than any time that `put` could wait. The caller of `put` does not count: scripts often keep a
+//! finished file open.
 
 use std::{
     collections::HashSet,
-    fs,
+    fs, iter,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     process,
@@ -26,11 +27,14 @@ impl Writers {
         let processes =
             entries("/proc".into()).filter_map(|it| it.file_name().to_str()?.parse().ok());
         let mut found = Vec::new();
-        for id in processes.filter(|id: &u32| *id != process::id()) {
+        let callers: Vec<_> = iter::successors(Some(process::id()), |id| parent_of(*id)).collect();
+        for id in processes.filter(|id: &u32| !callers.contains(id)) {
             let links = entries(format!("/proc/{id}/fd").into()).map(|it| it.path());
             let links =
                 links.filter(|it| it.read_link().is_ok_and(|it| names.contains(&it.file_name())));
-            found.extend(links.filter(|it| is_for_writing(it)).map(|link| (id, link)));
+            found.extend(
+                links.filter(|it| is_for_writing(it) && !is_inherited(it)).map(|link| (id, link)),
+            );
         }
         Self(found)
     }
@@ -44,6 +48,19 @@ impl Writers {
         let name = fs::read_to_string(format!("/proc/{id}/comm")).unwrap_or_default();
         Some(format!("process {id} ({})", name.trim_end()))
     }
+}
+
+fn parent_of(id: u32) -> Option<u32> {
+    let status = fs::read(format!("/proc/{id}/status")).ok()?;
+    String::from_utf8_lossy(&status)
+        .lines()
+        .find_map(|it| it.strip_prefix("PPid:")?.trim().parse().ok())
+}
+
+/// Whether this process has the same descriptor, as all commands of a shell's pipeline do.
+fn is_inherited(link: &Path) -> bool {
+    let own = Path::new("/proc/self/fd").join(link.file_name().unwrap_or_default());
+    is_for_writing(&own) && own.read_link().ok() == link.read_link().ok()
 }
 
 fn is_for_writing(link: &Path) -> bool {
