@@ -6,7 +6,10 @@ use jiff::{
     tz::TimeZone,
 };
 
-use crate::{CalendarUnit, ParseError, Period, Timestamp, text::narrow};
+use crate::{
+    CalendarUnit, ParseError, Period, Timestamp,
+    text::{narrow, quoted},
+};
 
 const WEEKDAYS: [(&str, &str); 7] = [
     ("monday", "一"),
@@ -48,6 +51,8 @@ const DAY_PARTS: [(&str, i8, i8); 6] = [
     ("下午", 12, 23),
     ("晚上", 17, 23),
 ];
+/// Up to this number, people who write `3m` can mean months.
+const MONTHS_USUAL_MAX: u32 = 24;
 
 /// Where a time lies that does not say so itself, such as `3d` or `friday`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,7 +76,51 @@ pub fn parse(text: &str, now: &Zoned, direction: Direction) -> Result<Period, Pa
             "a time such as tomorrow, friday, 15d, \"2 weeks\", 2031-04-17, \"2031-04-17 08:30\" or 2031-04-17T08:30:00+08:00"
         }
     };
-    period(&normalize(text), now, direction).ok_or_else(|| ParseError::new(expected, text))
+    let plain = normalize(text);
+    period(&plain, now, direction)
+        .ok_or_else(|| ParseError::new(fault(&plain, now.date()).unwrap_or(expected), text))
+}
+
+/// Returns a warning for a time that [`parse`] accepts, but that often means something else.
+#[must_use]
+pub fn doubt(text: &str) -> Option<String> {
+    let (plain, text) = (normalize(text), quoted(text));
+    if let Some((count @ 1..=MONTHS_USUAL_MAX, "m" | "m ago")) =
+        leading_number(plain.trim_start_matches("in "))
+    {
+        return Some(format!(
+            "{text} means minutes; write {count}min for minutes, or {count}mo for months"
+        ));
+    }
+    let rest = leading_date(&plain, Date::ZERO, Direction::Past).map_or(plain, |it| it.2);
+    let (time, offset) = rest.split_once('-')?;
+    // Programs write a `T`, or seconds in the time but not in the offset.
+    let has_seconds = |it: &str| it.matches(':').count() > 1;
+    (clock(time).is_some() && has_seconds(time) == has_seconds(offset)).then(|| {
+        format!("{text} means one time in the zone UTC-{offset}, not a range; give the start and the end separately, or write UTC before the offset")
+    })
+}
+
+/// Names what is wrong with a text that begins like a date, as the type that a [`ParseError`] expects.
+fn fault(text: &str, today: Date) -> Option<&'static str> {
+    if let Some((unit, _, rest)) = leading_date(text, today, Direction::Past) {
+        let (time, zone) = rest.split_at(
+            rest.find(['+', '-', '~', '–', '至', '到', 'u', 'g', 'c']).unwrap_or(rest.len()),
+        );
+        let has_time = clock(time.trim_start_matches('t')).is_some() && !zone.is_empty();
+        return (unit == CalendarUnit::Day).then_some(match has_time {
+            true => "one time, with at most a zone such as +08:00 or UTC+8 after it",
+            false => "a date with a time of day from 00:00 to 24:00",
+        });
+    }
+    match numeric_date(&with_digits(text)?)? {
+        (CalendarUnit::Day, [..1000, ..], _) => {
+            Some("a date that starts with the four digits of its year, such as 2026-04-17")
+        }
+        (_, [1000..3000, 0 | 13.., _], _) => Some("a date, because there is no such month"),
+        (CalendarUnit::Day, [1000..3000, ..], _) => Some("a date, because there is no such day"),
+        _ => None,
+    }
 }
 
 /// Parses a time of day, such as `22`, `8:30`, `9pm` or `晚上8点半`. Returns the minutes after midnight.
@@ -98,6 +147,8 @@ fn period(text: &str, now: &Zoned, direction: Direction) -> Option<Period> {
     if let Ok(time) = text.parse() {
         return moment(time);
     }
+    let separated = with_separators(text);
+    let text = separated.as_deref().unwrap_or(text);
     let date = leading_date(text, now.date(), direction);
     if let Some((unit, first, rest)) = &date
         && rest.is_empty()
@@ -115,13 +166,43 @@ fn period(text: &str, now: &Zoned, direction: Direction) -> Option<Period> {
         None => (now.date(), with_digits(text)?),
     };
     let rest = rest.strip_prefix('t').unwrap_or(&rest);
-    let (time, offset) = rest.split_at(rest.find(['+', '-', 'z', 'u']).unwrap_or(rest.len()));
-    let local = day.to_datetime(clock(time)?);
+    let (time, offset) = rest.split_at(rest.find(['+', '-', 'z', 'u', 'g']).unwrap_or(rest.len()));
+    let local = match is_end_of_day(time) {
+        true => day.tomorrow().ok()?.into(),
+        false => day.to_datetime(clock(time)?),
+    };
     moment(match offset {
         "" => at(local, now.time_zone())?,
-        "utc" => at(local, &TimeZone::UTC)?,
-        _ => format!("{local}{offset}").parse().ok()?,
+        "utc" | "gmt" => at(local, &TimeZone::UTC)?,
+        _ => format!("{local}{}", full_offset(offset)).parse().ok()?,
     })
+}
+
+/// Rewrites a time as cameras put it into file names: `20260417083000` or `20260417_083000`.
+fn with_separators(text: &str) -> Option<String> {
+    let (day, time) = text.split_at_checked(8)?;
+    let time = time.strip_prefix([' ', '_', '-', 't']).unwrap_or(time);
+    let is_compact = matches!(time.len(), 4 | 6)
+        && day.bytes().chain(time.bytes()).all(|it| it.is_ascii_digit());
+    // Other numbers of this length count milliseconds, or have a year of two digits.
+    (is_compact && (time.len() == 6 || day.starts_with("20")))
+        .then(|| format!("{day} {}:{}:{:0>2}", &time[..2], &time[2..4], &time[4..]))
+}
+
+fn is_end_of_day(time: &str) -> bool {
+    let rest = ["24", "晚上12"].iter().find_map(|hour| time.trim().strip_prefix(hour));
+    rest.is_some_and(|it| clock(&format!("0{it}")) == Some(Time::midnight()))
+}
+
+/// Turns `utc+8` into `+08`. A bare `-9:00` stays invalid, because it is rather the end of a range.
+fn full_offset(text: &str) -> String {
+    let offset = text.trim_start_matches("utc").trim_start_matches("gmt").trim_start();
+    match offset.as_bytes() {
+        [b'+' | b'-', _] | [b'+' | b'-', _, b':', ..] if !text.starts_with('-') => {
+            format!("{}0{}", &offset[..1], &offset[1..])
+        }
+        _ => offset.to_owned(),
+    }
 }
 
 /// Parses the day, month, quarter or year at the start of a normalized text. Returns its first day, and
@@ -225,8 +306,10 @@ fn span(text: &str, direction: Direction) -> Option<Span> {
     let stated = stated.into_iter().find_map(|(text, direction)| Some((text?, direction)));
     let (text, direction) = stated.unwrap_or_else(|| (text.to_owned(), direction));
     // `2026年前` means "before 2026", not 2026 years ago.
-    let text = with_digits(&text)
-        .filter(|it| !it.contains(':') && numeric_date(it).is_none_or(|it| it.1[0] < 1000))?;
+    let is_date = |it: &str| {
+        numeric_date(it).is_some_and(|(_, [year, ..], rest)| year >= 1000 && rest.is_empty())
+    };
+    let text = with_digits(&text).filter(|it| !it.contains(':') && !is_date(it))?;
     let span: Span =
         SPAN_UNITS.iter().fold(text, |text, (from, to)| text.replace(from, to)).parse().ok()?;
     Some(if direction == Direction::Past { -span.abs() } else { span })
@@ -330,8 +413,9 @@ mod tests {
             (Past, "now|周五十点", "04-17T10:00"),
             (Past, "last week|一周前", "04-10T10:00"),
             (Past, "9pm|9:00 PM|晚上9点|21时", "04-17T21:00"),
-            (Past, "3d|3天前", "04-14T10:00"),
+            (Past, "3d|3天前|259200000ms", "04-14T10:00"),
             (Future, "3d|3天|三天后", "04-20T10:00"),
+            (Future, "10368000s", "08-15T10:00"),
             (Past, "in 3 days", "04-20T10:00"),
             (Future, "2 weeks|两周", "05-01T10:00"),
             (Past, "2 hours ago", "04-17T08:00"),
@@ -342,6 +426,9 @@ mod tests {
                 "2026-04-17 08:30|2026/4/17 8:30|2026年4月17日8:30|2026年4月17日 8时30分",
                 "04-17T08:30",
             ),
+            (Past, "20260417083000|20260417_083000|20260417T0830|202604170830", "04-17T08:30"),
+            (Past, "2026-04-17 08:30 UTC+8|6:00 GMT+5:30|8:30+8|昨天19:30 UTC-5", "04-17T08:30"),
+            (Past, "2026-04-17 24:00|24:00:00|今天24时|2026年4月17日晚上12点", "04-18T00:00"),
             (Past, "yesterday 22:15|昨天下午10:15", "04-16T22:15"),
             (
                 Past,
@@ -356,9 +443,39 @@ mod tests {
     #[test]
     fn impossible_and_ambiguous_times_are_rejected() {
         let texts = "|soon|2026-02-30|25:00|04-11|99999999d|4/5/2026|26-04-17|46129|2026-04 8:30|2026-04-178:30|\
-                     晚上12点|8分30秒|十十天|2026年前|2026-04-17 8:30 cst|2026-Q5";
+                     上午12点|24:01|240:00|260417083000|8分30秒|十十天|2026年前|2026-04-17 8:30 cst|2026-Q5";
         for text in texts.split('|') {
             assert_eq!([Past, Future].map(|it| parsed(text, it)), [None; 2], "{text}");
+        }
+    }
+
+    #[test]
+    fn a_rejection_names_its_cause() {
+        let now = "2026-04-17T10:00+08:00[+08:00]".parse().expect("a time");
+        for (texts, cause) in [
+            ("2026/2/30|2026年4月31日8:30|20260229", "no such day"),
+            ("2026-13|2026-17-04", "no such month"),
+            ("4/5/2026|26-04-17", "its year"),
+            ("2026-04-17 25:00|昨天8:61", "time of day"),
+            ("2026-04-17 8:30-9:00|2026-04-17 8:30 CST|今天8点至9点", "one time"),
+            ("soon", "such as yesterday"),
+        ] {
+            for text in texts.split('|') {
+                let message = parse(text, &now, Past).expect_err(text).to_string();
+                assert!(message.contains(cause), "{message}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_possible_range_or_number_of_months_is_accepted_with_a_warning() {
+        let doubtful = "2026-04-17 08:30-09:00|22:00-02:00|昨天8:30:00-09:00:00|3m|in 6 M";
+        let clear = "2026-04-17T08:30-09:00|2026-04-17 08:30:00-09:00|8:30 UTC-09:00|8:30+09:00|2026-04-17|last-month|3min|3mo|30m|1h3m";
+        for (texts, is_doubtful) in [(doubtful, true), (clear, false)] {
+            for text in texts.split('|') {
+                assert!(parsed(text, Future).is_some(), "{text}");
+                assert_eq!(doubt(text).is_some(), is_doubtful, "{text}");
+            }
         }
     }
 }
