@@ -79,27 +79,35 @@ impl Registrar {
         self.change_map(command, &format!("node {}", options.name)).await
     }
 
-    /// Registers a disk: stores a claim on the disk, registers it, and makes it the generation of
-    /// the disk. Waits for the ledger without a time limit.
-    pub(crate) async fn disk(
+    /// Stores a claim to the next generation on a disk.
+    pub(crate) async fn claim(
         &self,
-        node_id: NodeId,
         name: &str,
         weight: u32,
         backend: &Arc<dyn Backend>,
         map: &ClusterMap,
-    ) -> Result<Registered, NotRegistered> {
+    ) -> Result<DiskClaim, NotRegistered> {
         let opening = RunId(self.entropy.array());
-        let read_only = backend.read_only_identity();
-        let (generation, opening) = match &read_only {
+        let (generation, opening) = match &backend.read_only_identity() {
             Some(identity) => last_claim(identity, map, opening),
             None => backend.clone().begin_opening(opening).await?,
         };
         let (disk_id, name) = (backend.id(), name.to_owned());
-        let claim = DiskClaim { disk_id, name, weight, generation, opening };
+        Ok(DiskClaim { disk_id, name, weight, generation, opening })
+    }
+
+    /// Registers the claim of a disk, and makes it the generation of the disk. Waits for the ledger
+    /// without a time limit.
+    pub(crate) async fn disk(
+        &self,
+        node_id: NodeId,
+        claim: DiskClaim,
+        backend: &Arc<dyn Backend>,
+    ) -> Result<Registered, NotRegistered> {
+        let generation = claim.generation;
         let command = Command::RegisterDisks { node_id, disks: vec![claim] };
         let epoch = self.change_map(command, backend.name()).await?;
-        if read_only.is_none() {
+        if backend.read_only_identity().is_none() {
             backend.clone().finish_opening().await?;
         }
         Ok(Registered { generation, epoch })

@@ -2,9 +2,10 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use custos_core::{Actor, ClusterMap, DiskId, ErrorKind, NodeId, RunId};
+use custos_ledger::DiskClaim;
 use custos_ledger::repair::Readmission;
 use custos_ports::{LedgerError, ShardStore};
-use futures::future::join_all;
+use futures::future::{TryFutureExt, join_all, ready};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Semaphore, watch};
 
@@ -113,7 +114,12 @@ pub(crate) async fn start(
     let is_vacant = |it: &&Opened| it.disk.is_err() && it.found == Some(Found::Nothing);
     let vacant: Vec<_> =
         opened.iter().filter(is_vacant).map(|it| it.spec.location.text()).collect();
-    let slots = join_all(opened.into_iter().map(|it| node.take_into_service(it))).await;
+    // A new cluster plans its placement groups as soon as each node has a disk. A slower disk would
+    // get its slots only by rebalancing, so no disk is registered before all are claimed.
+    let claims = join_all(opened.iter().map(|it| node.claim_opened(it))).await;
+    let taking =
+        opened.into_iter().zip(claims).map(|(it, claim)| node.take_into_service(it, claim));
+    let slots = join_all(taking).await;
     *node.slots.write() = slots;
     node.follow_moved_disks().await;
     // The node and its callers find the disks only after they have read a map that contains them.
@@ -253,12 +259,29 @@ async fn identify(
 }
 
 impl Node {
+    async fn claim_opened(
+        &self,
+        Opened { spec, disk, .. }: &Opened,
+    ) -> Result<DiskClaim, DiskChangeError> {
+        match disk {
+            Ok(disk) => self.claim_disk(spec, &disk.backend).await,
+            Err(failure) => Err(DiskChangeError::open(spec)(failure.clone())),
+        }
+    }
+
     /// Registers an open disk and puts it into service.
-    async fn take_into_service(&self, Opened { spec, found, expected, disk }: Opened) -> Slot {
+    async fn take_into_service(
+        &self,
+        Opened { spec, found, expected, disk }: Opened,
+        claim: Result<DiskClaim, DiskChangeError>,
+    ) -> Slot {
         let location = spec.location.text();
         let (disk_id, error) = match disk {
             Err(failure) => (expected, DiskChangeError::open(&spec)(failure)),
-            Ok(disk) => match self.register_disk(&spec, &disk.backend).await {
+            Ok(disk) => match ready(claim)
+                .and_then(|it| self.register_claim(&spec, it, &disk.backend))
+                .await
+            {
                 Ok(registered) => {
                     let serving = self.serve(disk, location, registered);
                     self.remember(&spec, &serving, Origin::Configured).await;
@@ -298,6 +321,26 @@ impl Node {
         spec: &DiskSpec,
         backend: &Arc<dyn Backend>,
     ) -> Result<Registered, DiskChangeError> {
+        let claim = self.claim_disk(spec, backend).await?;
+        self.register_claim(spec, claim, backend).await
+    }
+
+    async fn register_claim(
+        &self,
+        spec: &DiskSpec,
+        claim: DiskClaim,
+        backend: &Arc<dyn Backend>,
+    ) -> Result<Registered, DiskChangeError> {
+        let registered = self.registrar.disk(self.own.node_id, claim, backend).await;
+        registered.map_err(|error| disk_rejected(spec, error))
+    }
+
+    /// Writes to a disk all that must precede its registration.
+    async fn claim_disk(
+        &self,
+        spec: &DiskSpec,
+        backend: &Arc<dyn Backend>,
+    ) -> Result<DiskClaim, DiskChangeError> {
         self.join_cluster(spec, backend).await.map_err(DiskChangeError::open(spec))?;
         let weight = match spec.weight {
             Some(weight) => weight.max(1),
@@ -306,21 +349,9 @@ impl Node {
                 bytes => u32::try_from(bytes >> 30).unwrap_or(u32::MAX).max(1),
             },
         };
-        let (map, location) = (self.deps.cluster.map(), spec.location.text());
-        let registered =
-            self.registrar.disk(self.own.node_id, &spec.name, weight, backend, &map).await;
-        registered.map_err(|error| match error {
-            NotRegistered::Ledger(LedgerError::Rejected(rejection)) => {
-                DiskChangeError::Rejected { location, rejection }
-            }
-            NotRegistered::Ledger(error) => {
-                DiskChangeError::Ledger { location, reason: error.to_string() }
-            }
-            NotRegistered::Opening(error) => {
-                let failure = OpenFailure::unusable(ErrorKind::Unavailable, error.to_string());
-                DiskChangeError::Open { location, failure }
-            }
-        })
+        let map = self.deps.cluster.map();
+        let claim = self.registrar.claim(&spec.name, weight, backend, &map).await;
+        claim.map_err(|error| disk_rejected(spec, error))
     }
 
     /// Creates the store of a registered disk and starts its background tasks.
@@ -390,6 +421,22 @@ impl Node {
         if let Err(error) = saving.await.expect("recording a location does not panic") {
             let disk = disk.store.name();
             tracing::warn!(disk, %error, "cannot record the location of the disk");
+        }
+    }
+}
+
+fn disk_rejected(spec: &DiskSpec, error: NotRegistered) -> DiskChangeError {
+    let location = spec.location.text();
+    match error {
+        NotRegistered::Ledger(LedgerError::Rejected(rejection)) => {
+            DiskChangeError::Rejected { location, rejection }
+        }
+        NotRegistered::Ledger(error) => {
+            DiskChangeError::Ledger { location, reason: error.to_string() }
+        }
+        NotRegistered::Opening(error) => {
+            let failure = OpenFailure::unusable(ErrorKind::Unavailable, error.to_string());
+            DiskChangeError::Open { location, failure }
         }
     }
 }

@@ -39,6 +39,25 @@ async fn a_node_creates_and_registers_its_disks_and_keeps_them_after_a_restart()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_disks_of_a_starting_node_enter_the_cluster_map_together() {
+    const DISKS: usize = 6;
+    let rig = Rig::new();
+    // Reads the map whenever the start waits, as the planner of the first placement groups can.
+    let observe = async {
+        loop {
+            match rig.ledger.records.map().disks.len() {
+                0 => tokio::task::yield_now().await,
+                disks => return disks,
+            }
+        }
+    };
+    let observe = tokio::time::timeout(std::time::Duration::from_secs(120), observe);
+    let (node, first_seen) = tokio::join!(rig.start("a", DISKS), observe);
+    node.shutdown().await;
+    assert_eq!(first_seen, Ok(DISKS));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_missing_or_unmounted_disk_is_reported_and_not_replaced() {
     let rig = Rig::new();
     let node = rig.start("a", 3).await;
