@@ -31,7 +31,13 @@ pub fn expect_damage_found_and_repaired(
     assert!(!damaged.fully_redundant);
 
     cli.run_json(&["repair", "resume"]);
-    cluster.wait_for_status(1, "the repair of all shards", |status| status.fully_redundant);
+    // The number of shards differs between runs, so the time limit applies to each of them.
+    let mut left = damaged.damaged_shards;
+    while left > 0 {
+        let status = cluster.wait_for_status(1, "the next repair", |it| it.damaged_shards < left);
+        left = status.damaged_shards;
+    }
+    cluster.wait_for_status(1, "full redundancy", |status| status.fully_redundant);
     assert_eq!(scrub("a scrub pass that finds no damage").damaged_shards, 0);
     for (file, id) in sealed {
         cluster.cli(1).expect_same(&file.path, id);
