@@ -55,6 +55,19 @@ async fn the_status_shows_the_map_the_node_reports_and_unreachable_nodes() {
 }
 
 #[tokio::test]
+async fn opening_a_sealed_upload_again_skips_no_placement_group() {
+    let rig = rig();
+    rig.gateway.create_placement_groups(&officer(), PROFILE, None, Some(3)).await.expect("created");
+    for key in 0..4 {
+        rig.put(key, &footage(10 + usize::from(key))).await.expect("uploaded");
+        rig.open(key).await.expect("the receipt");
+    }
+    let keys = rig.stores.iter().flat_map(|store| store.keys());
+    let used: std::collections::BTreeSet<_> = keys.map(|key| key.placement_group.0).collect();
+    assert_eq!(used, [0, 1, 2, 3].into());
+}
+
+#[tokio::test]
 async fn new_placement_groups_are_used_by_uploads() {
     let rig = rig();
     let created = rig.gateway.create_placement_groups(&officer(), PROFILE, None, Some(200)).await;
