@@ -2,7 +2,7 @@
 //! other items are looked up for each reader, so that hidden ones cannot displace readable ones.
 
 use custos_core::{
-    EvidenceId, EvidenceKind,
+    Descriptor, EvidenceId, EvidenceKind,
     continuity::{Finding, FindingKind},
     media::Area,
 };
@@ -91,7 +91,7 @@ impl Conflict {
     }
 }
 
-/// Returns the keyword that recordings with equal content share. Documents are often equal.
+/// Returns the keyword that items with equal content share. Documents and notices are often equal.
 fn content_link(item: &Item) -> Option<String> {
     let (kind, parts) = (item.descriptor().kind, &item.record.parts);
     let is_recording = kind.is_audio_visual()
@@ -101,7 +101,12 @@ fn content_link(item: &Item) -> Option<String> {
             .properties
             .as_ref()
             .is_some_and(|it| it.kind() != Some(EvidenceKind::Photo));
-    (is_recording && parts.size > 0 && item.listed_case().is_some())
+    let Descriptor { document, recipient, routine, .. } = item.descriptor();
+    let is_collected = kind == EvidenceKind::Electronic
+        && document.is_none()
+        && recipient.is_none()
+        && routine.is_none();
+    ((is_recording || is_collected) && parts.size > 0 && item.listed_case().is_some())
         .then(|| Tag::Content.of(&parts.blake3.to_string()[..16]))
 }
 

@@ -110,6 +110,7 @@ fn r3_r5_r8_r32_planted_faults_are_all_found_and_clean_data_have_none() {
         (w.put(Descriptor { notice_at_ms: None, ..segment("silent", 1, -9) }), NoNotice),
         (w.put(Descriptor { notice_at_ms: None, ..video(-9) }), NoNotice),
         (copy(w, "B", video(-9)), EqualContent),
+        (copy(w, "B", Descriptor::of_kind(EvidenceKind::Electronic)), EqualContent),
         (w.put(at("9", "北门", video(-720))), TwoPlaces),
         (
             file(w, Descriptor { captured_at: None, captured_until: None, ..video(-9) }, |it| {
@@ -191,7 +192,7 @@ fn r5_r32_neither_another_agency_nor_another_kind_hides_a_finding() {
     );
     let original = copy(w, "A", video(-9));
     let renamed =
-        Descriptor { case: Some("B".into()), ..Descriptor::of_kind(EvidenceKind::Electronic) };
+        Descriptor { case: Some("B".into()), ..Descriptor::of_kind(EvidenceKind::Document) };
     let media = Some(Box::new(MediaInfo::of_container(Container::Mp4)));
     let renamed = w
         .put_with(&developer(), renamed, |it| (it.blake3, it.media) = (Blake3Hash([7; 32]), media))
