@@ -113,7 +113,7 @@ impl DescriptorFields {
         self.0.contains_key("file_name")
     }
 
-    /// Returns the descriptor of a file, and a warning if its name had to be changed.
+    /// Returns the descriptor of a file, and a warning if its name had to be changed or may be misread.
     pub(crate) fn for_file(&self, path: &Path) -> Result<(Descriptor, Option<String>)> {
         let (has_kind, has_name) = (self.0.contains_key("kind"), self.has_file_name());
         let mut descriptor = self.as_first_released(path)?;
@@ -134,6 +134,10 @@ impl DescriptorFields {
             Some(_) => (valid != readable)
                 .then_some("is too long or has control characters or backslashes"),
         };
+        let problem = problem.map(str::to_owned).or_else(|| {
+            let word = text::TwoReadings::find(name.as_bytes())?;
+            Some(format!("may be in GBK, where {:?} is {:?}", word.as_utf8, word.as_gbk))
+        });
         let path = printable::line(&readable_path(path));
         let warning = problem.map(|problem| format!("{path}: name {problem}; stored as {valid:?}"));
         Ok((Descriptor { file_name: Some(valid), ..descriptor }, warning))
@@ -298,6 +302,17 @@ mod tests {
             let (descriptor, warning) = DescriptorFields::default().for_file(path).expect("valid");
             assert!(warning.is_some(), "{path:?}");
             assert_eq!(descriptor.check(), Ok(()), "{path:?}");
+        }
+    }
+
+    #[test]
+    fn a_name_that_is_valid_in_two_encodings_is_kept_with_a_warning() {
+        let described = |name| DescriptorFields::default().for_file(Path::new(name)).expect(name);
+        let (descriptor, warning) = described("лƽ.txt");
+        assert_eq!(descriptor.file_name.as_deref(), Some("лƽ.txt"));
+        assert!(warning.is_some_and(|it| it.contains("谢平")));
+        for name in ["谢平.txt", "José.txt", "Иван.txt"] {
+            assert_eq!(described(name).1, None);
         }
     }
 }

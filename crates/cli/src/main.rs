@@ -47,6 +47,7 @@ fn main() -> ExitCode {
         Err(usage) => return reject_usage(&usage, &arguments),
     };
     let console = Console::new(&cli.global);
+    args::when::take_time_warnings().iter().for_each(|it| console.warn(it));
     logging::start(&cli.global, console.progress());
     let runtime = match Runtime::new() {
         Ok(runtime) => runtime,

@@ -15,9 +15,17 @@ pub const REFERENCES_MAX: usize = 100;
 pub const SIMILAR_MAX: usize = 10;
 
 const SPACES: [char; 3] = [' ', '\u{a0}', '\u{3000}'];
+const DASHES: [char; 10] = ['-', '‐', '‑', '‒', '–', '—', '―', '−', '﹘', '﹣'];
+/// Characters without a shape, which come along with copied text. They are in ascending order.
+pub const INVISIBLE: &str = "\u{ad}\u{34f}\u{61c}\u{115f}\u{1160}\u{180e}\u{200b}\u{200c}\u{200d}\
+    \u{200e}\u{200f}\u{202a}\u{202b}\u{202c}\u{202d}\u{202e}\u{2060}\u{2066}\u{2067}\u{2068}\
+    \u{2069}\u{3164}\u{fe0e}\u{fe0f}\u{feff}\u{ffa0}";
+/// Greek and Cyrillic capitals, and the Latin ones that have their shapes.
+const SAME_SHAPES: [(&str, &str); 2] =
+    [("ΑΒΕΖΗΙΚΜΝΟΡΤΥΧ", "ABEZHIKMNOPTYX"), ("АВЕКМНОРСТУХЅІЈ", "ABEKMHOPCTYXSIJ")];
 /// Without their full-width forms. The first of each group stands for all.
-const GROUPS: [&[char]; 3] =
-    [&SPACES, &['(', '[', '【', '〔', '〖', '﹝'], &[')', ']', '】', '〕', '〗', '﹞']];
+const GROUPS: [&[char]; 4] =
+    [&SPACES, &DASHES, &['(', '[', '【', '〔', '〖', '﹝'], &[')', ']', '】', '〕', '〗', '﹞']];
 /// First and last capital of Latin-1, Greek and Cyrillic ranges, and the distance to the small letters.
 /// The ledger decides by this table, so it must not change with the version of Unicode.
 const CAPITALS: [(char, char, u32); 7] = [
@@ -33,17 +41,29 @@ const CAPITALS: [(char, char, u32); 7] = [
 const WIDE: u32 = 0xfee0;
 
 /// Returns the same text for all spellings that differ only in letter case, width, kind of brackets
-/// and surrounding space.
+/// or dashes, alphabet of equal-looking letters, invisible characters and surrounding space.
 #[must_use]
 pub fn fold(text: &str) -> String {
-    text.trim_matches(SPACES).chars().map(fold_char).collect()
+    folded(text).collect()
 }
 
 /// Returns whether two texts are spellings of the same reference.
 #[must_use]
 pub fn is_alike(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(|it| it.trim_matches(SPACES).chars().map(fold_char));
-    one.eq(other)
+    folded(one).eq(folded(other))
+}
+
+pub(crate) fn is_invisible(c: char) -> bool {
+    !c.is_ascii() && INVISIBLE.contains(c)
+}
+
+fn folded(text: &str) -> impl Iterator<Item = char> {
+    let text = text.trim_matches(|c| SPACES.contains(&c) || is_invisible(c));
+    text.chars().filter(|c| !is_invisible(*c)).map(fold_char)
+}
+
+fn same_shapes() -> impl Iterator<Item = (char, char)> {
+    SAME_SHAPES.iter().flat_map(|(others, latin)| others.chars().zip(latin.chars()))
 }
 
 fn fold_char(c: char) -> char {
@@ -52,7 +72,11 @@ fn fold_char(c: char) -> char {
     let capital = CAPITALS.iter().find_map(|&(first, last, distance)| {
         below(c, distance).filter(|it| (first..=last).contains(it))
     });
-    capital.or_else(|| GROUPS.iter().find(|it| it.contains(&c)).map(|it| it[0])).unwrap_or(c)
+    match capital.or_else(|| GROUPS.iter().find(|it| it.contains(&c)).map(|it| it[0])).unwrap_or(c)
+    {
+        c @ 'Α'..='Я' => same_shapes().find(|it| it.0 == c).map_or(c, |it| it.1),
+        c => c,
+    }
 }
 
 /// Returns all characters that [`fold`] treats like `c`.
@@ -61,7 +85,11 @@ pub fn variants(c: char) -> Vec<char> {
     let c = fold_char(c);
     let above = |c: char, distance| char::from_u32(u32::from(c) + distance);
     let mut all = GROUPS.iter().find(|it| it[0] == c).map_or_else(|| vec![c], |it| it.to_vec());
-    all.extend(CAPITALS.iter().find(|it| (it.0..=it.1).contains(&c)).and_then(|it| above(c, it.2)));
+    if c.is_ascii_uppercase() {
+        all.extend(same_shapes().filter(|it| it.1 == c).map(|it| it.0));
+    }
+    let small = |c| above(c, CAPITALS.iter().find(|it| (it.0..=it.1).contains(&c))?.2);
+    all.extend(all.clone().into_iter().filter_map(small));
     all.extend(
         all.clone().into_iter().filter(char::is_ascii_graphic).filter_map(|it| above(it, WIDE)),
     );
@@ -156,7 +184,7 @@ pub struct UnknownReference {
 pub struct SimilarRecord {
     /// The ID, or the certificate number of an officer.
     pub id: String,
-    /// The name of an officer.
+    /// The name of a person, or the title of a unit that was given by its title.
     pub name: Option<String>,
 }
 
@@ -198,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_letter_case_width_brackets_and_surrounding_space_are_ignored() {
+    fn letter_case_width_brackets_and_surrounding_space_are_ignored() {
         for text in ["罚〔26〕a-1", "罚[26]A-1 ", "\u{3000}罚【２６】ａ－１", "罚（26］Ａ-1"]
         {
             assert_eq!(fold(text), "罚(26)A-1");
@@ -220,5 +248,16 @@ mod tests {
                 "{c:?}"
             );
         }
+    }
+
+    #[test]
+    fn differences_that_a_reader_cannot_see_are_ignored() {
+        for text in
+            ["L\u{41d}-E1", "lh-\u{435}1", "L\u{397}–E1", "LH−E\u{ad}1", "\u{feff} LH—E1 \u{200b}"]
+        {
+            assert_eq!(fold(text), "LH-E1", "{text:?}");
+        }
+        assert!(!is_alike("Д-1", "D-1") && !is_alike("一1", "-1"));
+        assert!(INVISIBLE.chars().is_sorted());
     }
 }

@@ -23,9 +23,9 @@ use crate::{
     },
 };
 
-/// Most persons whose names are read for one query.
-const PERSONS_READ_MAX: usize = 200_000;
-const PERSONS_PER_READ: usize = 1000;
+/// Most records whose names are read for one kind of reference in a query.
+const NAMES_READ_MAX: usize = 200_000;
+const NAMES_PER_READ: usize = 1000;
 /// Most leading zeros that a spreadsheet is assumed to have removed.
 const ZEROS_MAX: usize = 8;
 
@@ -34,7 +34,7 @@ const ZEROS_MAX: usize = 8;
 pub enum Comparison {
     /// Byte by byte, as protocol 1 does.
     Exact,
-    /// Without regard to letter case, width, kind of brackets and surrounding space.
+    /// Without regard to the differences that [`fold`] removes.
     Alike,
 }
 
@@ -74,10 +74,20 @@ fn load(kv: &impl KvRead, kind: ReferenceKind, id: &str) -> Option<Record> {
     }
 }
 
+pub(crate) fn is_registered(kv: &impl KvRead, reference: &Reference) -> bool {
+    load(kv, reference.kind, &reference.text).is_some()
+}
+
 /// Returns the registered spellings of a text that is not registered itself.
 pub(crate) fn look_alikes(kv: &impl KvRead, kind: ReferenceKind, text: &str) -> Vec<String> {
     let is_checked = Comparison::current(kv) == Comparison::Alike && load(kv, kind, text).is_none();
     if is_checked { registered(kv, kind, text) } else { Vec::new() }
+}
+
+/// Returns the registered spelling of a misspelt reference, unless it has a twin or is classified.
+pub(crate) fn only_look_alike(kv: &impl KvRead, kind: ReferenceKind, text: &str) -> Option<String> {
+    let [id] = <[String; 1]>::try_from(look_alikes(kv, kind, text)).ok()?;
+    (!is_classified(&load(kv, kind, &id)?)).then_some(id)
 }
 
 /// Rejects a new ID that only looks like an existing one.
@@ -89,7 +99,7 @@ pub(crate) fn check_new(
 ) -> Result<(), Rejection> {
     let Some(existing) = look_alikes(kv, kind, id).into_iter().next() else { return Ok(()) };
     let reason = format!(
-        "{id} differs from the existing {kind} {existing} only in letter case, width or brackets"
+        "{id} differs from the existing {kind} {existing} only in letter case, width, brackets or characters that look the same"
     );
     reject(RejectionCode::AlreadyExists, Rule::R26, field, reason)
 }
@@ -129,13 +139,15 @@ pub(crate) fn unknown(
     let mut unknown = Vec::new();
     for reference in references {
         check_len("references", &reference.text, DESCRIPTOR_NAME_BYTES_MAX)?;
-        if load(kv, reference.kind, &reference.text).is_none() {
+        if !is_registered(kv, reference) {
             let similar = similar_ids(kv, reader, reference);
             unknown.push(UnknownReference { reference: reference.clone(), similar });
         }
     }
     if !is_station {
-        add_officers_by_name(kv, reader, &mut unknown);
+        for kind in [ReferenceKind::Officer, ReferenceKind::Person, ReferenceKind::OrgUnit] {
+            add_by_name(kv, reader, kind, &mut unknown);
+        }
     }
     Ok(unknown)
 }
@@ -168,37 +180,56 @@ fn similar_ids(
     similar.take(SIMILAR_MAX).collect()
 }
 
-/// Adds the officers who have an unknown reference as their name, or else as a part of it.
-fn add_officers_by_name(kv: &impl KvRead, reader: &Reader<'_>, unknown: &mut [UnknownReference]) {
+/// Adds the persons or units that have an unknown reference as their name. For an officer, a part of
+/// the name is enough if no whole name matches.
+fn add_by_name(
+    kv: &impl KvRead,
+    reader: &Reader<'_>,
+    kind: ReferenceKind,
+    unknown: &mut [UnknownReference],
+) {
     let mut searches: Vec<_> = unknown
         .iter_mut()
-        .filter(|it| it.reference.kind == ReferenceKind::Officer && it.similar.is_empty())
+        .filter(|it| it.reference.kind == kind && it.similar.is_empty())
         .filter(|it| it.reference.text.contains(char::is_alphabetic))
         .map(|it| (fold_name(&it.reference.text), &mut it.similar, Vec::new()))
+        .filter(|it| !it.0.is_empty())
         .collect();
     if searches.is_empty() {
         return;
     }
-    let page =
-        |after: Option<&str>| revisions::page(kv, RecordKind::Person, "", after, PERSONS_PER_READ);
+    let record_kind = kind.record_kind().unwrap_or(RecordKind::Person);
+    let page = |after: Option<&str>| revisions::page(kv, record_kind, "", after, NAMES_PER_READ);
     let pages =
         std::iter::successors(Some(page(None)), |it| Some(page(Some(it.last()?.record.id()))));
-    for revision in pages.flatten().take(PERSONS_READ_MAX) {
-        let Record::Person(person) = &revision.record else { continue };
-        let Some(number) = &person.certificate_no else { continue };
-        let name = person.title.as_ref().unwrap_or(&person.id);
-        let names = [fold_name(name), fold_name(&person.id)];
+    for revision in pages.flatten().take(NAMES_READ_MAX) {
+        let Some((id, name)) = id_and_name(kind, &revision.record) else { continue };
+        let names = [fold_name(name), fold_name(revision.record.id())];
         for (wanted, whole, partial) in &mut searches {
             let found = if names.contains(wanted) { &mut **whole } else { partial };
             if found.len() < SIMILAR_MAX
-                && names.iter().any(|it| it.contains(wanted.as_str()))
+                && names.iter().any(|it| {
+                    it == wanted || kind == ReferenceKind::Officer && it.contains(wanted.as_str())
+                })
                 && reader.may_read(kv, &revision.record)
             {
-                found.push(SimilarRecord { id: number.clone(), name: Some(name.clone()) });
+                found.push(SimilarRecord { id: id.clone(), name: Some(name.clone()) });
             }
         }
     }
     for (_, whole, partial) in searches.into_iter().filter(|it| it.1.is_empty()) {
         *whole = partial;
+    }
+}
+
+fn id_and_name(kind: ReferenceKind, record: &Record) -> Option<(&String, &String)> {
+    match record {
+        Record::OrgUnit(it) => Some((&it.id, &it.title)),
+        Record::Person(it) => {
+            let id =
+                if kind == ReferenceKind::Officer { it.certificate_no.as_ref()? } else { &it.id };
+            Some((id, it.title.as_ref().unwrap_or(&it.id)))
+        }
+        _ => None,
     }
 }

@@ -111,8 +111,9 @@ fn a_hold_covers_every_spelling_and_says_what_it_covers(office: &Office) {
         "the ledger agrees with the index"
     );
     assert_eq!(office.json("hold show H2", &[])["covered_items"], 1);
-    office.expect("hold place --reason complaint --case", "lh-tr-2026-0041", 4, CASE);
-    office.expect("hold place --reason complaint --unit", "Linhe", 4, "did you mean linhe?");
+    let hold =
+        office.json("hold place --reason complaint --unit Linhe --case lh-tr-2026-0041", &[]);
+    assert_eq!([&hold["target"]["case"], &hold["target"]["org_unit"]], [CASE, "linhe"]);
 }
 
 fn look_alike_ids_are_rejected_with_the_existing_one(office: &Office) {
@@ -133,6 +134,10 @@ fn look_alike_ids_are_rejected_with_the_existing_one(office: &Office) {
         "existing person chen.bo",
     );
     office.expect("recorder add --unit linhe", "rec-000101", 3, "existing recorder REC-000101");
+    office.expect("recorder add R-1 --unit", "Linhe", 4, "did you mean linhe?");
+    office.expect("recorder add R-1 --unit", "交通执法大队", 4, "did you mean linhe-traffic (");
+    let by_name = office.file("id,unit,issued_to\nR-1,linhe,唐一");
+    office.expect("import recorders", &by_name, 3, "did you mean t.off (唐一)?");
 }
 
 fn an_upload_with_an_unknown_reference_is_sealed_with_a_warning(office: &Office) {
@@ -181,6 +186,7 @@ fn parties_are_separated_corrected_and_removed(office: &Office) {
         "case correct-party K-1 王大伟 --to 王大卫=当事人 --to 李小梅=车主 --reason misspelt",
         &[],
     );
+    office.expect("case update K-2 --reason r --add-party", "张三、李四=证人", 0, "as one party");
     let remove = "case correct-party K-1 --remove --reason mistaken";
     office.expect(remove, "王大伟", 2, "is not a party; the case has 王大卫=当事人");
     office.expect(remove, "李小梅", 2, "names several parties");
@@ -227,6 +233,7 @@ fn every_option_reads_the_same_spellings_of_times(office: &Office) {
         );
         assert_eq!(found.expect_exit(0).json_lines().len(), count, "{typed}");
     }
+    office.expect("find --since", "2026-04-17 08:30-09:00", 0, "not a range");
     office.run("find --since 08：30", &[]).expect_exit(0);
     for typed in ["2026年4月", "2026/4"] {
         assert_eq!(

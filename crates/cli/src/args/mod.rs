@@ -23,7 +23,7 @@ mod records;
 mod repair;
 mod scrub;
 mod stats;
-mod when;
+pub(crate) mod when;
 
 use std::path::PathBuf;
 

@@ -1,9 +1,13 @@
 //! Warns of references that name no record.
 
+use std::collections::BTreeSet;
+
 use custos_client::ClientError;
 use custos_core::{
     ErrorKind,
-    reference::{REFERENCES_MAX, Reference, UnknownReference},
+    limits::DESCRIPTOR_NAME_BYTES_MAX,
+    records::AnyCommand,
+    reference::{REFERENCES_MAX, Reference, ReferenceKind, UnknownReference},
 };
 use custos_wire::{ProtoField, v1::CheckReferencesRequest};
 
@@ -19,6 +23,17 @@ impl Session<'_> {
     /// For holds and searches, which accept every spelling.
     pub(super) async fn warn_of_unmatched(&self, references: Vec<Reference>) {
         self.warn_of(&references, |it| !it.is_spelling()).await;
+    }
+
+    /// Suggests IDs for the names in rejected commands. A rejection itself names only other spellings.
+    pub(super) async fn suggest_ids(&self, rejected: &[&AnyCommand]) {
+        let (mut references, mut seen) =
+            (Vec::from_iter(rejected.iter().flat_map(|it| references_of(it))), BTreeSet::new());
+        references.retain(|it| {
+            it.text.len() <= DESCRIPTOR_NAME_BYTES_MAX
+                && seen.insert((it.kind.name(), it.text.clone()))
+        });
+        self.warn_of(&references, |it| !it.similar.is_empty() && !it.is_spelling()).await;
     }
 
     /// Never fails, because the check is only advice.
@@ -46,4 +61,25 @@ impl Session<'_> {
         let request = CheckReferencesRequest { references: references.to_vec().to_proto() };
         Ok(ProtoField::from_proto(self.client.call(request).await?.unknown)?)
     }
+}
+
+/// Returns the units, persons and officers that a directory entry or a case refers to.
+fn references_of(command: &AnyCommand) -> Vec<Reference> {
+    let (unit, person, officers): (_, _, &[String]) = match command {
+        AnyCommand::UpdateOrgUnit(it) => (it.org_unit.parent.as_ref(), None, &[]),
+        AnyCommand::UpdatePerson(it) => (Some(&it.person.org_unit), None, &[]),
+        AnyCommand::UpdateStation(it) => (Some(&it.station.org_unit), None, &[]),
+        AnyCommand::UpdateRecorder(it) => {
+            (Some(&it.recorder.org_unit), it.recorder.issued_to.as_ref(), &[])
+        }
+        AnyCommand::CreateCase(it) => (Some(&it.org_unit), Some(&it.custodian), &it.officers),
+        AnyCommand::UpdateCase(it) => (None, it.custodian.as_ref(), &it.add_officers),
+        _ => return Vec::new(),
+    };
+    [
+        Reference::some(ReferenceKind::OrgUnit, unit),
+        Reference::some(ReferenceKind::Person, person),
+        Reference::some(ReferenceKind::Officer, officers),
+    ]
+    .concat()
 }

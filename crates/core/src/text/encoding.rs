@@ -29,6 +29,10 @@ pub enum NotText {
     DamagedUtf16,
     #[error("line {line} is not UTF-8, UTF-16 or GB18030")]
     UnknownEncoding { line: usize },
+    #[error(
+        "mixes encodings: line {utf8_line} has UTF-8, and line {other_line} has another encoding"
+    )]
+    MixedEncodings { utf8_line: usize, other_line: usize },
 }
 
 /// Decodes UTF-8, UTF-16 or GB18030. The result has no byte order mark, and only `\n` ends lines.
@@ -48,10 +52,34 @@ pub fn decode(bytes: &[u8]) -> Result<String, NotText> {
         Ok(text) => return Ok(with_line_feeds(text)),
         Err(error) => &bytes[..error.valid_up_to()],
     };
+    let line_after = |start: &[u8]| lines_of(&String::from_utf8_lossy(start)).count();
     let text = decode_gb18030(bytes).filter(|_| marked.is_none());
-    text.map(|it| with_line_feeds(&it)).ok_or_else(|| NotText::UnknownEncoding {
-        line: 1 + valid.iter().filter(|byte| **byte == b'\n').count(),
-    })
+    match (find_utf8(bytes), text) {
+        (Some(at), _) => Err(NotText::MixedEncodings {
+            utf8_line: line_after(&bytes[..at]),
+            other_line: line_after(valid),
+        }),
+        (None, Some(text)) => Ok(with_line_feeds(&text)),
+        (None, None) => Err(NotText::UnknownEncoding { line: line_after(valid) }),
+    }
+}
+
+/// Finds a Chinese word or an accent of a Latin word in UTF-8. Both are often valid GB18030 too,
+/// which would turn 张三 into 寮犱笁.
+fn find_utf8(bytes: &[u8]) -> Option<usize> {
+    let is_lower = |at: usize| bytes.get(at).is_some_and(u8::is_ascii_lowercase);
+    let mut at = 0_usize;
+    for run in bytes.split(u8::is_ascii) {
+        let word = str::from_utf8(run).unwrap_or_default();
+        let is_chinese = word.chars().filter(|c| matches!(c, '一'..='鿿')).count() > 1;
+        let is_accent = matches!(word.as_bytes(), [0xc3, _])
+            && (is_lower(at.wrapping_sub(1)) || is_lower(at + 2));
+        if is_chinese || is_accent {
+            return Some(at);
+        }
+        at += run.len() + 1;
+    }
+    None
 }
 
 /// Recognizes UTF-16 by the zero half of its ASCII characters.
@@ -171,5 +199,19 @@ mod tests {
         {
             assert_eq!(tidy(copied), "a b\n\nc\n");
         }
+    }
+
+    #[test]
+    fn a_file_in_two_encodings_is_rejected_with_a_line_of_each() {
+        let gbk = GB18030.encode("c,李四,谢平,毛\r").0;
+        for utf8 in ["b,张三\n", "b,王大伟\r\n", "b,José\r"].map(str::as_bytes) {
+            for (lines, utf8_line, other_line) in [([utf8, &*gbk], 1, 2), ([&*gbk, utf8], 2, 1)] {
+                assert_eq!(
+                    decode(&lines.concat()),
+                    Err(NotText::MixedEncodings { utf8_line, other_line })
+                );
+            }
+        }
+        assert_eq!(decode(&gbk).as_deref(), Ok("c,李四,谢平,毛\n"));
     }
 }

@@ -2,14 +2,16 @@
 //! and escapes what could disturb a terminal or a page.
 
 mod encoding;
+mod mistaken_encoding;
 pub mod printable;
 mod typed;
 
 use std::time::Duration;
 
 pub use encoding::{NotText, decode, decode_gb18030, tidy};
+pub use mistaken_encoding::TwoReadings;
 pub use printable::quoted;
-pub use typed::{NotAParty, narrow, split_list, split_parties};
+pub use typed::{NotAParty, doubt_of_party, narrow, split_list, split_parties};
 
 const STEPS: [&str; 5] = ["KiB", "MiB", "GiB", "TiB", "PiB"];
 

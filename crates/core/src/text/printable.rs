@@ -1,17 +1,19 @@
 //! Makes untrusted text safe to show, on a terminal or a page.
 
+use crate::reference::is_invisible;
+
 /// Most characters of a value that a message repeats.
 const QUOTED_CHARS_MAX: usize = 80;
 const MESSAGE_LINE_BYTES_MAX: usize = 4096;
 
 /// Escapes all control characters.
 pub fn line(text: &str) -> String {
-    escaped(text, |_| false)
+    escaped(text, is_disturbing)
 }
 
 /// Escapes control characters except line breaks and tabs.
 pub fn lines(text: &str) -> String {
-    escaped(text, |c| matches!(c, '\n' | '\t'))
+    escaped(text, |c| is_disturbing(c) && !matches!(c, '\n' | '\t'))
 }
 
 /// Escapes an error message, and leaves out the middle of a very long line. Parsers repeat the line
@@ -31,11 +33,12 @@ pub fn message(text: &str) -> String {
     text.split_inclusive('\n').map(shortened).collect()
 }
 
-/// Escapes a value for a message, shortens it, and puts it in quotes.
+/// Escapes a value for a message, shortens it, and puts it in quotes. It also shows invisible characters.
 pub fn quoted(text: &str) -> String {
+    let shown = |text| escaped(text, |c| is_disturbing(c) || is_invisible(c));
     match text.char_indices().nth(QUOTED_CHARS_MAX) {
-        Some((end, _)) => format!("\"{}…\"", line(&text[..end])),
-        None => format!("\"{}\"", line(text)),
+        Some((end, _)) => format!("\"{}…\"", shown(&text[..end])),
+        None => format!("\"{}\"", shown(text)),
     }
 }
 
@@ -62,10 +65,10 @@ pub fn json(json: &str) -> String {
     escaped
 }
 
-fn escaped(text: &str, is_allowed: impl Fn(char) -> bool) -> String {
+fn escaped(text: &str, is_escaped: impl Fn(char) -> bool) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
-        if is_disturbing(c) && !is_allowed(c) {
+        if is_escaped(c) {
             escaped.extend(c.escape_default());
         } else {
             escaped.push(c);
@@ -85,6 +88,7 @@ mod tests {
         assert_eq!(line("gpj.\u{202e}exe"), "gpj.\\u{202e}exe");
         assert_eq!(json("\"a\u{9b}\u{200f}\"\n"), "\"a\\u009b\\u200f\"\n");
         assert_eq!(message("key\u{a0}= 1"), "key\\u{a0}= 1");
+        assert_eq!(quoted("7\u{ad}7\u{200b}"), "\"7\\u{ad}7\\u{200b}\"");
         assert_eq!(line("南门市场"), "南门市场");
     }
 }

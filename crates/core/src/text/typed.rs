@@ -6,6 +6,8 @@ use crate::records::Party;
 const SEMICOLONS: [char; 4] = [';', '；', '\n', '\r'];
 const COMMAS: [char; 3] = [',', '，', '、'];
 const EQUALS: [char; 2] = ['=', '＝'];
+/// What follows a comma within one name.
+const NAME_ENDINGS: [&str; 8] = ["co", "corp", "inc", "jr", "limited", "llc", "ltd", "sr"];
 
 /// Replaces full-width letters, digits, punctuation and spaces by those of ASCII.
 #[must_use]
@@ -57,6 +59,24 @@ pub fn split_parties(text: &str) -> Result<Vec<Party>, NotAParty> {
     Ok(parties)
 }
 
+/// Returns a warning if the name or role of a party looks like a list. Only a person can tell,
+/// because the name of a company can have the same characters.
+#[must_use]
+pub fn doubt_of_party(Party { name, role }: &Party) -> Option<String> {
+    let is_ending =
+        |part: &str| NAME_ENDINGS.contains(&&*part.trim_end_matches('.').to_lowercase());
+    let is_chinese =
+        |word: &&str| word.chars().count() > 1 && word.chars().all(|c| matches!(c, '一'..='鿿'));
+    let is_list = |text: &str| {
+        split_list(text).skip(1).any(|it| !is_ending(it))
+            || narrow(text).split([' ', '/', '|', '&', '+']).filter(is_chinese).count() > 1
+    };
+    (is_list(name) || is_list(role)).then(|| {
+        let party = quoted(&format!("{name}={role}"));
+        format!("{party} is read as one party; for several, write name=role; name=role")
+    })
+}
+
 /// Splits at `=`, except within a name such as `E=mc2`, where no second party can start.
 fn between_equals(entry: &str) -> Vec<&str> {
     let (mut pieces, mut start) = (Vec::new(), 0);
@@ -94,6 +114,20 @@ mod tests {
         assert_eq!(read("Acme, Inc.=owner").as_deref(), Some("Acme, Inc./owner"));
         for unclear in ["a", "a=", "=x", "a=x b=y", "a=x, Acme, Inc.=y"] {
             assert_eq!(read(unclear), None, "{unclear}");
+        }
+    }
+
+    #[test]
+    fn a_party_that_looks_like_several_gets_a_warning() {
+        let doubt = |text: &str| doubt_of_party(&split_parties(text).expect("valid")[0]);
+        for separator in ["、", "，", ",", " ", "／"] {
+            for text in ["王大伟_李小梅=证人", "王大伟=证人_李小梅"] {
+                assert!(doubt(&text.replace('_', separator)).is_some(), "{text} {separator}");
+            }
+        }
+        assert!(doubt("Wei Ming, Li Na=witness").is_some());
+        for text in ["Acme Co., Ltd.=owner", "Wei Ming=car owner", "唐 一=证人"] {
+            assert_eq!(doubt(text), None);
         }
     }
 }

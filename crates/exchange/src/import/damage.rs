@@ -31,6 +31,12 @@ pub(super) fn doubt_of_text(text: &str) -> Option<&'static str> {
     is_garbled.then_some("seems to have lost characters in a conversion of its encoding")
 }
 
+/// Returns a doubt if a column for other values has `TRUE` or `FALSE`.
+pub(super) fn doubt_of_truth(column: &str, text: &str) -> Option<&'static str> {
+    let is_truth = ["true", "false"].iter().any(|it| text.eq_ignore_ascii_case(it));
+    (is_truth && column != "active").then_some("is a truth value of a spreadsheet")
+}
+
 /// Returns why an ID or a certificate number cannot be what was typed.
 pub(super) fn of_id(id: &str) -> Option<&'static str> {
     let (whole, decimals) = id.split_once(['.', ',']).unwrap_or_default();

@@ -83,6 +83,7 @@ fn nothing_is_ignored_or_misread_without_a_remark() {
         ("id,title\na,#REF!", "error: line 2: title: \"#REF!\" is an error value"),
         ("id,title\na,???", "lost characters"),
         ("id,title\na,да", "warning: was read as UTF-8"),
+        ("id,title\na,张三\nb,лƽ", "and not \"谢平\""),
         ("<html><table>", "is HTML or XML"),
     ] {
         let found = remarks(Units, file);
@@ -95,6 +96,8 @@ fn nothing_is_ignored_or_misread_without_a_remark() {
         assert_eq!(it.org_unit.title, title);
     }
     assert_eq!(commands(Units, "id,title\na,A\u{a0}B"), commands(Units, "id,title\na,A B"));
+    let joined = "id,case_type,unit,custodian,parties\nC,penalty,u,z,王大伟、李小梅=证人";
+    assert!(remarks(Cases, joined).starts_with("warning: line 2: parties: "));
     assert!(remarks(Units, b"\xd0\xcf\x11\xe0").contains("password-protected"));
 }
 
@@ -143,6 +146,23 @@ fn a_workbook_gives_what_its_cells_show() {
             remarks(Stations, workbook(&[&format!("<row>{cell}<c><v>1</v></c></row>")], ""));
         assert!(found.starts_with("error: line 2: id: ") && found.contains(expected), "{found}");
     }
+}
+
+#[test]
+fn a_cell_that_can_show_another_value_gets_a_warning() {
+    for (cell, expected) in [
+        ("<c s='1'><v>12.5</v></c>", "decimal number"),
+        ("<c><v>2024.1</v></c>", "decimal number"),
+        ("<c t='b'><v>1</v></c>", "truth value"),
+        ("<c><f>1+122</f><v>0</v></c>", "formula"),
+    ] {
+        let found =
+            remarks(Stations, workbook(&[&format!("<row>{cell}<c><v>1</v></c></row>")], ""));
+        assert!(found.starts_with("warning: line 2: id: ") && found.contains(expected), "{found}");
+    }
+    let sound = "<row><c><f>1+122</f><v>123</v></c><c><v>0</v></c></row>";
+    assert_eq!(remarks(Stations, workbook(&[sound], "")), "");
+    assert_eq!(remarks(Stations, "id,unit,active\ns,u,TRUE"), "");
 }
 
 #[test]

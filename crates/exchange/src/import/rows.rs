@@ -160,7 +160,11 @@ impl<'s> Row<'s, '_> {
             Some(text).filter(|it| (is_id || column == "officers") && it.len() <= CASE_BYTES_MAX);
         if let Some(what) = cell.damage.or(damage::of_text(text)).or(id.and_then(damage::of_id)) {
             self.fault(column, format!("{} {what}; {}", quoted(text), damage::ADVICE));
-        } else if let Some(what) = id.and_then(damage::doubt_of_id).or(damage::doubt_of_text(text))
+        } else if let Some(what) = id
+            .and_then(damage::doubt_of_id)
+            .or(damage::doubt_of_text(text))
+            .or(damage::doubt_of_truth(column, text))
+            .or(cell.doubt)
         {
             self.plan.warn(self.cells.number, format!("{column}: {} {what}", quoted(text)));
         }
@@ -235,6 +239,9 @@ impl<'s> Row<'s, '_> {
         for Party { name, role } in &parties {
             self.check_len("parties", name, TITLE_BYTES_MAX);
             self.check_len("parties", role, ID_BYTES_MAX);
+        }
+        for doubt in parties.iter().take(CASE_PARTIES_MAX).filter_map(text::doubt_of_party) {
+            self.plan.warn(self.cells.number, format!("parties: {doubt}"));
         }
         Some(parties)
     }

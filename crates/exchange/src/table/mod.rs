@@ -2,12 +2,11 @@
 //! columns mean.
 
 mod delimited;
-mod mistaken_encoding;
 mod number_format;
 mod workbook;
 mod xml;
 
-use custos_core::text;
+use custos_core::text::{self, TwoReadings, quoted};
 
 /// The header is one of the first rows.
 pub(crate) const HEADER_ROWS_MAX: usize = 50;
@@ -45,6 +44,8 @@ pub(crate) struct Cell {
     pub(crate) text: String,
     /// Why the text may not be what was typed.
     pub(crate) damage: Option<&'static str>,
+    /// Like `damage`, but the text can also be right.
+    pub(crate) doubt: Option<&'static str>,
 }
 
 impl Row {
@@ -54,13 +55,19 @@ impl Row {
 
     /// Appends a cell without the spaces and invisible marks that copying leaves around it, and
     /// with ordinary spaces for no-break spaces.
-    fn push(&mut self, column: usize, text: &str, damage: Option<&'static str>) {
+    fn push(
+        &mut self,
+        column: usize,
+        text: &str,
+        damage: Option<&'static str>,
+        doubt: Option<&'static str>,
+    ) {
         let text = text.trim_matches(|c: char| {
             c.is_whitespace()
                 || matches!(c, '\u{200b}' | '\u{200e}' | '\u{202a}'..='\u{202d}' | '\u{feff}')
         });
         if !text.is_empty() || damage.is_some() {
-            self.cells.push(Cell { column, text: text.replace('\u{a0}', " "), damage });
+            self.cells.push(Cell { column, text: text.replace('\u{a0}', " "), damage, doubt });
         }
     }
 }
@@ -73,8 +80,9 @@ pub(crate) fn read(bytes: &[u8], rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Tab
     if bytes.starts_with(b"PK\x03\x04") {
         return workbook::read(bytes);
     }
-    let (corrected, warning) = mistaken_encoding::check(bytes).unzip();
-    let corrected = corrected.flatten();
+    let readings = TwoReadings::find(bytes);
+    let warning = readings.as_ref().map(encoding_warning);
+    let corrected = readings.and_then(|it| it.corrected);
     let text = text::decode(corrected.as_ref().map_or(bytes, String::as_bytes));
     let text = text.map_err(|error| format!("{error}; {ADVICE}"))?;
     let start: String = text.trim_start().chars().take(5).collect();
@@ -83,4 +91,15 @@ pub(crate) fn read(bytes: &[u8], rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Tab
     }
     let rows = delimited::read(&text, rate)?;
     Ok(vec![Table { name: String::new(), rows, warnings: Vec::from_iter(warning) }])
+}
+
+fn encoding_warning(readings: &TwoReadings) -> String {
+    let (as_utf8, as_gbk) = (quoted(&readings.as_utf8), quoted(&readings.as_gbk));
+    let (encoding, taken, other) = match readings.corrected {
+        Some(_) => ("GBK", as_gbk, as_utf8),
+        None => ("UTF-8", as_utf8, as_gbk),
+    };
+    format!(
+        "was read as {encoding}, which gives {taken} and not {other}; if that is wrong, save the file as .xlsx"
+    )
 }

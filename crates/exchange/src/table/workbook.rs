@@ -76,6 +76,17 @@ impl Content {
         }
     }
 
+    /// Returns why a number may not be what its cell shows.
+    fn doubt(&self, kind: &str) -> Option<&'static str> {
+        let number: f64 = self.text.trim().parse().ok().filter(|_| matches!(kind, "" | "n"))?;
+        if self.has_formula && number == 0.0 {
+            Some("comes from a formula that may not be calculated, or may refer to an empty cell")
+        } else {
+            (number.fract() != 0.0)
+                .then_some("is a decimal number, which the spreadsheet may show with other digits")
+        }
+    }
+
     /// Resolves escapes such as `_x000D_`.
     fn append(&mut self, mut text: &str) {
         while let Some((before, after)) = text.split_once("_x") {
@@ -189,9 +200,10 @@ impl Workbook<'_> {
                     content = Content::default();
                 }
                 Tag::End(b"c", _) => {
+                    let doubt = content.doubt(&kind);
                     let (text, damage) = self.shown(mem::take(&mut content), &kind, style)?;
                     self.budget.spend((!text.is_empty() || damage.is_some()).into(), text.len())?;
-                    row.push(column, &text, damage);
+                    row.push(column, &text, damage, doubt);
                     column += 1;
                 }
                 Tag::End(b"row", _) if !row.cells.is_empty() => {

@@ -3,6 +3,7 @@
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
     records::{CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind, ReleaseHold},
+    reference::ReferenceKind,
 };
 
 use super::retention_status::FILTER_HOLDS_MAX;
@@ -15,6 +16,7 @@ use crate::{
         dispatch::{RecordsContext, handlers},
     },
     evidence::metadata::check_not_being_destroyed,
+    references,
     stored::{
         record_index::{self, SecondaryIndex},
         revisions,
@@ -34,7 +36,8 @@ fn create(
     context: &RecordsContext<'_>,
     request: &CreateHold,
 ) -> Result<Outcome, Rejection> {
-    let org_unit = check_target(kv, context, &request.target)?;
+    let target = as_registered(kv, request.target.clone());
+    let org_unit = check_target(kv, context, &target)?;
     check_optional("text", request.text.as_deref(), REASON_BYTES_MAX)?;
     check_optional("reference", request.reference.as_deref(), TITLE_BYTES_MAX)?;
     if request.reason == HoldReason::Other && request.text.is_none() {
@@ -52,7 +55,7 @@ fn create(
         reason: request.reason,
         text: request.text.clone(),
         reference: request.reference.clone(),
-        target: request.target.clone(),
+        target,
         org_unit: org_unit.or_else(|| context.principal.org_unit.clone()),
         placed: context.attribution(request.reason.name()),
         review_at,
@@ -63,6 +66,19 @@ fn create(
         .with(ParameterKey::HoldReason, request.reason)
         .with_all(ParameterKey::Reason, request.text.as_ref());
     context.save(kv, parameters, Record::Hold(hold))
+}
+
+/// A hold only protects, so it accepts any spelling that can mean only one case or unit.
+fn as_registered(kv: &impl KvRead, mut target: EvidenceFilter) -> EvidenceFilter {
+    for (kind, text) in
+        [(ReferenceKind::Case, &mut target.case), (ReferenceKind::OrgUnit, &mut target.org_unit)]
+    {
+        let valid = text.as_deref().filter(|it| it.len() <= TITLE_BYTES_MAX);
+        if let Some(id) = valid.and_then(|it| references::only_look_alike(kv, kind, it)) {
+            *text = Some(id);
+        }
+    }
+    target
 }
 
 fn in_target(rejection: Rejection) -> Rejection {

@@ -5,7 +5,7 @@
 //!   empty when all of it is.
 //! - `0x2a ‖ evidence ID ‖ role ‖ 0x00 ‖ name` → nothing: this actor has uploaded the evidence again.
 
-use custos_core::{Actor, Blake3Hash, Descriptor, EvidenceId, EvidenceRecord};
+use custos_core::{Actor, Blake3Hash, Descriptor, EvidenceId, EvidenceRecord, reference::fold};
 use custos_wire::{ProtoField, v1};
 use prost::Message;
 use sha2::{Digest, Sha256};
@@ -18,10 +18,13 @@ use crate::{Kv, KvRead};
 pub(crate) struct Description([u8; 32]);
 
 impl Description {
-    /// Leaves out what a station measures anew at each docking. The uploader counts only if the
-    /// descriptor names no recorder.
+    /// Leaves out what a station measures anew at each docking, and the spelling of references.
+    /// The uploader counts only if the descriptor names no recorder.
     pub(crate) fn new(uploader: &Actor, descriptor: &Descriptor, size: u64) -> Self {
         let mut same = Descriptor { station_at: None, device_ahead_ms: None, ..descriptor.clone() };
+        for text in same.officers.iter_mut().chain(&mut same.recorder).chain(&mut same.case) {
+            *text = fold(text);
+        }
         same.officers.sort();
         let message: v1::Descriptor = same.to_proto();
         let mut digest = Sha256::new_with_prefix(size.to_be_bytes());

@@ -2,7 +2,7 @@
 
 mod outcome;
 
-use custos_exchange::import::{self, FILE_BYTES_MAX, Importer, Mode, Plan};
+use custos_exchange::import::{self, FILE_BYTES_MAX, Importer, Mode, Outcome, Plan};
 
 use self::outcome::Outcomes;
 use super::Session;
@@ -37,6 +37,7 @@ pub(super) async fn run<'a>(
     let mode = if args.dry_run { Mode::Preview } else { Mode::Execute };
     let remote = Remote(&session.client);
     let mut importer = Importer::new(&remote, args.kind, &commands, &args.reason, mode);
+    let mut rejected = Vec::new();
     while let Some((planned, done)) = importer.next_line().await {
         let outcome = match done {
             Ok(outcome) => outcome,
@@ -46,9 +47,13 @@ pub(super) async fn run<'a>(
                 return Err(CliError::About { subject, source: Box::new(error.into()) });
             }
         };
+        if matches!(outcome, Outcome::Rejected(_) | Outcome::WouldBeRejected(_)) {
+            rejected.push(&planned.command);
+        }
         outcomes.add(planned, outcome)?;
         progress.advance();
     }
     drop(progress);
+    session.suggest_ids(&rejected).await;
     outcomes.finish()
 }

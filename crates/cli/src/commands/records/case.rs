@@ -25,6 +25,13 @@ use crate::{
 };
 
 pub(super) async fn run(session: &Session<'_>, command: CaseCommand) -> Result<()> {
+    let given = match &command {
+        CaseCommand::Open(args) => args.parties.concat(),
+        CaseCommand::Update(args) => args.add_parties.concat(),
+        CaseCommand::CorrectParty { to, .. } => to.concat(),
+        _ => Vec::new(),
+    };
+    given.iter().filter_map(text::doubt_of_party).for_each(|it| session.console.warn(&it));
     match command {
         CaseCommand::Open(args) => session.execute(create_case(args)).await,
         CaseCommand::Update(args) => session.execute(update_case(args)).await,

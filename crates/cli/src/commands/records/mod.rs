@@ -14,7 +14,7 @@ mod tasks;
 use custos_client::ClientError;
 use custos_core::{
     LogIndex,
-    records::{Record, RecordKind, Revision},
+    records::{AnyCommand, Record, RecordKind, Revision},
     reference::{Reference, ReferenceKind},
 };
 use custos_wire::{GetRequest, ListRequest, PublicCommand, Resource};
@@ -55,13 +55,35 @@ pub(super) async fn run(session: &Session<'_>, command: RecordsCommands) -> Resu
 
 impl Session<'_> {
     /// Executes a command and prints the changed record.
-    async fn execute(&self, command: impl PublicCommand) -> Result<()> {
-        self.print_executed(self.submit(self.client.execute(command)).await?)
+    async fn execute(&self, command: impl PublicCommand + Clone + Into<AnyCommand>) -> Result<()> {
+        let execution = self.client.execute(command.clone());
+        self.print_executed(self.submit_suggesting(command.into(), execution).await?)
     }
 
     /// Executes a command that is based on a revision, and prints the changed record.
-    async fn execute_on(&self, revision: &Revision, command: impl PublicCommand) -> Result<()> {
-        self.print_executed(self.submit(self.client.execute_on(revision, command)).await?)
+    async fn execute_on(
+        &self,
+        revision: &Revision,
+        command: impl PublicCommand + Clone + Into<AnyCommand>,
+    ) -> Result<()> {
+        let execution = self.client.execute_on(revision, command.clone());
+        self.print_executed(self.submit_suggesting(command.into(), execution).await?)
+    }
+
+    /// Like [`Self::submit`], but suggests IDs for the names in a rejected command.
+    async fn submit_suggesting<T>(
+        &self,
+        command: AnyCommand,
+        execution: impl Future<Output = Result<T, ClientError>>,
+    ) -> Result<T> {
+        self.submit(async {
+            let executed = execution.await;
+            if executed.as_ref().is_err_and(|it| !it.kind().is_retryable()) {
+                self.suggest_ids(&[&command]).await;
+            }
+            executed
+        })
+        .await
     }
 
     async fn submit<T>(

@@ -4,8 +4,8 @@ use custos_core::{
     Role,
     media::UtcOffset,
     records::{
-        ClusterMode, OrgUnit, Person, Record, RecordKind, Recorder, Revision, SetZone, Station,
-        UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
+        AnyCommand, ClusterMode, OrgUnit, Person, Record, RecordKind, Recorder, Revision, SetZone,
+        Station, UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
 };
 use custos_wire::{
@@ -217,7 +217,7 @@ impl Session<'_> {
     async fn add<R: GetRequest>(
         &self,
         record: Record,
-        command: impl PublicCommand,
+        command: impl PublicCommand + Clone + Into<AnyCommand>,
         identity: Option<(&Path, Role)>,
     ) -> Result<()> {
         let id = record.id();
@@ -229,7 +229,10 @@ impl Session<'_> {
         }
         let identity = identity.map(|(out, role)| Identity::prepare(out, id, role)).transpose()?;
         let revision = match self.find::<R>(id).await? {
-            None => self.submit(self.client.execute(command)).await?.1.ok_or_else(other_kind)?,
+            None => {
+                let execution = self.client.execute(command.clone());
+                self.submit_suggesting(command.into(), execution).await?.1.ok_or_else(other_kind)?
+            }
             Some(found) if identity.is_some() && found.record == record => found,
             Some(_) => {
                 let reason =
