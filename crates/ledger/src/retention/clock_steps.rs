@@ -3,7 +3,7 @@
 
 use custos_core::{
     Actor, CustodyAction, EvidenceRecord, LogIndex, ParameterKey, Parameters, Timestamp,
-    records::{ClockState, Record, RecordKind, RecordName},
+    records::{ClockState, ClusterMode, Record, RecordKind, RecordName},
 };
 use sha2::{Digest, Sha256};
 
@@ -17,6 +17,8 @@ use crate::{
         clock::{self, Clock, between_ms, plus_ms},
         clock_errors::{self, ClockError},
         clock_tracking::{Step, TOLERANCE_MS, Tracking, Verdict},
+        cluster,
+        confirmed_steps::{self, ConfirmedStep},
         custody_log, maintenance, revisions,
     },
 };
@@ -39,6 +41,13 @@ pub(super) fn follow(
     // Entries take their time from the stored clock.
     clock::save(kv, clock);
     let mut tracking = clock.tracking.expect("a reading was tracked");
+    // A development cluster travels in time by restarting, so its clock counts as right until then.
+    let has_restarted = before.tracking.is_some_and(|it| it.reading.since != reading.since);
+    if tracking.unchecked_index.is_none()
+        && (has_restarted || cluster::mode(kv) != ClusterMode::Development)
+    {
+        tracking.unchecked_index = Some(index);
+    }
     let step_ms = between_ms(from, clock.time);
     if is_measured && step_ms > JITTER_MS_MAX {
         expiry::move_tokens_forward(kv, &mut tracking, step_ms);
@@ -128,10 +137,11 @@ fn propose_going_back(
 /// Applies the second confirmation.
 pub(super) fn confirm(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock) {
     let (from, log_time, index) = (clock.time, clock.log_time(), custody_log::size(kv));
-    let seal_time = clock.seal_time();
+    let (seal_time, unconfirmed_ms) = (clock.seal_time(), clock.unconfirmed_ms);
     clock.confirm();
     let Some(mut tracking) = clock.tracking else { return };
     let (to, step_ms) = (clock.time, between_ms(from, clock.time));
+    keep_unchecked(kv, &mut tracking, unconfirmed_ms.saturating_add(step_ms), to);
     tracking.doubt_index = None;
     tracking.log_time = Some(log_time).filter(|it| to < *it);
     if step_ms > 0 {
@@ -160,17 +170,38 @@ pub(super) fn confirm(kv: &mut impl Kv, envelope: &Envelope, clock: &mut Clock) 
     maintenance::set_back(kv, to);
 }
 
+/// Keeps a confirmed step from counting for the evidence since the previous confirmation: what looks
+/// like an outage can have corrected the clock that sealed it. From `measured_index` on, the clock
+/// was the one that is now confirmed.
+fn keep_unchecked(
+    kv: &mut impl Kv,
+    tracking: &mut Tracking,
+    step_ms: i64,
+    confirmed_at: Timestamp,
+) {
+    if let Some(start_index) = tracking.unchecked_index.take()
+        && start_index < tracking.measured_index
+        && step_ms > 0
+    {
+        let step = ConfirmedStep { start_index, step_ms, confirmed_at };
+        confirmed_steps::add(kv, tracking.measured_index, &step);
+    }
+}
+
 /// Returns the time from which the retention of evidence counts: the latest at which it can have
 /// been sealed (rule R10).
 pub(super) fn retention_start(kv: &impl KvRead, record: &EvidenceRecord) -> Timestamp {
     let (errors, LogIndex(index)) = (clock_errors::all(kv), record.seal_index);
+    let step = confirmed_steps::of_entry(kv, record.seal_index);
+    let stepped = step.map(|it| plus_ms(record.sealed_at, it.step_ms).min(it.confirmed_at));
+    let start = stepped.map_or(record.sealed_at, |it| it.max(record.sealed_at));
     if errors.is_empty() {
-        return record.sealed_at;
+        return start;
     }
     let own = errors.iter().filter(|it| (it.start_index..it.end_index).contains(&index));
     let sealed_at = own.fold(record.sealed_at, |time, it| plus_ms(time, it.behind_ms));
     // The entry is later after a correction, which can itself have been a mistake.
-    sealed_at.max(custody::leaf_at(kv, record.seal_index).time)
+    start.max(sealed_at).max(custody::leaf_at(kv, record.seal_index).time)
 }
 
 fn add_error(kv: &mut impl Kv, entries: std::ops::Range<u64>, behind_ms: i64, is_doubtful: bool) {

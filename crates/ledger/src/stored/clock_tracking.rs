@@ -41,11 +41,15 @@ pub(crate) struct Tracking {
     pub(crate) correction_index: u64,
     /// The time of the custody log, while that is ahead of cluster time.
     pub(crate) log_time: Option<Timestamp>,
+    /// The first entry whose clock can have been behind without anybody noticing.
+    pub(crate) unchecked_index: Option<u64>,
+    /// The first entry since which the clock has kept pace with monotonic time.
+    pub(crate) measured_index: u64,
 }
 
 proto_message!(Tracking => proto::ClockTracking {
     lead_index, small_steps_ms, doubt_index, step_index, proposal_index, wrong_index,
-    correction_index,
+    correction_index, unchecked_index, measured_index,
 } required { reading } renamed { lead_time as lead_time_ms, log_time as log_time_ms });
 
 /// What a reading has done.
@@ -91,6 +95,8 @@ impl Clock {
             wrong_index: index,
             correction_index: 0,
             log_time: None,
+            unchecked_index: None,
+            measured_index: index,
         });
         tracking.reading = reading;
         tracking.small_steps_ms = (tracking.small_steps_ms - passed_ms(SMALL_STEPS_DECAY)).max(0);
@@ -128,6 +134,9 @@ impl Clock {
         }
         if !is_measured {
             (tracking.lead_index, tracking.lead_time) = (index, self.time);
+        }
+        if !is_measured_step || verdict != Verdict::Accepted {
+            tracking.measured_index = index;
         }
         let is_doubtful = self.unconfirmed_ms > 0 || self.proposed_time.is_some();
         tracking.doubt_index = is_doubtful.then(|| tracking.doubt_index.unwrap_or(index));

@@ -13,6 +13,7 @@ pub(crate) mod clock_errors;
 pub(crate) mod clock_tracking;
 pub(crate) mod cluster;
 pub(crate) mod cluster_map;
+pub(crate) mod confirmed_steps;
 pub(crate) mod custody_log;
 pub(crate) mod damage;
 pub(crate) mod data_key;

@@ -9,7 +9,7 @@ use custos_core::{
 use data_encoding::HEXLOWER;
 
 use super::{
-    clock, cluster_map, custody_log,
+    clock, cluster_map, confirmed_steps, custody_log,
     data_key::{self, KekState},
     decode_stored,
     evidence::{self, EvidenceLifecycle},
@@ -101,6 +101,7 @@ impl<K: KvRead> States<'_, K> {
                         .last_chunk()
                         .is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
             }
+            prefix::CLOCK if confirmed_steps::is_key(key) => false,
             prefix::CLOCK => {
                 let clocks = clock::load(own).zip(clock::load(later));
                 other.is_some()

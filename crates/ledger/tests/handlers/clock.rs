@@ -131,6 +131,23 @@ impl Office {
         assert_eq!(self.valid(accesses), [false; 3], "at their end");
     }
 
+    /// Seals a photo, and returns the true end of its retention.
+    fn seal(&mut self) -> (EvidenceId, Timestamp) {
+        let id = self.agency.put(&station(), photo("C-1")).evidence_id;
+        (id, self.true_time().plus_days(365))
+    }
+
+    /// Returns by how many whole days evidence is kept too long. Too short is negative.
+    fn extra_days(&self, (id, due): (EvidenceId, Timestamp)) -> i64 {
+        let until = self.agency.retention_status(id).retain_until;
+        (until.as_millis() - due.as_millis()).div_euclid(DAY_MS)
+    }
+
+    fn start_after(&mut self, outage_ms: i64, error_ms: i64) {
+        self.idle(outage_ms);
+        self.set_clock(AtStart, error_ms);
+    }
+
     fn is_log_ordered(&self) -> bool {
         self.agency.log().is_sorted_by_key(|it| it.time)
     }
@@ -264,11 +281,98 @@ fn r10_r18_a_clock_that_is_behind_after_an_outage_shortens_no_retention_and_no_l
         office.link("new", 120);
         office.set_clock(Running, 0);
         office.confirm();
-        assert_eq!(office.agency.retention_status(record.evidence_id).retain_until, due);
+        // At the latest, it counts from the confirmation, which is seconds after the seal.
+        let until = office.agency.retention_status(record.evidence_id).retain_until;
+        assert!((due..=office.true_time().plus_days(365)).contains(&until), "{until}");
         assert!(office.doubtful().contains(record.seal_index));
         assert_eq!((office.valid(&old), office.opens("new")), ([false; 3], true));
         office.pass(2);
         assert!(!office.opens("new"));
+    }
+}
+
+#[test]
+fn r10_a_correction_that_looks_like_an_outage_shortens_no_retention() {
+    for (outage_days, behind_days) in [(2, 2), (3, 2), (20, 10), (40, 39), (400, 100)] {
+        for (starts, when) in [(1, AtStart), (3, AtStart), (3, Running)] {
+            println!("{behind_days} of {outage_days} days, {starts} starts, corrected {when:?}");
+            let (mut office, mut sealed) = (Office::new(), Vec::new());
+            office.idle(outage_days * DAY_MS);
+            for _ in 0..starts {
+                office.set_clock(AtStart, -behind_days * DAY_MS);
+                sealed.push(office.seal());
+            }
+            office.set_clock(when, 0);
+            sealed.push(office.seal());
+            office.set_clock(AtStart, 0);
+            office.confirm();
+            for item in sealed {
+                assert!(office.extra_days(item) >= 0);
+                assert!(when == Running || office.extra_days(item) == 0);
+            }
+        }
+    }
+}
+
+#[test]
+fn r10_a_clock_that_is_wrong_twice_shortens_no_retention() {
+    // The first changes a proposed time. The second falls behind the last entry after the seal.
+    for (outage_days, errors) in [(60, [-10, -20]), (10, [-5, -20])] {
+        let mut office = Office::new();
+        office.start_after(outage_days * DAY_MS, errors[0] * DAY_MS);
+        let first = office.seal();
+        office.set_clock(Running, errors[1] * DAY_MS);
+        let second = office.seal();
+        office.set_clock(Running, 0);
+        office.confirm();
+        assert_eq!([first, second].map(|it| office.extra_days(it)), [0, 0]);
+    }
+}
+
+#[test]
+fn r10_only_the_next_confirmed_outage_lengthens_a_retention() {
+    let mut office = Office::new();
+    let sealed = [2, 40, 3].map(|days| {
+        office.set_clock(AtStart, 0);
+        let item = office.seal();
+        office.start_after(days * DAY_MS, 0);
+        office.confirm();
+        item
+    });
+    assert_eq!(sealed.map(|it| office.extra_days(it)), [2, 40, 3]);
+    let mut uploads = office.agency.log().into_iter().filter(|it| it.evidence_id.is_some());
+    assert!(!uploads.any(|it| office.doubtful().contains(it.index)));
+
+    let mut changed = office.agency.kv.clone();
+    changed.range_mut(vec![2, 2]..vec![2, 3]).for_each(|(_, step)| step.clear());
+    assert!(check_successor(&office.agency.kv, &changed).is_err());
+}
+
+#[test]
+fn r10_a_step_that_is_taken_back_lengthens_no_retention() {
+    let mut office = Office::new();
+    office.set_clock(AtStart, 0);
+    let item = office.seal();
+    office.set_clock(AtStart, 20 * DAY_MS);
+    office.set_clock(AtStart, 0);
+    office.confirm();
+    assert_eq!(office.extra_days(item), 0);
+}
+
+#[test]
+fn r10_only_a_development_cluster_trusts_its_clock_until_it_restarts() {
+    for (mode, extra_days) in [(0_u64, 0), (2, 5)] {
+        let mut office = Office::new();
+        for _since in ["the founding", "a confirmation"] {
+            // The people of this agency do not sign, so only the clock runs in production mode.
+            office.agency.kv.insert(vec![0x0e], mode.to_be_bytes().to_vec());
+            office.pass(1);
+            office.agency.kv.remove(&vec![0x0e]);
+            let item = office.seal();
+            office.start_after(5 * DAY_MS, 0);
+            office.confirm();
+            assert_eq!(office.extra_days(item), extra_days);
+        }
     }
 }
 
@@ -411,6 +515,27 @@ fn protocol_1_ignores_readings() {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(custos_testkit::short_or_long(24, 2000)))]
+
+    #[test]
+    fn r10_no_sequence_of_outages_and_wrong_clocks_shortens_retention(
+        steps in vec((proptest::option::of(0..4_i64), -3..=1_i64, any::<bool>()), 1..10),
+        unit_days in prop_oneof![Just(1_i64), Just(14), Just(100)],
+    ) {
+        let (mut office, mut sealed, unit_ms) = (Office::new(), Vec::new(), unit_days * DAY_MS);
+        for (outage, error, confirms) in steps.into_iter().chain([(Some(0), 0, true)]) {
+            match outage {
+                Some(outage) => office.start_after(outage * unit_ms, error * unit_ms),
+                None => office.set_clock(Running, error * unit_ms),
+            }
+            if confirms && error == 0 {
+                office.confirm();
+            }
+            sealed.push(office.seal());
+        }
+        for (id, due) in sealed {
+            prop_assert!(office.extra_days((id, plus(due, -1000))) >= 0);
+        }
+    }
 
     /// People confirm only a clock that is right.
     #[test]
