@@ -29,7 +29,7 @@ KIB, MIB, MAX_NOTE, MAX_LINE = 1 << 10, 1 << 20, 16 << 10, 256 << 10
 EPOCH = datetime(1970, 1, 1)
 SEALED, CLUSTER_CHANGED, NOTED, COPIED, TAKEN_OUT, READ_BACK = 3, 7, 19, 32, 33, 53  # actions
 CHANGES = {18: "case", 20: "description", 22: "classification"}  # actions, and what they change
-RECORDER_SIGNATURE, RECORDER_KEY, CLIP_LAYOUT = 78, 79, 81  # parameters
+TIME, RECORDER_SIGNATURE, RECORDER_KEY, CLIP_LAYOUT = 61, 78, 79, 81  # parameters
 LEDGER_KEY, WITNESS_KEY = 1, 4  # key types
 
 class Invalid(Exception):
@@ -735,6 +735,19 @@ def show_time(milliseconds):
     except OverflowError:
         return f"{milliseconds} ms after 1970"
 
+def show_entry_time(entry: Entry, content_salt: bytes = b"") -> str:
+    """Prefers the corrected time, which a seal has in the salt of its content, and other entries in a parameter."""
+    public, corrected = entry.leaf.int64(3), -1
+    if content_salt.startswith(b"settime:"):
+        corrected = int.from_bytes(content_salt[8:16], "big")
+    with suppress(Invalid, ValueError):
+        for value in parameters(entry, TIME):
+            time = datetime.strptime(value[:29].decode(), "corrected %Y-%m-%dT%H:%M:%S")
+            corrected = (time - EPOCH) // timedelta(milliseconds=1)
+    if 0 <= corrected < public:
+        return f"{show_time(corrected)} (corrected from {show_time(public)})"
+    return show_time(public)
+
 def show_text(data):
     return repr(data[:256].decode(errors="replace")) + ("..." if len(data) > 256 else "")
 
@@ -757,18 +770,18 @@ def cautions(item, seal, resealed, changes, read_back):
     if read_back and not item["read_back_chunks"]:
         yield "A read-back has FAILED: a gateway has reported that the stored shards do not have the sealed content."
 
-def report_item(item, seal, report, resealed=False, changes=None, read_back=None):
+def report_item(item, seal, content_salt, report, resealed=False, changes=None, read_back=None):
     """Adds an item to the report. Its cautions stand next to it, and again among the warnings."""
     sentences = list(cautions(item, seal, resealed, changes or {}, read_back))
     report.items.append(item)
     report.details += ["", f"Evidence {seal.evidence}", *(f"  ATTENTION: {sentence}" for sentence in sentences)]
-    report.details += describe(item, seal)
+    report.details += describe(item, seal, content_salt)
     report.warnings += [f"Evidence {seal.evidence}: {sentence}" for sentence in sentences]
 
-def describe(item, seal):
+def describe(item, seal, content_salt):
     yield from (f"  {name}: {item[name]}" for name in ("size", "blake3", "sha256"))
     try:
-        yield f"  sealed: entry {seal.index}, at {show_time(seal.leaf.int64(3))} by the clock of the ledger"
+        yield f"  sealed: entry {seal.index}, at {show_entry_time(seal, content_salt)} by the clock of the ledger"
         yield f"  retention at sealing: until {show_time(seal.leaf.child(7).int64(5))}"
         if seal.body:
             yield f"  sealed by: {show_text(seal.body.child(1).get(1, bytes))}"
@@ -893,7 +906,7 @@ def check_item(bag, evidence, content_names, checkpoint, report):
         history = last.leaf.child(11)
         require(history.get(1, int) == count - 1 and history.get(2, bytes) == indexes.digest(),
                 "the entries are not those that the last entry lists")
-        item, copied_at = check_seal(seal, read_back, content, count, withheld), show_time(last.leaf.int64(3))
+        item, copied_at = check_seal(seal, read_back, content, count, withheld), show_entry_time(last)
     for name, digest in notes.items():
         with bag.open(name) as file:
             require(file.digest() == digest, "the note is not the one that its entry has added")
@@ -906,7 +919,7 @@ def check_item(bag, evidence, content_names, checkpoint, report):
             require(blake3_digest(file) == content[1], "the content does not have the sealed BLAKE3")
             require(file.digest() == content[2], "the content does not have the sealed SHA-256")
     with within(f"data/{evidence}/history.txt"):
-        report_item(item, seal, report, resealed, changes, read_back)
+        report_item(item, seal, content[0], report, resealed, changes, read_back)
     report.details += [f"  copied: entry {last.index}, at {copied_at}",
                        f"  read back by another gateway: {item['read_back_chunks']} chunk(s)",
                        f"  history: {count} entries, {withheld} private parts withheld, {len(notes)} notes (not shown)"]
@@ -984,7 +997,7 @@ def check_receipt(path, trusted, witnesses, authorities, report):
                 "the second entry is not a read-back of this evidence after its seal")
         bodies = [entry.body for entry in (seal, back) if entry]
         item, needed = check_seal(seal, back, content, len(bodies), bodies.count(None)), seal.leaf.child(7).get(8, int)
-        report_item(item, seal, report)
+        report_item(item, seal, content[0], report)
         require(not witnesses and authorities is None, "a receipt has no earlier checkpoints for --witness or --tsa-ca")
     report.proven.append("Content with the size and the two hashes above was sealed under this evidence ID.")
     if item["size"]:

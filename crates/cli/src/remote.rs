@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use custos_client::{Client, ClientError, StreamOptions};
 use custos_core::{
     ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
-    records::{AnyCommand, ExportRecords, GrantScope, RecordKind, Revision},
+    records::{AnyCommand, DoubtfulTimes, ExportRecords, GrantScope, RecordKind, Revision},
     statistics::{GetStatistics, Statistics},
 };
 use custos_exchange::{
@@ -98,6 +98,10 @@ impl package::Source for Remote<'_> {
             Ok(Some((page.text, Some(page.next_page_token).filter(|it| !it.is_empty()))))
         });
         pages.boxed()
+    }
+
+    async fn doubtful_times(&self) -> Result<DoubtfulTimes> {
+        self.0.doubtful_times().await
     }
 
     async fn notes(&self, id: EvidenceId) -> Result<Vec<Revision>> {

@@ -239,9 +239,8 @@ impl Content {
         self
     }
 
-    /// Returns the cluster time of the seal, if the time of its leaf was ahead of that.
-    #[must_use]
-    pub fn corrected_time_ms(&self) -> Option<i64> {
+    /// Returns the time in the salt, which the caller must compare with that of the leaf.
+    pub(crate) fn corrected_time_ms(&self) -> Option<i64> {
         Some(i64::from_be_bytes(*self.salt.strip_prefix(CORRECTED_TAG)?.first_chunk()?))
     }
 

@@ -143,6 +143,15 @@ impl Item {
         self.private.as_ref()?.parameter("recorder-signature")
     }
 
+    /// Returns the cluster time of the seal, if two people had set that back and the time of the leaf
+    /// was still ahead.
+    #[must_use]
+    pub fn corrected_time_ms(&self) -> Option<i64> {
+        // A gateway chooses what an ordinary salt is hashed from, and could search for the tag.
+        // The bounds raise that work from 2^64 to about 2^87 hashes.
+        self.content.corrected_time_ms().filter(|it| (0..self.sealed_at_ms).contains(it))
+    }
+
     /// # Errors
     /// The evidence is not empty, and no second gateway has read it back.
     pub fn require_read_back(&self) -> crate::Result<()> {
@@ -179,7 +188,7 @@ impl Item {
         };
         let (index, time) = (self.seal_index, format_time(self.sealed_at_ms));
         let mut lines = vec![format!("{subject} sealed in entry {index}, which is dated {time}.")];
-        if let Some(time) = self.content.corrected_time_ms().map(format_time) {
+        if let Some(time) = self.corrected_time_ms().map(format_time) {
             lines.push(format!(
                 "That date is from a clock that had been ahead; the entry corrects it to {time}."
             ));

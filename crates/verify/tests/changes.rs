@@ -105,6 +105,21 @@ fn i7_no_change_of_a_receipt_changes_its_claim() {
 }
 
 #[test]
+fn i7_a_corrected_time_counts_only_if_it_is_sealed_and_before_the_time_of_the_leaf() {
+    let (genuine, keys) = (fs::read_to_string(golden("receipt")).expect("read"), trusted().keys);
+    let mut item = receipt::verify(genuine.as_bytes(), &keys).expect("verifies").items.remove(0);
+    let (content, at) = (item.content, item.sealed_at_ms);
+    for (time_ms, counts) in
+        [(at - 1, true), (0, true), (at, false), (i64::MAX, false), (-1, false)]
+    {
+        item.content = content.with_corrected_time(time_ms);
+        assert_eq!(item.proven().concat().contains("corrects it"), counts, "{time_ms}");
+        let changed = genuine.replace(&content.to_string(), &item.content.to_string());
+        assert!(receipt::verify(changed.as_bytes(), &keys).is_err(), "{time_ms}");
+    }
+}
+
+#[test]
 fn i10_huge_and_escaping_input_is_named_and_needs_little_memory() {
     let (golden, trusted) = (Package::golden(), trusted());
     let history = golden.path("history.txt");

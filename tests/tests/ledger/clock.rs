@@ -5,6 +5,7 @@ use std::{
     io::{Read, Write},
     net::TcpStream,
     path::{Path, PathBuf},
+    process::Command,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
@@ -181,6 +182,98 @@ fn r3_r18_two_people_bring_back_the_time_after_a_start_20_days_ahead() {
     assert!(report.contains(&format!("corrects it to {}", right.sealed_at)), "{report}");
     let audit = ["log", "audit", &format!("http://{log_address}"), "--keys", key_file];
     wait_until("the audit has both seals", LIMIT, || cli.run_json(&audit)["accepted"] == 2);
+
+    let package = scratch.path().join("package");
+    let folder = package.to_str().expect("UTF-8");
+    cli.run_json(&["export", &wrong.evidence_id, &right.evidence_id, "-o", folder]);
+    let read = |name| fs::read_to_string(package.join(name)).expect("read");
+    for page in ["cover.html", "certification.html"].map(read) {
+        assert!(page.contains(&format!("{} (存疑 doubtful)", wrong.sealed_at)), "{page}");
+        assert!(page.contains(&format!("<td>{}</td>", right.sealed_at)), "{page}");
+        assert!(page.contains("wrong or unconfirmed"), "{page}");
+    }
+    let cover = read("cover.html");
+    let (_, rest) = cover.split_once("Exported at (UTC)</th><td>").expect("has the time");
+    assert_eq!(hours_ahead(rest.split_once('<').expect("ends").0), 0);
+
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/verifiers/verify.py");
+    let corrected = format!("{:.19} UTC (corrected from", right.sealed_at.replace('T', " "));
+    // The package also has the two copies.
+    for (path, count) in [(receipt, 1), (folder, 3)] {
+        let output = Command::new("python3").args([script, path, "--keys", key_file]).output();
+        let shown = String::from_utf8(output.expect("has run").stdout).expect("UTF-8");
+        assert!(shown.contains(&corrected), "{shown}");
+        assert_eq!(shown.matches("corrected from").count(), count, "{shown}");
+    }
+}
+
+#[test]
+fn r10_a_clock_that_is_corrected_while_the_server_is_stopped_shortens_no_retention() {
+    let scratch = Scratch::new("clock-stopped");
+    let mut server = single_server(&scratch);
+    let (agency, cli) = (Agency::register(&server, &scratch), server.cli());
+    // After an outage of 20 days, the clock continues where it was.
+    server.restart_ahead(0);
+    let id = put(&cli, &scratch, 1).evidence_id;
+    let until = || -> Timestamp {
+        text(&cli.run_json(&["retention", "show", &id]), "retain_until").parse().expect("a time")
+    };
+    let due = until().plus_days(20);
+    server.restart_ahead(20);
+    agency.confirm_clock();
+    assert!((due..due.plus_days(1)).contains(&until()), "{} instead of {due}", until());
+}
+
+#[test]
+fn r3_r18_commands_allow_for_a_cluster_that_is_ahead() {
+    let scratch = Scratch::new("clock-grant");
+    let mut server = single_server(&scratch);
+    let agency = Agency::register(&server, &scratch);
+    agency.create_case("C-1");
+    // The second grant is approved while cluster time is still ahead, but the clock is not.
+    for days in [1, 0] {
+        server.restart_ahead(days);
+        let apply = ["grant", "apply", "--scope", "view", "--purpose", "appeal", "--case", "C-1"];
+        let grant = agency.officer.run_json(&apply);
+        let approve = ["grant", "approve", text(&grant, "id"), "--reason", "ok", "--until", "2h"];
+        assert_eq!(hours_ahead(text(&agency.head.run_json(&approve), "valid_until")), 26);
+    }
+
+    server.restart_ahead(2);
+    let (cli, show) = (server.cli(), ["cluster", "clock", "show"]);
+    put(&cli, &scratch, 1);
+    assert!(cli.run_json(&show)["doubtful_entries"][1].is_object(), "two ranges overlap");
+    let shown = String::from_utf8(cli.run(show).stdout).expect("UTF-8");
+    assert!(shown.contains("entries from") && shown.matches("entr").count() == 1, "{shown}");
+}
+
+#[test]
+fn r3_a_certificate_of_destruction_has_doubtful_and_corrected_times() {
+    let scratch = Scratch::new("clock-certificate");
+    let mut server = single_server(&scratch);
+    let agency = Agency::register(&server, &scratch);
+    agency.create_case("C-1");
+    server.restart_ahead(20);
+    let file = scratch.source_file("1.bin", Content { seed: 1, size: 1000 });
+    let id = agency.put_into_case(&file.path, "C-1");
+    let mut travel = |days| {
+        server.restart_ahead(days);
+        agency.confirm_clock();
+    };
+    [0, 4100, 4000].into_iter().for_each(&mut travel);
+    agency.approved_disposition(&[&id]);
+    travel(4008);
+
+    let (cli, args) = (&agency.custodian, ["dispose", "certificate", &id]);
+    wait_until("the evidence is destroyed", LIMIT, || cli.run(args).exit_code == Some(0));
+    let (object, shown) = (cli.run_json(&args), cli.run(args).stdout);
+    let shown = String::from_utf8(shown).expect("UTF-8");
+    let record = &object["destruction_record"];
+    assert!(shown.contains(&format!("{} (doubtful)", text(record, "sealed_at"))), "{shown}");
+    let times = [text(&object["destroyed"], "corrected_time"), text(record, "destroyed_at")];
+    assert_eq!(times.map(hours_ahead), [4008 * 24, 4100 * 24]);
+    assert!(shown.contains(&format!("{}, custody entry", times[0])), "{shown}");
+    assert!(shown.contains(times[1]), "{shown}");
 }
 
 #[test]

@@ -153,10 +153,13 @@ async fn show_clock(session: &Session<'_>) -> Result<()> {
         format!("by {} ({}) at {}; needs a second person of another role", it.actor, it.role, it.at)
     });
     let doubtful = session.client.doubtful_times().await?;
-    let entries = doubtful.0.iter().map(|it| match it.end_index {
-        Some(end) => format!("entries {} to {}", it.start_index, end.0.saturating_sub(1)),
-        None => format!("entries from {} on", it.start_index),
-    });
+    let entries = entry_ranges(
+        doubtful
+            .0
+            .iter()
+            .map(|it| (it.start_index.0, it.end_index.map_or(u64::MAX, |end| end.0)))
+            .collect(),
+    );
     let fields = [
         ("cluster time", super::session::marked(clock.time, doubtful.is_ongoing())),
         ("compliance time", clock.compliance_time.to_string()),
@@ -169,6 +172,23 @@ async fn show_clock(session: &Session<'_>) -> Result<()> {
     let mut object = json!(clock);
     object["doubtful_entries"] = json!(doubtful);
     session.console.print(&object, table::fields(&fields))
+}
+
+/// Joins and describes ranges of entries. Ends are exclusive, and `u64::MAX` is an open one.
+fn entry_ranges(mut ranges: Vec<(u64, u64)>) -> impl Iterator<Item = String> {
+    ranges.sort_unstable();
+    ranges.dedup_by(|next, kept| {
+        let touches = next.0 <= kept.1;
+        if touches {
+            kept.1 = kept.1.max(next.1);
+        }
+        touches
+    });
+    ranges.into_iter().map(|(start, end)| match end.saturating_sub(1) {
+        _ if end == u64::MAX => format!("entries from {start} on"),
+        last if last == start => format!("entry {start}"),
+        last => format!("entries {start} to {last}"),
+    })
 }
 
 async fn confirm_clock(session: &Session<'_>, reason: String) -> Result<()> {

@@ -1,9 +1,10 @@
-//! The files of a package that people read (rule R22). They are made of verified data only.
+//! The files of a package that people read (rule R22). They are made of verified data only,
+//! except for the marks of doubtful times.
 
 use std::{collections::BTreeMap, io};
 
 use askama::Template;
-use custos_core::text::grouped;
+use custos_core::{LogIndex, records::DoubtfulTimes, text::grouped};
 use custos_verify::{
     bag::{self, Files},
     entry::{Entry, Private, action},
@@ -63,19 +64,40 @@ struct Row {
     is_note: bool,
 }
 
-/// The first entries of each history.
-#[derive(Default)]
-pub(super) struct Histories(BTreeMap<String, Vec<Row>>);
+pub(super) struct Histories {
+    /// The first entries of each history.
+    rows: BTreeMap<String, Vec<Row>>,
+    /// Index and time of the newest entry, which is the last copy.
+    newest: (u64, String),
+    doubtful: DoubtfulTimes,
+    has_doubtful: bool,
+}
 
 impl Histories {
+    pub(super) fn new(doubtful: DoubtfulTimes) -> Self {
+        Self { rows: BTreeMap::new(), newest: (0, String::new()), doubtful, has_doubtful: false }
+    }
+
+    fn shown_time(&self, index: u64, time_ms: i64, private: Option<&Private>) -> String {
+        let corrected = private.and_then(Private::corrected_time);
+        let time = corrected.map_or_else(|| format_time(time_ms), str::to_owned);
+        if self.doubtful.contains(LogIndex(index)) { time + " (存疑 doubtful)" } else { time }
+    }
+
     pub(super) fn add(&mut self, id: &str, entry: &Entry) {
-        let (rows, leaf) = (self.0.entry(id.to_owned()).or_default(), &entry.leaf);
+        let leaf = &entry.leaf;
+        let time = self.shown_time(leaf.index, leaf.time_ms, entry.private.as_ref());
+        self.has_doubtful |= self.doubtful.contains(LogIndex(leaf.index));
+        if self.newest.0 < leaf.index {
+            self.newest = (leaf.index, time.clone());
+        }
+        let rows = self.rows.entry(id.to_owned()).or_default();
         if rows.len() == ROWS_MAX {
             return;
         }
         rows.push(Row {
             index: leaf.index,
-            time: shown_time(leaf.time_ms, entry.private.as_ref()),
+            time,
             action: label(&names::action(leaf.action)),
             actor: entry.private.as_ref().map(|it| it.actor.clone()),
             details: printable::lines(&details(entry)),
@@ -85,7 +107,7 @@ impl Histories {
 
     /// Shows the text of each note that the verified package has.
     pub(super) fn read_notes(&mut self, files: &dyn Files) {
-        for (id, rows) in &mut self.0 {
+        for (id, rows) in &mut self.rows {
             for row in rows.iter_mut().filter(|row| row.is_note) {
                 let file = files.open(&format!("data/{id}/notes/{}.txt", row.index));
                 if let Ok(text) = file.and_then(io::read_to_string) {
@@ -94,10 +116,6 @@ impl Histories {
             }
         }
     }
-}
-
-fn shown_time(time_ms: i64, private: Option<&Private>) -> String {
-    private.and_then(Private::corrected_time).map_or_else(|| format_time(time_ms), str::to_owned)
 }
 
 struct Sheet<'a> {
@@ -126,7 +144,7 @@ impl<'a> Sheet<'a> {
             size: grouped(item.size),
             sha256: HEXLOWER.encode(&item.content.sha256),
             blake3: HEXLOWER.encode(&item.content.blake3),
-            sealed_at: shown_time(item.sealed_at_ms, Some(private)),
+            sealed_at: histories.shown_time(item.seal_index, item.sealed_at_ms, Some(private)),
             seal_index: item.seal_index,
             time_stamp: item.time_stamp.map(|it| format_time(it.time_ms)),
             uploaded_by: &private.actor,
@@ -135,7 +153,7 @@ impl<'a> Sheet<'a> {
                 .collect(),
             cautions: cautions(item),
             entries: item.history.map_or(0, |it| it.entries),
-            rows: &histories.0[&item.evidence_id],
+            rows: &histories.rows[&item.evidence_id],
         }
     }
 }
@@ -156,7 +174,8 @@ fn cautions(item: &Item) -> Vec<(&'static str, String)> {
 
 struct Summary<'a> {
     report: &'a Report,
-    exported_at: String,
+    exported_at: &'a str,
+    has_doubtful: bool,
     exported_by: &'a str,
     keys_sha256: String,
     root: String,
@@ -181,12 +200,12 @@ pub(super) fn files(
     histories: &Histories,
     (bytes, count): (u64, u64),
 ) -> [(&'static str, String); 4] {
-    let last = report.items.iter().filter_map(|it| it.history).max_by_key(|it| it.last_index);
-    let last = last.expect("a package has a history");
-    let copy = histories.0.values().flatten().find(|row| row.index == last.last_index);
+    let (last_index, exported_at) = &histories.newest;
+    let copy = histories.rows.values().flatten().find(|row| row.index == *last_index);
     let package = &Summary {
         report,
-        exported_at: format_time(last.until_ms),
+        exported_at,
+        has_doubtful: histories.has_doubtful,
         exported_by: copy.and_then(|row| row.actor.as_deref()).unwrap_or_default(),
         keys_sha256: HEXLOWER.encode(&report.trust.keys.hash()),
         root: HEXLOWER.encode(&report.checkpoint.root),

@@ -6,6 +6,7 @@ use std::{
 };
 
 use async_trait::async_trait;
+use custos_core::records::DoubtfulTimes;
 use custos_verify::{
     Invalid,
     bag::{self, Files},
@@ -89,6 +90,7 @@ impl<'a> Draft<'a> {
     pub(super) async fn finish<E>(
         mut self,
         keys: KeySet,
+        doubtful: DoubtfulTimes,
         progress: &mut impl FnMut(Progress),
     ) -> Result<Report, PackageError<E>> {
         self.write(bag::DECLARATION.0, bag::DECLARATION.1.as_bytes()).await?;
@@ -97,7 +99,7 @@ impl<'a> Draft<'a> {
         let files = WithBlankCover::new(self.sink.read_back(), self.tags.clone());
         let size = bytes(&self.payload) + bytes(&self.tags) + files.tag_manifest.len() as u64;
         progress(Progress::Verifying { size });
-        let (report, histories) = check(files, keys, progress).await?;
+        let (report, histories) = check(files, keys, Histories::new(doubtful), progress).await?;
         progress(Progress::Done);
 
         let payload = (bytes(&self.payload), self.payload.len() as u64);
@@ -120,12 +122,12 @@ fn bytes(files: &Listing) -> u64 {
 async fn check<E>(
     files: WithBlankCover,
     keys: KeySet,
+    mut histories: Histories,
     progress: &mut impl FnMut(Progress),
 ) -> Result<(Report, Histories), PackageError<E>> {
     let (sender, mut hashed) = watch::channel(0);
     let verifying = spawn_blocking(move || {
         let trusted = Trusted { keys, witnesses: Vec::new(), authorities: None };
-        let mut histories = Histories::default();
         let mut advance = |bytes| sender.send_modify(|hashed| *hashed += bytes);
         let report =
             package::verify(&files, &trusted, &mut advance, &mut |id, it| histories.add(id, it))?;

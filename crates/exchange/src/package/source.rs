@@ -2,7 +2,10 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use custos_core::{EvidenceId, EvidenceSummary, LogIndex, records::Revision};
+use custos_core::{
+    EvidenceId, EvidenceSummary, LogIndex,
+    records::{DoubtfulTimes, Revision},
+};
 use custos_ledger::proofs::EndorsementProof;
 use futures::stream::BoxStream;
 
@@ -43,6 +46,9 @@ pub trait Source: Sync {
     /// Streams the history that ends with a copy, in parts of complete lines. Its proofs lead to
     /// the checkpoint of `log_size` entries.
     fn history(&self, copy: LogIndex, log_size: u64) -> BoxStream<'_, Result<String, Self::Error>>;
+
+    /// Returns the entries that were made with a wrong or unconfirmed clock.
+    async fn doubtful_times(&self) -> Result<DoubtfulTimes, Self::Error>;
 
     /// Lists the notes about evidence.
     async fn notes(&self, id: EvidenceId) -> Result<Vec<Revision>, Self::Error>;

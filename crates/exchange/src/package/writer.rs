@@ -48,7 +48,8 @@ pub async fn write<S: Source>(
         writer.add_history(id, copy, &checkpoint).await.map_err(about(id))?;
     }
     writer.add_earlier_checkpoints().await?;
-    writer.draft.finish(keys, &mut writer.progress).await
+    let doubtful = source.doubtful_times().await.map_err(PackageError::Source)?;
+    writer.draft.finish(keys, doubtful, &mut writer.progress).await
 }
 
 async fn select<S: Source>(source: &S, request: &Request) -> Result<BTreeSet<EvidenceId>, S> {

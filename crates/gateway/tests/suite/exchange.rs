@@ -10,8 +10,8 @@ use async_trait::async_trait;
 use custos_core::{
     Actor, ErasureProfile, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
     records::{
-        AnyCommand, ApproveGrant, Clip, CreateGrant, CreateNote, GrantScope, ListPage, RecordKind,
-        RecordList, Revision,
+        AnyCommand, ApproveGrant, Clip, CreateGrant, CreateNote, DoubtfulTimes, GrantScope,
+        ListPage, RecordKind, RecordList, Revision,
     },
 };
 use custos_exchange::{
@@ -170,6 +170,10 @@ impl Source for Local {
     fn history(&self, copy: LogIndex, size: u64) -> BoxStream<'_, Result<String>> {
         let query = GetHistory { copy, size, from: LogIndex(0) };
         stream::once(self.rig.gateway.read_as(&self.actor, query)).map_ok(|it| it.text).boxed()
+    }
+
+    async fn doubtful_times(&self) -> Result<DoubtfulTimes> {
+        self.rig.gateway.doubtful_times().await
     }
 
     async fn notes(&self, id: EvidenceId) -> Result<Vec<Revision>> {

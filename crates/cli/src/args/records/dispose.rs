@@ -23,6 +23,7 @@ compares the entries with the destruction record first.
 
 JSON, one object: destruction_record (evidence, size, blake3, sha256, sealed_at,
 seal_index, disposition, authorization_index, destroyed_at, destruction_index, backups_until),
+sealed and destroyed (corrected_time, time_doubtful; see `custos log show --help`),
 seal_proof and destruction_proof (see `custos log prove --help`).";
 
 /// The commands of `custos dispose`.

@@ -1,12 +1,17 @@
 use clap::{Args, Subcommand};
 use custos_core::{
-    EvidenceId, Timestamp,
+    EvidenceId, ParseError,
     media::Position,
     records::{Clip, GrantScope},
 };
 
 use super::{ReasonedArgs, RecordArgs, RecordLsArgs, help, named};
 use crate::args::{ByteRange, when};
+
+/// Checks the end of a grant. It stays text, because a duration can count from cluster time.
+fn deadline(text: &str) -> Result<String, ParseError> {
+    when::deadline(text).map(|_| text.to_owned())
+}
 
 const HELP: &str = help!(
     "custos grant apply --scope copy --purpose \"appeal 2026-88\" \\",
@@ -33,8 +38,8 @@ pub(crate) enum GrantCommand {
         #[command(flatten)]
         grant: ReasonedArgs,
         /// End of its validity, such as 7d or 2031-04-30 [default: as requested, at most the policy's maximum]
-        #[arg(long, value_name = "TIME", value_parser = when::deadline)]
-        until: Option<Timestamp>,
+        #[arg(long, value_name = "TIME", value_parser = deadline)]
+        until: Option<String>,
         /// Maximum number of uses [default: 1000]
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         uses: Option<u32>,
@@ -67,8 +72,8 @@ pub(crate) struct GrantApplyArgs {
     #[arg(long, value_name = "FROM-TO", value_parser = clip, conflicts_with_all = ["case", "bytes"])]
     pub(crate) clip: Option<Clip>,
     /// End of the validity that you ask for, such as 7d or 2031-04-30
-    #[arg(long, value_name = "TIME", value_parser = when::deadline)]
-    pub(crate) until: Option<Timestamp>,
+    #[arg(long, value_name = "TIME", value_parser = deadline)]
+    pub(crate) until: Option<String>,
     /// Purpose
     #[arg(long, value_name = "TEXT")]
     pub(crate) purpose: String,

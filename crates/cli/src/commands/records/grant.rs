@@ -2,7 +2,12 @@ use custos_core::media::Position;
 use custos_core::records::{
     ApproveGrant, ByteRange, CreateGrant, DenyGrant, ExternalParty, Record, RevokeGrant,
 };
+use custos_core::{
+    Timestamp,
+    when::{self, Direction},
+};
 use custos_wire::v1::{GetGrantRequest, ListGrantsRequest};
+use jiff::Zoned;
 
 use super::Session;
 use crate::{
@@ -17,7 +22,8 @@ pub(super) async fn run(session: &Session<'_>, command: GrantCommand) -> Result<
         GrantCommand::Approve { grant, until, uses } => {
             let (grant, reason) = (grant.id, grant.reason);
             let max_uses = uses.unwrap_or(0);
-            session.execute(ApproveGrant { grant, reason, valid_until: until, max_uses }).await
+            let valid_until = deadline(session, until).await?;
+            session.execute(ApproveGrant { grant, reason, valid_until, max_uses }).await
         }
         GrantCommand::Deny(args) => {
             session.execute(DenyGrant { grant: args.id, reason: args.reason }).await
@@ -35,6 +41,21 @@ pub(super) async fn run(session: &Session<'_>, command: GrantCommand) -> Result<
         }
         GrantCommand::Show(args) => session.show::<GetGrantRequest>(&args.id).await,
     }
+}
+
+/// Returns the end of a grant. If cluster time is ahead of this machine, a duration counts from it.
+async fn deadline(session: &Session<'_>, text: Option<String>) -> Result<Option<Timestamp>> {
+    let Some(text) = text else { return Ok(None) };
+    let (clock, mut now) = (session.client.clock().await?, Zoned::now());
+    // While its clock is behind cluster time, the ledger converts the end itself.
+    if clock.proposed_time.is_none_or(|it| clock.time < it)
+        && let Ok(time) = jiff::Timestamp::from_millisecond(clock.time.as_millis())
+    {
+        now = time.max(now.timestamp()).to_zoned(now.time_zone().clone());
+    }
+    let period = when::parse(&text, &now, Direction::Future)
+        .map_err(|error| CliError::Argument { argument: "--until", reason: error.to_string() })?;
+    Ok(Some(period.until))
 }
 
 async fn apply(session: &Session<'_>, args: GrantApplyArgs) -> Result<()> {
@@ -61,7 +82,7 @@ async fn apply(session: &Session<'_>, args: GrantApplyArgs) -> Result<()> {
         case: args.what.case,
         range,
         clip: args.clip,
-        requested_until: args.until,
+        requested_until: deadline(session, args.until).await?,
         purpose: args.purpose,
     };
     let executed = session.submit(session.client.execute(application)).await?;

@@ -1,5 +1,5 @@
 use custos_core::{
-    CustodyAction, EvidenceId,
+    CustodyAction, EvidenceId, LogIndex, Timestamp,
     records::{
         ApproveDisposition, CancelDisposition, CreateDisposition, CreateHold, DestructionRecord,
         DispositionState, EvidenceFilter, ExecuteDisposition, ExtendRetention, Record, RecordKind,
@@ -10,15 +10,20 @@ use custos_core::{
     text,
 };
 use custos_wire::v1::{
-    GetDispositionRequest, GetHoldRequest, ListDispositionsRequest, ListHoldsRequest,
+    GetDispositionRequest, GetHoldRequest, ListDispositionsRequest, ListEntriesRequest,
+    ListHoldsRequest,
 };
+use futures::TryStreamExt;
 use serde::Serialize;
 use serde_json::json;
 
 use super::{Session, summary};
 use crate::{
     args::{DisposeCommand, HoldCommand, HoldPlaceArgs, RetentionCommand},
-    commands::{find, proof, session::page_size},
+    commands::{
+        find, proof,
+        session::{marked, page_size},
+    },
     error::{CliError, Result},
     json::ProofObject,
     records, table,
@@ -226,17 +231,32 @@ async fn show_certificate(session: &Session<'_>, evidence: EvidenceId) -> Result
         ),
         ("authorized by entry", record.authorization_index.to_string()),
     ]);
-    for (action, time, proof) in
-        [("sealed", sealed_at, &seal), ("destroyed", destroyed_at, &destruction)]
-    {
-        lines.push(String::new());
-        let entry = format!("{time}, custody entry {}", proof.index);
-        lines.extend(proof::lines(vec![(action, entry)], proof));
-    }
-    let object = json!({
+    let mut object = json!({
         "destruction_record": record,
         "seal_proof": ProofObject::from(&seal),
         "destruction_proof": ProofObject::from(&destruction),
     });
+    let doubtful = session.client.doubtful_times().await?;
+    for (action, time, proof) in
+        [("sealed", sealed_at, &seal), ("destroyed", destroyed_at, &destruction)]
+    {
+        lines.push(String::new());
+        let corrected = corrected_time(session, proof.index).await?;
+        let is_doubtful = doubtful.contains(proof.index);
+        let shown = marked(corrected.unwrap_or(*time), is_doubtful);
+        let mut fields = vec![(action, format!("{shown}, custody entry {}", proof.index))];
+        if corrected.is_some() {
+            let text = format!("{time}, by a clock that had been ahead; the proof has this time");
+            fields.push(("time in the log", text));
+        }
+        lines.extend(proof::lines(fields, proof));
+        object[action] = json!({ "corrected_time": corrected, "time_doubtful": is_doubtful });
+    }
     session.console.print(&object, lines)
+}
+
+async fn corrected_time(session: &Session<'_>, index: LogIndex) -> Result<Option<Timestamp>> {
+    let request = ListEntriesRequest { page_size: 1, start_index: index.0, ..Default::default() };
+    let page = session.client.custody_entries(request).try_next().await?;
+    Ok(page.into_iter().flatten().find(|it| it.index == index).and_then(|it| it.corrected_time()))
 }
