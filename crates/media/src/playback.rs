@@ -4,7 +4,9 @@
 //! again, and up to 2 GiB are read.
 
 mod error;
+pub(crate) mod frames;
 pub(crate) mod selection;
+mod starts;
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -28,6 +30,8 @@ pub(crate) const REORDER_FRAMES_MAX: usize = 16;
 pub(crate) type Times = Range<i64>;
 pub(crate) const MILLISECOND: i64 = 1_000_000;
 pub(crate) const SECOND: i64 = 1000 * MILLISECOND;
+/// Farthest that a clip starts before its mark because nearer key frames are of no use.
+pub(crate) const LEAD_MAX: i64 = 10 * SECOND;
 /// About nine years. Times and ticks are limited to it, so that sums of a few cannot overflow.
 pub(crate) const TIME_MAX: i64 = 1 << 58;
 

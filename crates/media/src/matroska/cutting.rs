@@ -12,7 +12,10 @@ use super::{
     next_element, number,
 };
 use crate::playback::selection::{Role, Selection, select};
-use crate::playback::{ClipError, ClipFile, MILLISECOND, Times, bytes_before, covering_millis};
+use crate::playback::{
+    ClipError, ClipFile, MILLISECOND, REORDER_FRAMES_MAX, SECOND, Times, bytes_before,
+    covering_millis,
+};
 use crate::reader::{READ_BYTES_MAX, Reader, Span};
 
 const REFERENCE_BLOCK: u32 = 0xfb;
@@ -85,7 +88,13 @@ pub(crate) fn clip(file: &mut Reader, marked: &Times) -> Result<ClipFile, ClipEr
     let mut clusters = Clusters::new(file, &front).ok_or(ClipError::Damaged)?;
     let selection = select(marked, SOUND_SLACK, |listing| clusters.list(file, listing));
     let is_short = match &selection {
-        Ok(selection) => selection.covered.end < marked.end,
+        Ok(selection) => {
+            // Before a pause, the picture reaches farther than the sound that is stored beside it.
+            let mut last = selection.units.iter().rev().take(REORDER_FRAMES_MAX + 1);
+            let sound = last.find(|it| it.0.role == Role::Sound);
+            selection.covered.end < marked.end
+                || sound.is_some_and(|it| it.0.shown.end + SECOND < marked.end)
+        }
         Err(error) => matches!(error, ClipError::AfterEnd(_) | ClipError::NoFrames),
     };
     if let Some(obstacle) = clusters.obstacle.filter(|_| is_short) {

@@ -1,9 +1,10 @@
 //! Clips and playlists of MP4. A clip is a new `moov` with only its samples, in front of their
-//! original bytes. It has the first video and the first audio track, and no other metadata. Its
-//! edit list hides the samples that only a decoder needs.
+//! original bytes. It has the enabled tracks of picture and sound, and no other metadata. Its edit
+//! list hides the samples that only a decoder needs.
 
 mod boxes;
 mod edits;
+mod keys;
 mod parts;
 pub(crate) mod v1;
 
@@ -20,7 +21,7 @@ use crate::playback::{
 };
 use crate::reader::{Reader, Span};
 
-/// Most samples of one track of a clip: an hour at 50 frames a second.
+/// Most samples of picture, and of sound, in a clip: an hour at 50 frames a second.
 const SAMPLES_MAX: usize = 180_000;
 /// A clip has more byte ranges only to leave out picture and sound of other times.
 const MEDIA_RANGES: usize = 32;
@@ -31,19 +32,26 @@ pub(crate) fn clip(file: &mut Reader, marked: &Times) -> Result<ClipFile, ClipEr
     child(file, &(0..file.size), b"moov").ok_or(ClipError::NoIndex)?;
     let movie = Movie::read(file).ok_or(ClipError::Damaged)?;
     let edits = edits::read(file, &movie).filter(|it| !it.is_empty()).ok_or(ClipError::Damaged)?;
-    let sound = movie.tracks.iter().position(Track::is_sound).filter(|it| *it > 0);
+    let played = [Track::is_video, Track::is_sound].map(|it| played(file, &movie, it));
 
     let (mut chosen, mut covered) = (Vec::new(), None::<Times>);
     let hull = |a: Times, b: Times| a.start.min(b.start)..a.end.max(b.end);
-    for number in [0].into_iter().chain(sound) {
-        check_support(file, &movie.tracks[number])?;
-        let times = covered.iter().cloned().fold(marked.clone(), hull);
-        let parts = parts::select(file, &movie, number, &edits[number], &times)?;
-        covered = parts.iter().map(|it| it.shown.clone()).chain(covered).reduce(hull);
-        if parts.is_empty() {
-            break;
+    'kinds: for numbers in played {
+        let (times, mut count) = (covered.iter().cloned().fold(marked.clone(), hull), 0);
+        for number in numbers {
+            check_support(file, &movie.tracks[number])?;
+            let parts = parts::select(file, &movie, number, &edits[number], &times)?;
+            count += parts.iter().map(|it| it.samples.len()).sum::<usize>();
+            if count > SAMPLES_MAX {
+                return Err(ClipError::TooLong(SAMPLES_MAX));
+            }
+            covered = parts.iter().map(|it| it.shown.clone()).chain(covered).reduce(hull);
+            if !parts.is_empty() {
+                chosen.push((&movie.tracks[number], parts));
+            } else if chosen.is_empty() {
+                break 'kinds;
+            }
         }
-        chosen.push((&movie.tracks[number], parts));
     }
     let Some(covered) = covered else {
         let end = end(file, &movie, &edits).filter(|it| millis(*it) <= millis(marked.start));
@@ -56,6 +64,17 @@ pub(crate) fn clip(file: &mut Reader, marked: &Times) -> Result<ClipFile, ClipEr
     let header = boxes::header(file, &movie, &tracks, &media, length).ok_or(ClipError::Damaged)?;
     let (index, covered_ms) = (vec![movie.moov.clone()], covering_millis(&covered));
     Ok(ClipFile { header, index, media, covered_ms })
+}
+
+/// Returns the numbers of the tracks of a kind among which a player chooses: the enabled ones, or
+/// all if none is enabled.
+fn played(file: &mut Reader, movie: &Movie, is_of_kind: fn(&Track) -> bool) -> Vec<usize> {
+    let numbers = (0..movie.tracks.len()).filter(|it| is_of_kind(&movie.tracks[*it]));
+    let (enabled, disabled): (Vec<_>, _) = numbers.partition(|it| {
+        let header = value(file, &movie.tracks[*it].trak, b"tkhd").unwrap_or_default();
+        header.get(3).is_some_and(|flags| flags & 1 == 1)
+    });
+    if enabled.is_empty() { disabled } else { enabled }
 }
 
 fn check_support(file: &mut Reader, track: &Track) -> Result<(), ClipError> {

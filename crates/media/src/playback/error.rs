@@ -24,13 +24,17 @@ pub enum ClipError {
     NoFrames,
     /// A decoder has no frame at which it can start.
     NoKeyFrame,
+    /// The frames that the file offers as starts need earlier ones, and no key frame is near.
+    GradualRefresh,
+    /// The tracks of pictures have no place near the mark at which all of them can start.
+    SeveralPictures,
     /// The edit list has a cut or pause at this time that players treat differently.
     Edit(u64),
     /// The times of the frames jump at this time, in a way that the cutter cannot follow.
     ClockJump(u64),
     /// The bytes of the clip lie between too many bytes of other times.
     Interleaving,
-    /// A track of the clip has more than this number of frames.
+    /// The picture or the sound of the clip has more than this number of frames.
     TooLong(usize),
     /// Finding the clip exceeds a limit on reading or memory.
     Limit,
@@ -64,6 +68,13 @@ impl fmt::Display for ClipError {
             Self::Damaged => "the structure of the file is damaged",
             Self::CutOff => "the file is cut off, and lacks frames of that time",
             Self::NoKeyFrame => "no key frame precedes that time",
+            Self::GradualRefresh => {
+                "the picture is renewed gradually (intra refresh), and has no complete key frame \
+                 in the ten seconds before that time"
+            }
+            Self::SeveralPictures => {
+                "the file has several pictures whose key frames are too far from each other"
+            }
             Self::ClockJump(at) => &format!("the file's clock jumps at {}", Position(at)),
             Self::Interleaving => "the file stores picture and sound of that time too far apart",
             Self::Limit => "finding its frames needs more than 2 GiB of reads or too much memory",

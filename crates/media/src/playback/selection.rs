@@ -3,10 +3,12 @@
 //! These containers cannot hide a frame, so the covered time includes all that the clip contains.
 //! Only the surroundings of both ends are listed. Everything between them belongs to the clip.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
-use super::{ClipError, REORDER_FRAMES_MAX, SECOND, Times, closed_length, millis};
+use super::{
+    ClipError, MEDIA_RANGES_MAX, REORDER_FRAMES_MAX, SECOND, Times, closed_length, starts,
+};
 use crate::reader::Span;
 
 /// Farthest that sound may be stored from the picture of its time.
@@ -18,10 +20,27 @@ const SPANS_MAX: usize = 100_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
-    /// The first picture, or the first sound of a file without pictures.
+    /// The picture that players show, or the sound of a file without pictures.
     Main,
+    /// A further picture.
+    Picture,
     Sound,
     Other,
+}
+
+/// Whether a decoder can start with a unit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Key {
+    Yes,
+    No,
+    /// The file says so, but the picture is complete only some frames later.
+    Refresh,
+}
+
+impl From<bool> for Key {
+    fn from(is_key: bool) -> Self {
+        if is_key { Self::Yes } else { Self::No }
+    }
 }
 
 /// The smallest part of a track that a clip can have: a frame, or a packet of sound frames.
@@ -31,7 +50,7 @@ pub(crate) struct Unit {
     pub(crate) role: Role,
     /// [`Listing`] determines the end.
     pub(crate) shown: Times,
-    pub(crate) is_key: bool,
+    pub(crate) key: Key,
     /// The offset of an element that has the unit and states its own size. A clip has all or
     /// nothing of it, except for the first one, whose size is in the generated header.
     pub(crate) group: Option<u64>,
@@ -46,11 +65,15 @@ impl Unit {
         self.spans.iter().map(|it| it.end - it.start).sum()
     }
 
-    fn is_main(&self) -> bool {
+    fn is_frame(&self) -> bool {
+        matches!(self.role, Role::Main | Role::Picture)
+    }
+
+    pub(super) fn is_main(&self) -> bool {
         self.role == Role::Main
     }
 
-    fn is_grouped_with(&self, other: &Self) -> bool {
+    pub(super) fn is_grouped_with(&self, other: &Self) -> bool {
         self.group.is_some() && self.group == other.group
     }
 }
@@ -112,8 +135,8 @@ impl Listing {
             for (number, unit) in units.into_iter().enumerate() {
                 let share = (unit.bytes() as f64 / bytes as f64).min(2.0);
                 let length = match steps.get(number) {
-                    Some(&(step, _)) if unit.is_main() || step <= SECOND.max(4 * typical) => step,
-                    _ if unit.is_main() => typical,
+                    Some(&(step, _)) if unit.is_frame() || step <= SECOND.max(4 * typical) => step,
+                    _ if unit.is_frame() => typical,
                     _ => (typical as f64 * share) as i64,
                 };
                 unit.shown.end = unit.shown.start + length.max(1);
@@ -121,21 +144,25 @@ impl Listing {
         }
     }
 
+    /// A reordered frame can be stored long before its time if the picture pauses. So the place of
+    /// a picture in the file is known only to lie among the times of its latest frames.
     fn check_lag(&self) -> Result<(), ClipError> {
-        let (mut previous, mut latest_sound) = (None, None);
-        for unit in &self.units {
-            let lag = match unit.role {
-                Role::Main => {
-                    previous = Some(unit.shown.start);
-                    latest_sound.take().map(|it| it - unit.shown.start)
-                }
-                Role::Sound => {
-                    latest_sound = latest_sound.max(Some(unit.shown.start));
-                    previous.map(|it| it - unit.shown.start)
-                }
-                Role::Other => None,
+        let mut recent = BTreeMap::<u64, VecDeque<i64>>::new();
+        let (mut main, mut other) = (None, None);
+        for unit in self.units.iter().filter(|it| it.role != Role::Other) {
+            let count = if unit.is_frame() { REORDER_FRAMES_MAX + 1 } else { 1 };
+            let times = recent.entry(unit.track).or_default();
+            times.push_front(unit.shown.start);
+            times.truncate(count);
+            let earliest = times.iter().copied().min().filter(|_| times.len() == count);
+            let reached = if unit.is_main() {
+                main = earliest;
+                other.take()
+            } else {
+                other = other.max(earliest);
+                main
             };
-            if lag > Some(LAG_MAX) {
+            if reached.is_some_and(|reached| times.iter().all(|it| reached - it > LAG_MAX)) {
                 return Err(ClipError::Interleaving);
             }
         }
@@ -165,16 +192,18 @@ pub(crate) fn select(
     };
     let heard = marked.start + slack..marked.end - slack;
     let mut distance = REACH / 2;
-    let (head, key) = loop {
+    let (head, keys) = loop {
         let head = list(marked.start - distance - REACH..marked.start + distance + REACH)?;
-        let key = key_frame(&head, marked, &heard)?;
-        let is_surrounded = |key: &usize| {
-            let time = head.units[*key].shown.start;
+        let keys = starts::find(&head, marked, &heard)?;
+        let is_surrounded = |(track, key): (&u64, &usize)| {
             let earliest = if head.from <= 0 { i64::MIN } else { head.from + REACH };
-            (earliest..=head.until - REACH).contains(&time)
+            head.units.get(*key).filter(|it| it.track == *track).is_none_or(|it| {
+                let latest = if it.is_main() { head.until - REACH } else { i64::MAX };
+                (earliest..=latest).contains(&it.shown.start)
+            })
         };
-        match key.filter(is_surrounded) {
-            Some(key) => break (head, key),
+        match keys.filter(|it| it.iter().all(is_surrounded)) {
+            Some(keys) => break (head, keys),
             None if head.from <= 0 && marked.start + distance >= marked.end => {
                 return Err(ClipError::NoKeyFrame);
             }
@@ -191,68 +220,69 @@ pub(crate) fn select(
         units.truncate(earlier);
         units.extend(tail.units.into_iter().filter(|it| it.offset() >= start));
     }
-    let kept = choose(&units, key, marked, &heard).ok_or(ClipError::Interleaving)?;
+    let kept = choose(&units, &keys, marked, &heard).ok_or(ClipError::Interleaving)?;
     let has_middle = unlisted.is_none_or(|at| kept[at - 1] && kept[at]);
     let has_end = !is_file_longer || kept.last() == Some(&false);
     let units: Vec<_> = units.into_iter().zip(kept).collect();
     let covered = hull(units.iter().filter(|it| it.1).map(|it| &it.0));
     let covered = covered.filter(|_| has_middle && has_end).ok_or(ClipError::Interleaving)?;
-    Ok(Selection { units, covered })
+    let selection = Selection { units, covered };
+    // Until the last picture starts, its frames divide the bytes of the others.
+    let all_started = selection.key_frames().iter().map(|it| it.offset()).max();
+    let early = selection.media(Vec::new()).partition_point(|it| Some(it.start) < all_started);
+    match keys.len() > 1 && early > MEDIA_RANGES_MAX {
+        true => Err(ClipError::SeveralPictures),
+        false => Ok(selection),
+    }
 }
 
-fn is_heard(unit: &Unit, heard: &Times) -> bool {
+pub(super) fn is_heard(unit: &Unit, heard: &Times) -> bool {
     unit.role == Role::Sound && unit.shown.start < heard.end && heard.start < unit.shown.end
 }
 
-/// Returns the number of the last key frame that is not shown after the marked start. If the file
-/// has none, it is the first one in the marked time.
-fn key_frame(head: &Listing, marked: &Times, heard: &Times) -> Result<Option<usize>, ClipError> {
-    let units = &head.units;
-    let frames = hull(units.iter().filter(|it| it.is_main())).ok_or(ClipError::NoFrames)?;
-    if frames.end <= marked.start || marked.end <= frames.start {
-        let end = units.iter().map(|it| it.shown.start).fold(frames.end, i64::max);
-        let end = Some(end).filter(|it| *it <= marked.start);
-        return Err(end.map_or(ClipError::NoFrames, |it| ClipError::AfterEnd(millis(it))));
+/// Returns the numbers of the units of the main track and of each further picture.
+pub(super) fn frames_by_track(units: &[Unit]) -> BTreeMap<u64, Vec<usize>> {
+    let mut tracks = BTreeMap::<_, Vec<_>>::new();
+    for (number, unit) in units.iter().enumerate().filter(|it| it.1.is_frame()) {
+        tracks.entry(unit.track).or_default().push(number);
     }
-    let sound = units.iter().find(|it| is_heard(it, heard));
-    let mut previous: Option<&Unit> = None;
-    let mut found = None;
-    for (number, unit) in units.iter().enumerate().filter(|it| it.1.is_main()) {
-        // If the sound starts in an earlier group, a clip would have the preceding frame too.
-        let follows_frames = previous.replace(unit).zip(sound).is_some_and(|(frame, sound)| {
-            frame.group.is_some()
-                && sound.offset() < frame.offset()
-                && !sound.is_grouped_with(frame)
-        });
-        let is_first = found.is_none() && head.from <= 0 && unit.shown.start < marked.end;
-        if unit.is_key && !follows_frames && (unit.shown.start <= marked.start || is_first) {
-            found = Some(number);
-        }
-    }
-    Ok(found)
+    tracks
 }
 
 /// Returns for each unit whether the clip has it.
-fn choose(units: &[Unit], key: usize, marked: &Times, heard: &Times) -> Option<Vec<bool>> {
+fn choose(
+    units: &[Unit],
+    keys: &BTreeMap<u64, usize>,
+    marked: &Times,
+    heard: &Times,
+) -> Option<Vec<bool>> {
     /// Each round adds a group.
     const ROUNDS_MAX: usize = 64;
     let mut kept: Vec<_> = units.iter().map(|it| is_heard(it, heard)).collect();
-    *kept.get_mut(key)? = true;
+    let mut tracks = frames_by_track(units);
+    for (track, frames) in &mut tracks {
+        frames.retain(|it| Some(it) >= keys.get(track));
+        frames.iter().for_each(|it| kept[*it] = units[*it].shown.start < marked.end);
+    }
     let first = &units[kept.iter().position(|it| *it)?];
     let is_rigid = |unit: &Unit| unit.group.is_some() && !unit.is_grouped_with(first);
-    let frames: Vec<_> = (key..units.len()).filter(|it| units[*it].is_main()).collect();
-    let times: Vec<_> = frames.iter().map(|it| units[*it].shown.start).collect();
 
     // The picture continues as long as the sound, unless that takes a further group.
     let sound_end = hull(units.iter().filter(|it| is_heard(it, heard))).map(|it| it.end);
-    for &number in &frames {
+    for &number in tracks.values().flatten() {
         let (unit, time) = (&units[number], units[number].shown.start);
-        kept[number] |= time < marked.end || (Some(time) < sound_end && !is_rigid(unit));
+        kept[number] |= Some(time) < sound_end && !is_rigid(unit);
     }
     (0..ROUNDS_MAX).find(|_| {
         let before = kept.clone();
-        let needed = frames.iter().rposition(|it| kept[*it]).map_or(0, |it| it + 1);
-        frames[..closed_length(&times, needed)].iter().for_each(|it| kept[*it] = true);
+        for frames in tracks.values() {
+            let times: Vec<_> = frames.iter().map(|it| units[*it].shown.start).collect();
+            let needed = frames.iter().rposition(|it| kept[*it]).map_or(0, |it| it + 1);
+            for (at, &number) in frames[..closed_length(&times, needed)].iter().enumerate() {
+                // Groups rarely end where no picture lacks a frame, so only the main one adds any.
+                kept[number] |= at < needed || units[number].is_main() || !is_rigid(&units[number]);
+            }
+        }
         let mut start = 0;
         for group in units.chunk_by(Unit::is_grouped_with) {
             let kept = &mut kept[start..start + group.len()];
@@ -268,16 +298,24 @@ fn choose(units: &[Unit], key: usize, marked: &Times, heard: &Times) -> Option<V
     for (unit, is_kept) in units.iter().zip(&mut kept) {
         let is_within = covered.contains(&unit.shown.start) && unit.shown.end <= covered.end;
         let precedes_first_group = unit.group.is_none() && first.group > Some(unit.offset());
-        *is_kept |= is_within && !unit.is_main() && !is_rigid(unit) && !precedes_first_group;
+        *is_kept |= is_within && !unit.is_frame() && !is_rigid(unit) && !precedes_first_group;
     }
     Some(kept)
 }
 
-fn hull<'a>(units: impl Iterator<Item = &'a Unit>) -> Option<Times> {
+pub(super) fn hull<'a>(units: impl Iterator<Item = &'a Unit>) -> Option<Times> {
     units.map(|it| it.shown.clone()).reduce(|a, b| a.start.min(b.start)..a.end.max(b.end))
 }
 
 impl Selection {
+    /// Returns the first frame of each picture.
+    pub(crate) fn key_frames(&self) -> Vec<&Unit> {
+        let frames = self.units.iter().rev().filter(|it| it.1 && it.0.is_frame());
+        let mut first = BTreeMap::new();
+        first.extend(frames.map(|it| (it.0.track, &it.0)));
+        first.into_values().collect()
+    }
+
     /// Returns the bytes of the clip. `framing` has further bytes, each with whether the clip has
     /// them. Unlisted bytes belong to the clip if both of their neighbours do.
     pub(crate) fn media(&self, mut framing: Vec<(Span, bool)>) -> Vec<Span> {

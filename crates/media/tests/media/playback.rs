@@ -3,6 +3,7 @@
 mod cameras;
 mod generated;
 mod player;
+mod tracks;
 
 use std::ops::Range;
 

@@ -2,11 +2,9 @@
 
 use std::ops::{ControlFlow, Range};
 
-use super::SAMPLES_MAX;
 use super::edits::Edit;
-use crate::fields::be;
+use super::{SAMPLES_MAX, keys};
 use crate::mp4::samples::{Movie, Sample, Track};
-use crate::mp4::value;
 use crate::playback::{ClipError, REORDER_FRAMES_MAX, Times, closed_length, millis};
 use crate::reader::Reader;
 
@@ -37,7 +35,14 @@ pub(super) fn select(
             return Err(ClipError::Unsupported("an edit that changes the speed of that time"));
         }
         let wanted = edit.ticks(times);
-        let samples = collect(file, movie, number, edit, &wanted)?;
+        let mut samples = collect(file, movie, number, edit, &wanted)?;
+        if samples.first().is_some_and(|it| !keys::is_complete(file, track, it))
+            && samples.iter().any(|it| it.shown_until() > wanted.start)
+        {
+            let start = keys::complete_before(file, movie, number, wanted.start);
+            let start = start.ok_or(ClipError::GradualRefresh)?;
+            samples = collect(file, movie, number, edit, &(start..wanted.end))?;
+        }
         let chosen = match track.is_video() {
             true => pictures(samples, &wanted, &edit.ticks(&edit.shown)),
             false => sound(samples, &wanted, track),
@@ -49,7 +54,7 @@ pub(super) fn select(
         }
         let part = Part { samples, shown: edit.times(&ticks), ticks };
         if let Some(last) = parts.last().filter(|_| track.is_video())
-            && !(last.joins(&part) && resets_decoder(file, track, &part.samples[0]) == Some(true))
+            && !(last.joins(&part) && keys::resets_decoder(file, track, &part.samples[0]))
         {
             return Err(ClipError::Edit(millis(last.shown.end)));
         }
@@ -64,25 +69,6 @@ impl Part {
         millis(next.shown.start - self.shown.end) == 0
             && self.samples.iter().all(|it| it.shown_at() < self.ticks.end)
             && next.samples.iter().all(|it| it.shown_at() >= next.ticks.start)
-    }
-}
-
-/// Whether a key frame can follow any other frame. In H.264 and H.265, only an IDR picture can.
-fn resets_decoder(file: &mut Reader, track: &Track, key: &Sample) -> Option<bool> {
-    let is_h264 = match value(file, &track.stbl, b"stsd")?.get(12..16)? {
-        b"avc1" | b"avc3" => true,
-        b"hvc1" | b"hev1" => false,
-        _ => return Some(true),
-    };
-    let mut rest = key.span();
-    loop {
-        let unit = file.read(&rest, 5)?;
-        let code = *unit.get(4)?;
-        match (is_h264, code & 0x1f, code >> 1) {
-            (true, kind @ 1..=5, _) => return Some(kind == 5),
-            (false, _, kind @ 0..=31) => return Some(matches!(kind, 19 | 20)),
-            _ => rest.start += 4 + be(&unit, 0, 4)?,
-        }
     }
 }
 

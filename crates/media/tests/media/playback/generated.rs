@@ -1,5 +1,5 @@
 //! Cuts random clips from random recordings, and compares them with the original in ffmpeg.
-//! `CUSTOS_TEST_SEED` repeats one recording.
+//! Every run has the same seeds, and so the same files. `CUSTOS_TEST_SEED` selects one recording.
 
 use std::ops::Range;
 
@@ -85,7 +85,7 @@ fn arguments(rng: &mut Rng, kind: Kind, seconds: u64) -> String {
     let (late_ms, stored_early_us) =
         (if kind == Edited { 0 } else { sometimes(2500) }, sometimes(900_000));
     format!(
-        "-f lavfi -i testsrc2=s=64x64:r={rate}:d={seconds},noise=alls=30:allf=t \
+        "-f lavfi -i testsrc2=s=64x64:r={rate}:d={seconds},noise=alls=30:allf=t:all_seed=123457 \
          -itsoffset {late_ms}ms -f lavfi -i anoisesrc=r=16000:a=0.5:seed=1 -t {seconds} -threads 1 \
          -c:v {video} -g {group} -c:a {} -ac {} -audio_preload {stored_early_us} -f {}",
         pick(rng, sounds),

@@ -12,6 +12,7 @@ use custos_media::ClipFile;
 pub(super) struct Player(PathBuf);
 
 /// Times are milliseconds.
+#[derive(Default)]
 pub(super) struct Shown {
     /// Time and hash.
     pub(super) frames: Vec<(f64, String)>,
@@ -44,8 +45,9 @@ impl Player {
         texts
     }
 
+    /// The same arguments give the same bytes.
     pub(super) fn record(&self, arguments: &str) -> Vec<u8> {
-        self.run("ffmpeg", &format!("-y {arguments} recorded"));
+        self.run("ffmpeg", &format!("-y {arguments} -fflags +bitexact recorded"));
         std::fs::read(self.0.join("recorded")).expect("written")
     }
 
@@ -82,6 +84,26 @@ impl Player {
             }
         }
         shown
+    }
+
+    /// Decodes each track of pictures.
+    pub(super) fn pictures(&self, bytes: &[u8]) -> Vec<Shown> {
+        std::fs::write(self.0.join("pictures"), bytes).expect("written");
+        let arguments = format!(
+            "-copyts -threads 1 -i pictures -map 0:v -vsync passthrough -enc_time_base 1:90000 \
+             -f framemd5 -"
+        );
+        let mut pictures = Vec::new();
+        for line in self.run("ffmpeg", &arguments)[0].lines() {
+            if line.starts_with("#media_type") {
+                pictures.push(Shown::default());
+            } else if let [stream, _, time, _, _, hash] = line.split(',').collect::<Vec<_>>()[..]
+                && let Ok(stream) = stream.parse::<usize>()
+            {
+                pictures[stream].frames.push((number(time.trim()) / 90.0, hash.into()));
+            }
+        }
+        pictures
     }
 
     /// Returns time and offset of the stored frames, also of hidden ones, and whether they are sound.
