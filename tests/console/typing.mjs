@@ -90,6 +90,17 @@ await step('a note that is begun before the player has loaded is saved', async (
   await slow.close();
 });
 
+await step('an open page works on after a clock was set', async () => {
+  await page.goto(`${origin}/evidence/${item}`);
+  await page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() - 7_200_000;
+  });
+  await page.locator('#note [name=text]').fill('two hours off');
+  await page.keyboard.press('Enter');
+  await page.locator('#notes').getByText('two hours off').waitFor();
+});
+
 await step('the code of a link can have full-width characters', async () => {
   const { id } = await custos('li.na', words(`grant apply --scope view --purpose p --evidence ${item} --for Wei --relationship party`));
   await custos('wu.gang', words(`grant approve ${id} --reason r`));

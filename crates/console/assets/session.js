@@ -2,7 +2,7 @@
 
 const PROOF_RENEWAL_MS = 60_000;
 const { now, proofCookie, csrf } = document.body.dataset;
-const clockOffset = Number(now) - Date.now();
+let clockOffset = Number(now) - Date.now();
 let provenAt = -Infinity;
 
 // A failed request. `code` is absent if the server did not respond.
@@ -111,7 +111,20 @@ async function startSession(pair, fields) {
 
 // Returns a successful response, or throws a `Failure`. A request in the background does not keep
 // the session from becoming idle.
-export async function request(url, { isBackground, headers, timeout = 60_000, ...options } = {}) {
+export async function request(url, options) {
+  try {
+    return await attempt(url, options);
+  } catch (failure) {
+    if (failure.code !== 'PROOF_MISSING' || !csrf) throw failure;
+    // The clock of the server or of this machine can have been set since the page was loaded.
+    const html = await (await attempt('/sign-in', { isBackground: true })).text();
+    clockOffset = Number(new DOMParser().parseFromString(html, 'text/html').body.dataset.now) - Date.now();
+    if (!await prove()) throw failure;
+    return attempt(url, options);
+  }
+}
+
+async function attempt(url, { isBackground, headers, timeout = 60_000, ...options } = {}) {
   await keepProven();
   headers = { accept: 'application/json', ...headers };
   if (isBackground) headers['x-custos-background'] = '1';
