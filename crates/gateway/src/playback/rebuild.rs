@@ -46,9 +46,9 @@ impl Gateway {
         let data_bytes = source.shard_len() * source.profile.data();
         // k shards and the rebuilt chunk.
         let mut reservation = self.playback_buffers.reserve(2 * data_bytes).await?;
-        let (shards, findings) = ShardReads::gather(self, &assigned, source).await?;
-        let (header, sealed) = rebuild(source, shards)?;
+        let (shards, findings) = ShardReads::gather(self, &assigned, source).await;
         self.report_damage(source, findings);
+        let (header, sealed) = rebuild(source, shards?)?;
         // Releases the memory of the shards, which the read of the next chunk may need.
         reservation.shrink(data_bytes);
         Ok((header, SealedBytes::rebuilt(sealed, reservation)))
@@ -65,9 +65,9 @@ impl Gateway {
         let assigned = self.assigned_disks(source.placement_group, source.profile).await?;
         let _reservation = self.playback_buffers.reserve(source.shard_len()).await?;
         self.inner.hedging.earn();
-        let (copies, findings) = ShardReads::gather(self, &assigned, source).await?;
+        let (copies, findings) = ShardReads::gather(self, &assigned, source).await;
         self.report_damage(source, findings);
-        EvidenceManifest::decode(&copies[0].payload, sealed.root())
+        EvidenceManifest::decode(&copies?[0].payload, sealed.root())
             .map_err(|error| source.damaged(error))
     }
 
@@ -81,7 +81,7 @@ impl Gateway {
         let is_manifest = source.chunk == ChunkIndex::MANIFEST;
         let in_memory = if is_manifest { 1 } else { 2 * source.profile.data() + slots.len() };
         let reservation = self.playback_buffers.reserve(in_memory * source.shard_len()).await?;
-        let (shards, _) = ShardReads::gather(self, &assigned, source).await?;
+        let shards = ShardReads::gather(self, &assigned, source).await.0?;
         let shards = match is_manifest {
             true => slots.iter().map(|&slot| EncodedShard { slot, ..shards[0].clone() }).collect(),
             false => encode_again(source, shards, slots)?,

@@ -51,15 +51,15 @@ pub(super) struct ShardReads<'a> {
 
 impl<'a> ShardReads<'a> {
     /// Reads enough verified shards to compute all others. Also returns the missing and damaged
-    /// ones that it has found.
+    /// ones that it has found, even if too few are left.
     pub(super) async fn gather(
         gateway: &'a Gateway,
         assigned: &'a AssignedDisks,
         source: ChunkSource,
-    ) -> Result<(Vec<EncodedShard>, Vec<Finding>), GatewayError> {
+    ) -> (Result<Vec<EncodedShard>, GatewayError>, Vec<Finding>) {
         let mut reads = Self::start(gateway, assigned, source);
-        reads.run().await?;
-        Ok((reads.good, reads.findings))
+        let outcome = reads.run().await;
+        (outcome.and(Ok(reads.good)), reads.findings)
     }
 
     fn start(gateway: &'a Gateway, assigned: &'a AssignedDisks, source: ChunkSource) -> Self {
