@@ -10,6 +10,8 @@ pub(crate) struct Health {
     last_failure: String,
     /// Configuration error that every request will meet until an operator fixes it.
     pub(crate) offline: Option<String>,
+    /// Why the bucket is not this disk. Only a read of the right identity ends that.
+    pub(crate) displaced: Option<String>,
     /// Whether the last write failed for lack of space.
     pub(crate) is_full: bool,
 }
@@ -53,7 +55,7 @@ impl Health {
 
     /// Whether a new request could change the reported state.
     pub(crate) fn needs_probe(&self) -> bool {
-        self.offline.is_some() || self.suspect().is_some()
+        self.offline.is_some() || self.displaced.is_some() || self.suspect().is_some()
     }
 }
 

@@ -23,7 +23,10 @@ impl BucketDisk {
     /// Lists one version that is left on a disk without shards, then the delayed destructions.
     pub(crate) async fn kept(&self) -> Result<Vec<Quarantined>, ShardError> {
         let is_drained = self.shard_count.lock().shards == 0;
-        let left = if is_drained { self.version_left().await? } else { None };
+        let left = match is_drained {
+            true => self.while_in_place(Box::pin(self.version_left())).await?,
+            false => None,
+        };
         let delayed = self.delayed_destructions.lock().clone().into_iter();
         let delayed = delayed.map(|(location, reason)| Quarantined { location, len: 0, reason });
         Ok(left.into_iter().chain(delayed).collect())

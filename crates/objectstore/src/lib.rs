@@ -29,6 +29,7 @@ mod multipart;
 mod object_name;
 mod opening;
 mod options;
+mod presence;
 mod reader;
 mod removal;
 mod s3_store;

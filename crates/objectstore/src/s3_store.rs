@@ -11,6 +11,7 @@ use custos_ports::{
     DeletionAuthorization, DiskIdentity, DiskOpening, DiskReport, ShardEntry, ShardError, ShardKey,
     ShardPage, ShardRead, ShardStore, ShardWrite,
 };
+use futures::future::BoxFuture;
 use tokio::sync::Mutex;
 use tokio::task::AbortHandle;
 
@@ -27,7 +28,7 @@ const IDENTITY_ATTEMPTS: usize = 3;
 const COUNT_PAGE: usize = 1000;
 /// Pause before a failed page of the shard count is retried.
 const COUNT_PAUSE: Duration = Duration::from_secs(10);
-/// Limit on the request with which `status` probes an unhealthy bucket.
+/// Limit on the requests with which `status` probes an unhealthy bucket.
 const PROBE_DEADLINE: Duration = Duration::from_secs(2);
 
 /// The shards under one prefix of a bucket.
@@ -120,7 +121,43 @@ impl S3Store {
     /// `Offline`, `Io`, `Overloaded`.
     pub async fn is_listed(&self, key: &ShardKey) -> Result<bool, ShardError> {
         let _permit = self.disk.permit().await?;
-        self.disk.is_listed(key).await
+        let is_listed = self.disk.is_listed(key).await;
+        self.disk.checked_answer(is_listed, |is_listed| !*is_listed).await
+    }
+
+    /// Checks with one request that the bucket still has the identity of this disk.
+    ///
+    /// # Errors
+    /// `Offline`, `Io`, `Overloaded`.
+    pub async fn check_in_place(&self) -> Result<(), ShardError> {
+        let _permit = self.disk.permit().await?;
+        self.disk.check_in_place().await
+    }
+
+    /// Writes a shard of a batch. It counts as stored only if
+    /// [`check_in_place`](Self::check_in_place) succeeds before and after the batch.
+    ///
+    /// # Errors
+    /// As [`ShardStore::write`].
+    pub async fn write_in_batch(&self, shard: ShardWrite) -> Result<(), ShardError> {
+        let disk = self.disk.clone();
+        self.run_write(Box::pin(async move { disk.write_shard(&shard).await })).await
+    }
+
+    /// Uses a separate task, so that a cancelled call does not leave an incomplete upload behind.
+    async fn run_write(
+        &self,
+        write: BoxFuture<'static, Result<(), ShardError>>,
+    ) -> Result<(), ShardError> {
+        let permit = self.disk.permit().await?;
+        let written = tokio::spawn(async move {
+            let _permit = permit;
+            write.await
+        });
+        written.await.unwrap_or_else(|error| {
+            let (store, reason) = (self.disk.name.clone(), error.to_string());
+            Err(ShardError::Io { store, operation: "write", reason })
+        })
     }
 
     /// Disk ID.
@@ -265,17 +302,9 @@ impl ShardStore for S3Store {
     }
 
     async fn write(&self, shard: ShardWrite) -> Result<(), ShardError> {
-        let permit = self.disk.permit().await?;
         let disk = self.disk.clone();
-        // A separate task, so that a cancelled call does not leave an incomplete upload behind.
-        let written = tokio::spawn(async move {
-            let _permit = permit;
-            disk.write_shard(&shard).await
-        });
-        written.await.unwrap_or_else(|error| {
-            let (store, reason) = (self.disk.name.clone(), error.to_string());
-            Err(ShardError::Io { store, operation: "write", reason })
-        })
+        let write = async move { disk.while_in_place(Box::pin(disk.write_shard(&shard))).await };
+        self.run_write(Box::pin(write)).await
     }
 
     async fn read(
@@ -284,7 +313,8 @@ impl ShardStore for S3Store {
         range: Option<Range<u64>>,
     ) -> Result<ShardRead, ShardError> {
         let _permit = self.disk.permit().await?;
-        self.disk.read_shard(key, range).await
+        let read = self.disk.read_shard(key, range).await;
+        self.disk.checked_answer(read, |_| false).await
     }
 
     async fn list(
@@ -296,7 +326,10 @@ impl ShardStore for S3Store {
     ) -> Result<ShardPage, ShardError> {
         let _permit = self.disk.permit().await?;
         let prefix = self.disk.names.evidence(placement_group, evidence_id);
-        self.disk.list_heads(&prefix, after.as_ref(), limit).await
+        let page = self.disk.list_heads(&prefix, after.as_ref(), limit).await?;
+        // The node signs for the shards of this listing.
+        self.disk.check_in_place().await?;
+        Ok(page)
     }
 
     /// Returns at most [`PAGE_ITEMS_MAX`](custos_core::limits::PAGE_ITEMS_MAX) shards.
@@ -308,7 +341,8 @@ impl ShardStore for S3Store {
     ) -> Result<Vec<ShardEntry>, ShardError> {
         let _permit = self.disk.permit().await?;
         let prefix = self.disk.names.chunk(placement_group, evidence_id, chunk);
-        Ok(self.disk.list_heads(&prefix, None, usize::MAX).await?.items)
+        let page = self.disk.list_heads(&prefix, None, usize::MAX).await;
+        Ok(self.disk.checked_answer(page, |page| page.items.is_empty()).await?.items)
     }
 
     /// Does not read the heads: entries have no header and the latest possible retention time.
@@ -324,7 +358,8 @@ impl ShardStore for S3Store {
             Some(placement_group) => names.placement_group(placement_group),
             None => names.root().to_owned(),
         };
-        self.disk.list_names(&prefix, after.as_ref(), limit).await
+        let page = self.disk.list_names(&prefix, after.as_ref(), limit).await;
+        self.disk.checked_answer(page, |page| page.items.is_empty()).await
     }
 
     async fn verify(&self, key: &ShardKey) -> Result<(), ShardError> {
@@ -345,7 +380,8 @@ impl ShardStore for S3Store {
         authorization: DeletionAuthorization,
     ) -> Result<(), ShardError> {
         let _permit = self.disk.permit().await?;
-        self.disk.delete_shards(keys, authorization.reason).await
+        let deletion = Box::pin(self.disk.delete_shards(keys, authorization.reason));
+        self.disk.while_in_place(deletion).await
     }
 
     /// Probes the bucket first if it was unhealthy, for up to 2 s.
@@ -354,8 +390,11 @@ impl ShardStore for S3Store {
         let needs_probe = disk.health.lock().needs_probe();
         let is_closed = disk.operations.is_closed();
         if needs_probe && !is_closed {
-            let probe = disk.bucket.list(disk.names.root(), None, 1);
-            if let Ok(Ok(_)) = tokio::time::timeout(PROBE_DEADLINE, probe).await {
+            let probe = async {
+                disk.bucket.list(disk.names.root(), None, 1).await.is_ok()
+                    && disk.check_in_place().await.is_ok()
+            };
+            if tokio::time::timeout(PROBE_DEADLINE, probe).await == Ok(true) {
                 disk.health.lock().succeeded();
             }
         } else if !is_closed {
@@ -366,9 +405,10 @@ impl ShardStore for S3Store {
         let delayed = disk.delayed_destructions.lock().len() as u64;
         let health = disk.health.lock();
         let shard_count = disk.shard_count.lock();
+        let offline = health.displaced.clone().or_else(|| health.offline.clone());
         DiskReport {
             kind: Some(DiskKind::S3),
-            offline: if is_closed { Some("closed".to_owned()) } else { health.offline.clone() },
+            offline: if is_closed { Some("closed".to_owned()) } else { offline },
             suspect: health.suspect().or(archived),
             shards: shard_count.shards,
             payload_bytes: shard_count.payload_bytes,

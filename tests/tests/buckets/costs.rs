@@ -1,5 +1,7 @@
 //! The requests and downloads of cold storage.
 
+use std::time::Instant;
+
 use custos_tests::{Content, short_or_long, wait_until};
 
 use crate::{
@@ -11,7 +13,7 @@ use crate::{
 };
 
 #[test]
-fn moving_a_gib_takes_at_most_1000_requests_and_downloads_nothing() {
+fn moving_a_gib_takes_at_most_1000_requests_and_downloads_no_shard() {
     for server in Server::each(Protection::None) {
         let relay = Relay::before(&server);
         let cluster = Setup { is_tiered: true, ..Setup::new(relay.address) }.start(&server.scratch);
@@ -27,10 +29,17 @@ fn moving_a_gib_takes_at_most_1000_requests_and_downloads_nothing() {
         // A server that confirms only an MD5 has the first shard of each disk read back.
         put(1000, DISKS);
         let mib: usize = short_or_long(64, 256);
+        let began = Instant::now();
         let moved = put((mib as u64) << 20, (mib / 8 + 1) * DISKS);
         println!("moving {mib} MiB: {moved:?}");
         assert!((moved.writes + moved.listings + moved.reads) * 1024 / mib <= 1000, "{moved:?}");
         assert_eq!(moved.reads, 0);
+        // Checks grow with the batches, of which a whole GiB has three on each disk. A batch also
+        // ends after 30 seconds.
+        let batches = 3 + usize::try_from(began.elapsed().as_secs() / 30).expect("small");
+        assert!(moved.identity_checks <= 2 * batches * DISKS, "{moved:?}");
+        let all = moved.writes + moved.listings + moved.identity_checks;
+        assert!(mib < 256 || all * 1024 / mib <= 1000, "{moved:?}");
     }
 }
 

@@ -218,3 +218,19 @@ fn credentials_that_cannot_see_versions_destroy_only_without_versioning() {
         assert_eq!(server.versions(&key(1).evidence_id.to_string()), [], "not even a probe");
     }
 }
+
+#[test]
+#[ignore = "only with --long, because it waits for the next attempt of a destruction"]
+fn i3_a_store_without_its_volume_confirms_no_destruction() {
+    for is_tiered in [false, true] {
+        let Some(server) = Server::start(Make::Minio, Protection::None) else { return };
+        let empty = Server::start(Make::Minio, Protection::None).expect("installed");
+        let relay = Relay::before(&server);
+        let mut expired = Expired::new(&server, Setup { is_tiered, ..Setup::new(relay.address) });
+        *relay.behaviour.lock() = Behaviour::Replaced(empty.address);
+        expired.dispose();
+        expired.expect_obstacle(&expired.ids[0], "custos-disk.json");
+        *relay.behaviour.lock() = Behaviour::Unchanged;
+        expired.ids.iter().for_each(|id| expired.expect_certificate(id));
+    }
+}

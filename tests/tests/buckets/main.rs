@@ -5,6 +5,7 @@ mod cluster;
 mod costs;
 mod destruction;
 mod installation;
+mod losses;
 mod relay;
 mod server;
 mod services;

@@ -28,12 +28,18 @@ pub(crate) enum Behaviour {
     HostStyleOnly,
     /// The credentials lack the permission for requests with this text in their query.
     Deny(&'static str),
+    /// Another server answers.
+    Replaced(SocketAddr),
+    /// Another server answers from the next write on.
+    ReplacedAtWrite(SocketAddr),
 }
 
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Traffic {
     pub(crate) writes: usize,
     pub(crate) listings: usize,
+    /// Reads of `custos-disk.json`, which `reads` does not include.
+    pub(crate) identity_checks: usize,
     pub(crate) reads: usize,
     pub(crate) read_bytes: usize,
 }
@@ -77,7 +83,16 @@ impl Relay {
         let target = request.uri().path_and_query().map(ToString::to_string).unwrap_or_default();
         let is_listing = target.contains("prefix=");
         let is_read = request.method() == Method::GET && !is_listing;
+        let is_check = is_read && target.contains("custos-disk.json");
         let behaviour = *self.behaviour.lock();
+        let upstream = match behaviour {
+            Behaviour::Replaced(other) => other,
+            Behaviour::ReplacedAtWrite(other) if request.method() == Method::PUT => {
+                *self.behaviour.lock() = Behaviour::Replaced(other);
+                other
+            }
+            _ => self.upstream,
+        };
         let rejection = match behaviour {
             Behaviour::Archive if is_read && !target.contains("custos-") => {
                 Some("InvalidObjectState")
@@ -92,7 +107,7 @@ impl Relay {
             let body = format!("<Error><Code>{code}</Code></Error>");
             return Ok(Response::builder().status(403).body(body.into())?);
         }
-        *request.uri_mut() = format!("http://{}{target}", self.upstream).parse()?;
+        *request.uri_mut() = format!("http://{upstream}{target}").parse()?;
         let client = Client::builder(TokioExecutor::new()).build_http();
         let (mut head, body) = client.request(request).await?.into_parts();
         let mut body = body.collect().await?.to_bytes();
@@ -103,7 +118,8 @@ impl Relay {
         let mut traffic = self.traffic.lock();
         traffic.listings += usize::from(is_listing);
         traffic.writes += usize::from(!is_listing && !is_read);
-        traffic.reads += usize::from(is_read);
+        traffic.identity_checks += usize::from(is_check);
+        traffic.reads += usize::from(is_read && !is_check);
         traffic.read_bytes += if is_read { body.len() } else { 0 };
         Ok(Response::from_parts(head, body.into()))
     }

@@ -4,12 +4,12 @@ use std::fs;
 
 use custos_core::{DiskGeneration, DiskId, RunId};
 use custos_objectstore::{OpenError, OpenMode, S3Store};
-use custos_ports::ShardStore;
-use custos_ports::fakes::conformance::{assert_whole, shard};
+use custos_ports::fakes::conformance::{AUTHORIZATION, assert_whole, key, shard};
+use custos_ports::{ShardError, ShardKey, ShardStore};
 
 use crate::proxy::{Fault, Proxy};
 use crate::server::Server;
-use crate::support::{ID, PREFIX, create, options};
+use crate::support::{ID, PREFIX, behind_proxy, create, object, options};
 
 const IDENTITY: &str = "custos/disk-7/custos-disk.json";
 const RUNS: [RunId; 3] =
@@ -160,4 +160,56 @@ async fn shards_copied_from_another_disk_are_corrupt() {
     let store = open(&server).await.expect("opened");
     let error = store.verify(&shard(1, 10).key).await.expect_err("rejected");
     assert!(error.to_string().contains(&format!("belongs to disk {ID}")), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn i1_each_operation_notices_that_the_bucket_is_no_longer_the_disk() {
+    let server = Server::start().await;
+    let store = create(&server.endpoint()).await;
+    let ShardKey { placement_group, evidence_id, chunk, .. } = key(1);
+    let own = fs::read_to_string(server.file(IDENTITY)).expect("read");
+    let other = own.replace(&ID.to_string(), &DiskId::from_bytes([2; 16]).to_string());
+    for (identity, cause) in
+        [(None, "is missing"), (Some(&*other), "belongs to disk"), (Some("{"), "is not valid")]
+    {
+        for operation in 0..8 {
+            match identity {
+                Some(text) => fs::write(server.file(IDENTITY), text).expect("written"),
+                None => fs::remove_file(server.file(IDENTITY)).expect("removed"),
+            }
+            let error = match operation {
+                0 => store.write(shard(1, 10)).await.err(),
+                1 => store.remove(&[key(1)], AUTHORIZATION).await.err(),
+                2 => store.read(&key(1), None).await.err(),
+                3 => store.list(placement_group, evidence_id, None, 10).await.err(),
+                4 => store.list_chunk(placement_group, evidence_id, chunk).await.err(),
+                5 => store.list_all(None, None, 10).await.err(),
+                6 => store.is_listed(&key(1)).await.err(),
+                _ => store.quarantine(1).await.err(),
+            };
+            assert!(matches!(error, Some(ShardError::Offline { .. })), "{operation}: {error:?}");
+            let reason = store.status().await.offline.expect("out of service");
+            assert!(reason.contains(IDENTITY) && reason.contains(cause), "{reason}");
+            fs::write(server.file(IDENTITY), &own).expect("written");
+            store.check_in_place().await.expect("it is back");
+            assert_eq!(store.status().await.offline, None);
+        }
+    }
+    assert!(!server.file(&object(&key(1))).exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn i1_a_shard_does_not_count_if_the_bucket_is_replaced_during_its_write() {
+    let (store, proxy, server) = behind_proxy().await;
+    proxy.set(Fault::HoldUploads);
+    let replace = async {
+        proxy.held(1).await;
+        fs::remove_file(server.file(IDENTITY)).expect("removed");
+        proxy.set(Fault::None);
+    };
+    let (written, ()) = tokio::join!(store.write(shard(1, 10)), replace);
+    assert!(server.file(&object(&key(1))).exists());
+    for outcome in [written, store.verify(&key(1)).await] {
+        assert!(matches!(outcome, Err(ShardError::Offline { .. })), "{outcome:?}");
+    }
 }

@@ -163,7 +163,9 @@ async fn pass(
     state.requests.fetch_add(1, Ordering::SeqCst);
     let query = request.uri().query().unwrap_or("").to_owned();
     let is_list = query.contains("list-type");
-    let is_object_read = request.method() == Method::GET && !is_list;
+    // Faults of downloads are meant for shards.
+    let is_identity = request.uri().path().ends_with("custos-disk.json");
+    let is_object_read = request.method() == Method::GET && !is_list && !is_identity;
     let is_upload = request.method() == Method::PUT;
     let fault = state.take(is_object_read);
     let (mut parts, body) = request.into_parts();

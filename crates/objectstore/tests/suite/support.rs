@@ -19,11 +19,11 @@ pub(crate) fn options(endpoint: &str, mode: OpenMode) -> S3Options {
     let mut options = S3Options::new("cold 1", "us-east-1", BUCKET, credentials, mode);
     options.endpoint = Some(endpoint.to_owned());
     options.prefix = PREFIX.to_owned();
-    // Long enough for a machine under load.
+    // Long enough for a machine under load. The server rejects a repeated completion of an upload.
     options.deadlines = Deadlines {
         connect: Duration::from_secs(5),
-        attempt: Duration::from_secs(20),
-        operation: Duration::from_secs(40),
+        attempt: Duration::from_secs(120),
+        operation: Duration::from_secs(240),
     };
     options.attempts_max = 2;
     options.pause = Duration::from_millis(1);

@@ -13,10 +13,14 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::TieredStore;
-use crate::disk::Authorizer;
+use crate::disk::{Authorizer, Backend};
 
 /// Shards per page.
 const PAGE_ITEMS: usize = 256;
+/// Shards that share the two checks of the bucket's identity.
+const BATCH_SHARDS_MAX: usize = 64;
+/// Age at which a batch ends, so that a bucket hardly leaves and returns between its checks.
+const BATCH_AGE_MAX: Duration = Duration::from_secs(30);
 /// Longest pause after a round that failed.
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(60);
 /// First pause before the mover looks at open uploads again. It doubles while none gets a shard.
@@ -77,6 +81,7 @@ impl Mover {
                 stopped: stopped.clone(),
                 last_item: None,
                 awaits_seal: false,
+                batch: None,
             };
             let mut seal_pause = SEAL_PAUSE_MIN;
             loop {
@@ -118,11 +123,27 @@ struct Run {
     last_item: Option<(EvidenceId, bool)>,
     /// Whether this round has left shards of an open upload.
     awaits_seal: bool,
+    batch: Option<Batch>,
+}
+
+/// The copies since the last check of the bucket. Their keys are in [`TieredStore::moving`].
+struct Batch {
+    began: Instant,
+    /// The custody log index for the removal of the originals.
+    cited: LogIndex,
 }
 
 impl Run {
     /// Moves all cold shards in the directory.
     async fn round(&mut self) -> Result<(), ShardError> {
+        let copied = self.copy_all().await;
+        // Also after a failure, or each round would download these copies to compare them.
+        let finished = self.finish_batch().await;
+        copied.and(finished)
+    }
+
+    /// Leaves its last batch unfinished.
+    async fn copy_all(&mut self) -> Result<(), ShardError> {
         let store = self.mover.store.clone();
         (self.last_item, self.awaits_seal) = (None, false);
         let mut after: Option<ShardKey> = None;
@@ -144,7 +165,7 @@ impl Run {
                     None => self.mover.authorizer.newest_entry(&**store.hot()).await?,
                 };
                 cited = Some(index);
-                self.record_outcome(entry, move_one(&store, entry, index).await)?;
+                self.add_to_batch(entry, index).await?;
                 self.pace.charge(entry.payload_len);
             }
             after = page.items.last().map(|entry| entry.key);
@@ -152,6 +173,41 @@ impl Run {
                 return Ok(());
             }
         }
+    }
+
+    async fn add_to_batch(
+        &mut self,
+        entry: &ShardEntry,
+        cited: LogIndex,
+    ) -> Result<(), ShardError> {
+        let store = self.mover.store.clone();
+        if self.batch.is_none() {
+            check_bucket(&store).await?;
+        }
+        let began = self.batch.get_or_insert_with(|| Batch { began: Instant::now(), cited }).began;
+        self.record_outcome(entry, copy_one(&store, entry).await)?;
+        let copied = store.moving.lock().await.len();
+        if copied >= BATCH_SHARDS_MAX || began.elapsed() >= BATCH_AGE_MAX {
+            self.finish_batch().await?;
+        }
+        Ok(())
+    }
+
+    /// Removes the originals of the batch, if the copies went to the bucket of this disk.
+    async fn finish_batch(&mut self) -> Result<(), ShardError> {
+        let Some(Batch { cited, .. }) = self.batch.take() else { return Ok(()) };
+        let store = &self.mover.store;
+        let mut copied = store.moving.lock().await;
+        let keys = std::mem::take(&mut *copied);
+        if keys.is_empty() {
+            return Ok(());
+        }
+        check_bucket(store).await?;
+        let authorization =
+            DeletionAuthorization { reason: RemovalReason::Moved, ledger_index: cited };
+        store.hot().remove(&keys, authorization).await?;
+        self.published.send_modify(|progress| progress.moved += keys.len() as u64);
+        Ok(())
     }
 
     /// Whether evidence is still being uploaded. Its seal reads the header of every shard, which
@@ -170,15 +226,14 @@ impl Run {
         Ok(is_open)
     }
 
-    /// Counts the outcome of a move. Only a failure of a store ends the round.
+    /// Counts a shard that cannot be copied. Only a failure of a store ends the round.
     fn record_outcome(
         &self,
         entry: &ShardEntry,
-        moved: Result<(), ShardError>,
+        copied: Result<(), ShardError>,
     ) -> Result<(), ShardError> {
-        match moved {
-            Ok(()) => self.published.send_modify(|progress| progress.moved += 1),
-            Err(ShardError::NotFound { .. }) => {}
+        match copied {
+            Ok(()) | Err(ShardError::NotFound { .. }) => {}
             Err(error @ (ShardError::Corrupt { .. } | ShardError::Conflict { .. })) => {
                 tracing::error!(key = %entry.key, %error, "shard is not moved");
                 self.published.send_modify(|progress| progress.failed += 1);
@@ -200,13 +255,16 @@ impl Run {
     }
 }
 
-/// Copies a shard to the bucket, which verifies the copy, and removes the original.
-async fn move_one(
-    store: &TieredStore,
-    entry: &ShardEntry,
-    cited: LogIndex,
-) -> Result<(), ShardError> {
-    let _no_removal = store.moving.lock().await;
+async fn check_bucket(store: &TieredStore) -> Result<(), ShardError> {
+    match store.bucket() {
+        Some(bucket) => bucket.check_in_place().await,
+        None => Ok(()),
+    }
+}
+
+/// Copies a shard to the bucket, which verifies the copy.
+async fn copy_one(store: &TieredStore, entry: &ShardEntry) -> Result<(), ShardError> {
+    let mut copied = store.moving.lock().await;
     let key = entry.key;
     let read = store.hot().read(&key, None).await?;
     let copy = ShardWrite {
@@ -216,7 +274,10 @@ async fn move_one(
         header: read.header,
         payload: read.payload,
     };
-    store.cold().write(copy).await?;
-    let authorization = DeletionAuthorization { reason: RemovalReason::Moved, ledger_index: cited };
-    store.hot().remove(&[key], authorization).await
+    match store.bucket() {
+        Some(bucket) => bucket.write_in_batch(copy).await?,
+        None => store.cold().write(copy).await?,
+    }
+    copied.push(key);
+    Ok(())
 }

@@ -217,3 +217,30 @@ async fn new_shards_do_not_depend_on_the_bucket() {
     let old = aged(31, 3).key;
     parts.store.read(&old, None).await.expect_err("a cold shard may be in the bucket");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_round_moves_more_shards_than_one_batch_has() {
+    let parts = Parts::new();
+    let writes = (0..70).map(|number| parts.hot.write(aged(31, number)));
+    futures::future::try_join_all(writes).await.expect("written");
+    assert_eq!(parts.move_once().await, MoverProgress { rounds: 1, moved: 70, failed: 0 });
+    assert_eq!((parts.hot.status().await.shards, parts.cold.status().await.shards), (0, 70));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn i1_a_shard_that_is_removed_and_written_again_during_its_batch_is_kept() {
+    let parts = Parts::new();
+    let writes = [aged(31, 1), aged(31, 2)];
+    for write in &writes {
+        parts.store.write(write.clone()).await.expect("written");
+    }
+    // At this rate, the mover waits for hours after its first copy.
+    let handle = Mover { bytes_per_second: 1, ..parts.mover() }.start();
+    while !has(&*parts.cold, &writes[0].key).await {
+        tokio::task::yield_now().await;
+    }
+    parts.store.remove(&[writes[0].key], conformance::AUTHORIZATION).await.expect("removed");
+    parts.store.write(writes[0].clone()).await.expect("written again");
+    handle.stop().await;
+    conformance::assert_whole(&*parts.store, &writes[0]).await;
+}

@@ -32,8 +32,9 @@ pub(crate) struct TieredStore {
     name: String,
     age: ColdAge,
     clock: Arc<dyn Clock>,
-    /// Held while a shard is moved or removed, so that a removed shard is not copied.
-    pub(super) moving: Mutex<()>,
+    /// The shards that the mover has copied, and whose originals it will remove. Locked while a
+    /// shard is copied or removed, so that a removed shard is not copied.
+    pub(super) moving: Mutex<Vec<ShardKey>>,
     /// Notifies the mover if shards become cold immediately.
     written_cold: Notify,
 }
@@ -47,7 +48,7 @@ impl TieredStore {
     ) -> Self {
         let name = format!("{} and {}", hot.name(), cold.name());
         let age = ColdAge { days: cold_after_days };
-        Self { hot, cold, name, age, clock, moving: Mutex::new(()), written_cold: Notify::new() }
+        Self { hot, cold, name, age, clock, moving: Mutex::default(), written_cold: Notify::new() }
     }
 
     pub(super) fn hot(&self) -> &Arc<dyn Backend> {
@@ -228,7 +229,9 @@ impl ShardStore for TieredStore {
         let (old, young): (Vec<_>, Vec<_>) =
             keys.iter().copied().partition(|key| is_certain || self.may_be_cold(key.evidence_id));
         if !old.is_empty() {
-            let _nothing_moves = self.moving.lock().await;
+            let mut copied = self.moving.lock().await;
+            // If such a shard is written again, the directory has its only copy.
+            copied.retain(|key| !old.contains(key));
             // Remove from the bucket first: if this fails, the shard is still listed and the
             // removal is repeated.
             self.cold.remove(&old, authorization).await?;
