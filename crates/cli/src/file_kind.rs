@@ -14,7 +14,7 @@ pub(crate) fn of_file(path: &Path) -> EvidenceKind {
         // Scanners write TIFF.
         (Some(EvidenceKind::Photo), Some("tif" | "tiff")) => EvidenceKind::Document,
         (Some(kind), _) => kind,
-        (None, Some("264" | "265" | "dav")) => EvidenceKind::Video,
+        (None, Some("264" | "265" | "dav" | "mjpeg" | "mjpg")) => EvidenceKind::Video,
         (None, _) => of_name(path),
     }
 }
@@ -29,7 +29,13 @@ fn of_content(path: &Path) -> Option<EvidenceKind> {
         let mut block = Vec::with_capacity(BLOCK_BYTES);
         (&file).take(BLOCK_BYTES as u64).read_to_end(&mut block).ok().map(|_| block)
     };
-    if read_block(0)?.starts_with(b"%PDF-") {
+    let head = read_block(0)?;
+    let is_tiff = head.starts_with(b"II*\0") || head.starts_with(b"MM\0*");
+    // The raw formats of cameras are TIFF as well, so only the name tells them from a scan.
+    if is_tiff && of_name(path) == EvidenceKind::Photo {
+        return Some(EvidenceKind::Photo);
+    }
+    if is_tiff || head.starts_with(b"%PDF-") || head.starts_with(br"{\rtf1") {
         return Some(EvidenceKind::Document);
     }
     custos_media::kind_of(size, &mut read_block)

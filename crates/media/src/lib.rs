@@ -26,6 +26,9 @@ mod mpeg_ts;
 mod playback;
 mod reader;
 mod route;
+mod scanner;
+mod signatures;
+mod timeline;
 mod wav;
 
 use std::ops::{Deref, DerefMut};
@@ -34,9 +37,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use custos_core::media::{FileProperties, Format, MediaInfo, TimeSource};
 use custos_core::{EvidenceKind, Timestamp};
 
-pub use crate::mpeg_ts::scanner::Scanner;
 pub use crate::playback::{ClipError, ClipFile, Playlist, clip, clip_v1, gps_track, playlist};
 use crate::reader::Reader;
+pub use crate::scanner::Scanner;
 
 /// Unit in which [`inspect`] reads a file.
 pub const BLOCK_BYTES: usize = 64 << 10;
@@ -141,12 +144,19 @@ pub fn probe(size: u64, read_block: ReadBlock) -> Option<MediaInfo> {
 pub fn kind_of(size: u64, read_block: ReadBlock) -> Option<EvidenceKind> {
     let mut file = Reader::new(size, read_block);
     file.wants_positions = false;
-    parse(file)?.kind()
+    match file.leniently(recognize) {
+        Some(_) => parse(file)?.kind(),
+        None => catch_unwind(AssertUnwindSafe(|| signatures::kind(&mut file))).ok()?,
+    }
 }
 
 fn recognize(file: &mut Reader) -> Option<Format> {
     let head = file.read(&(0..file.size), HEAD_BYTES)?;
-    format_of(&head).or_else(|| mp4::follows_padding(file).then_some(Format::Mp4))
+    match format_of(&head) {
+        Some(Format::Jpeg) if jpeg::is_video(file) => None,
+        None => mp4::follows_padding(file).then_some(Format::Mp4),
+        format => format,
+    }
 }
 
 fn parse(file: Reader) -> Option<Properties> {
@@ -163,11 +173,11 @@ fn parse_scanned(mut file: Reader, scanner: &Scanner) -> Option<Properties> {
         Format::Matroska => matroska::parse(file, info),
         Format::MpegTs => mpeg_ts::parse(file, info, scanner),
         Format::Avi => avi::parse(file, info),
-        Format::MpegPs => mpeg_ps::parse(file, info, mpeg_ps::start(&head)?),
+        Format::MpegPs => mpeg_ps::parse(file, info, scanner, mpeg_ps::start(&head)?),
         Format::Dav => dav::parse(file, info, dav::start(&head)?),
         Format::Asf => asf::parse(file, info),
         Format::Wav => wav::parse(file, info),
-        Format::Amr => amr::parse(file, info),
+        Format::Amr => amr::parse(file, info, scanner),
         Format::Jpeg => jpeg::parse(file, info),
         Format::Heif => mp4::heif::parse(file, info),
         _ => None,

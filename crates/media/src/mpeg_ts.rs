@@ -19,17 +19,15 @@ use mpeg2ts_reader::psi::pmt::{PmtSection, StreamInfo};
 use crate::Properties;
 use crate::fields::be;
 use crate::reader::{BLOCK, READ_BYTES_MAX, Reader};
+use crate::scanner::{Scanner, Stream};
+use crate::timeline::{SEARCH_BLOCKS_MAX, TICKS_PER_SECOND, TICKS_WRAP};
 use crate::{codec, gps};
 
 const M2TS_BYTES: usize = 192;
 /// Random bytes look like this many packets, at any offset, with a probability below 2⁻³⁹.
 const SYNC_PACKETS: usize = 6;
-/// Most blocks searched at each end for a table, a parameter set or a time.
-const SEARCH_BLOCKS_MAX: u64 = 64;
 /// Longest part of a table or frame that is kept. With 8192 PIDs, the total is at most 8 MiB.
 const UNIT_BYTES_MAX: usize = 1024;
-const TICKS_PER_SECOND: u32 = 90_000;
-const TICKS_WRAP: u64 = 1 << 33;
 
 /// Returns the distance between packets, if `head` is a transport stream. It can start within a
 /// packet, because some recorders divide a stream into files by size.
@@ -50,11 +48,7 @@ fn packet(bytes: &[u8]) -> Option<Packet<'_>> {
     Packet::try_new(bytes).filter(|_| is_valid)
 }
 
-pub(crate) fn parse(
-    file: &mut Reader,
-    info: &mut Properties,
-    scanner: &scanner::Scanner,
-) -> Option<()> {
+pub(crate) fn parse(file: &mut Reader, info: &mut Properties, scanner: &Scanner) -> Option<()> {
     let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
     file.incomplete |= !file.size.is_multiple_of(stride as u64);
     let mut codecs = MediaInfo::of_container(Container::MpegTs);
@@ -76,8 +70,11 @@ pub(crate) fn parse(
         program.audio = Some(pid);
         program.data.retain(|&other| other != pid);
     }
-    info.duration_ms =
-        program.video.into_iter().chain(program.audio).find_map(|pid| duration(file, stride, pid));
+    info.duration_ms = program
+        .video
+        .into_iter()
+        .chain(program.audio)
+        .find_map(|pid| duration(file, scanner, stride, pid));
     if !program.data.is_empty() {
         file.sample(file.size.div_ceil(BLOCK), 1, |file, index| {
             let start = (index * BLOCK).next_multiple_of(stride as u64);
@@ -93,7 +90,7 @@ pub(crate) fn parse(
     let first_time = find_unit(file, stride, 1, |pid, unit| {
         pes(unit).filter(|_| Some(pid) == program.video).map(|it| it.0)
     });
-    scanner.add_positions(file, info, first_time);
+    scanner::add_positions(scanner, file, info, first_time);
     Some(())
 }
 
@@ -247,6 +244,11 @@ fn pes(unit: &[u8]) -> Option<(u64, &[u8])> {
     }
 }
 
-fn duration(file: &mut Reader, stride: usize, pid: u16) -> Option<u64> {
+fn duration(file: &mut Reader, scanner: &Scanner, stride: usize, pid: u16) -> Option<u64> {
+    if let Some(Stream::Transport(packets)) = scanner.of_whole(file.size)
+        && let Some(ms) = packets.duration_ms(pid)
+    {
+        return Some(ms);
+    }
     timeline::Timeline::read(file, stride, pid)?.duration_ms()
 }

@@ -148,10 +148,10 @@ impl<'a> Reader<'a> {
     }
 
     /// Searches `span` backwards for a `marker` whose offset `accept` turns into a value.
-    pub(crate) fn find_last<T>(
+    pub(crate) fn find_last<T, const N: usize>(
         &mut self,
         span: &Span,
-        marker: [u8; 4],
+        marker: [u8; N],
         mut accept: impl FnMut(&mut Self, u64) -> Option<T>,
     ) -> Option<T> {
         for index in (span.start / BLOCK..span.end.div_ceil(BLOCK)).rev() {

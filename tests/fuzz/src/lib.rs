@@ -62,6 +62,7 @@ targets! {
     media::mpeg_ps, || media::seeds("nvr_program_stream.mp4");
     media::wav, || media::seeds("interview.wav");
     media::positions, media::positions_seeds;
+    media::kind, media::kind_seeds;
     files::policy, files::policy_seeds;
     files::import, files::import_seeds;
     files::archive, files::archive_seeds;

@@ -54,6 +54,22 @@ pub(crate) fn positions_seeds() -> Vec<Vec<u8>> {
     .to_vec()
 }
 
+pub(crate) fn kind(file: &[u8]) -> bool {
+    let size = file.len() as u64;
+    custos_media::kind_of(size, &mut blocks(file, size)).is_some()
+}
+
+pub(crate) fn kind_seeds() -> Vec<Vec<u8>> {
+    let mp3_frame = [&b"\xff\xe3\x18"[..], &[0; 69]].concat();
+    vec![
+        [&b"ID3\x04\0\0\0\0\0\x01\0"[..], &mp3_frame.repeat(4)].concat(),
+        b"\xff\xf1\x50\x40\x01\x1f\xfc\0".repeat(4),
+        [&b"OggS\0\x02"[..], &[0; 20], b"\x01\x08OpusHead"].concat(),
+        b"\0\0\x01\xb3\x04\0\x30\x13\0\0\x01\xb8".to_vec(),
+        read("crates/media/tests/cameras/photo.jpg").repeat(3),
+    ]
+}
+
 /// Returns a file, and its start, in which most mutations hit a header.
 pub(crate) fn seeds(name: &str) -> Vec<Vec<u8>> {
     vec![seed(name), seed(name).into_iter().take(800).collect()]

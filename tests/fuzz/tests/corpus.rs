@@ -84,6 +84,7 @@ tests!(
     mpeg_ps,
     wav,
     positions,
+    kind,
     policy,
     import,
     archive,

@@ -85,7 +85,7 @@ impl Gateway {
 async fn inspect(content: &Content) -> Result<Option<FileProperties>, GatewayError> {
     let memory = content.gateway.index_memory.reserve(PARSER_BYTES).await?;
     let (size, mut scanner, mut at) = (content.record().parts.size, Scanner::default(), 0);
-    while at < size && scanner.wants_more() {
+    while at < size && scanner.wants_more(size) {
         let length = at.clamp(FRAME, SCAN_BYTES_MAX);
         scanner.push(&read(content, at, length).await?);
         at += length;

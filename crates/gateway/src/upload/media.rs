@@ -30,6 +30,8 @@ pub(super) struct Inspector {
 }
 
 impl Inspector {
+    // A profile must be able to tell this work from that of the caller.
+    #[inline(never)]
     pub(super) fn push(&mut self, offset: u64, data: &[u8]) {
         self.scanner.push(data);
         if offset < FRAME_BYTES as u64 {

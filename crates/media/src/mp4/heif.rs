@@ -28,8 +28,16 @@ impl Numbers<'_> {
 pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     let mut meta = child(file, &(0..file.size), b"meta")?;
     meta.start += 4;
-    // Reveals truncation.
-    child(file, &(0..file.size), b"mdat");
+    // Reveals truncation. Only after the first data can a vendor append bytes that are no boxes.
+    let mut rest = 0..file.size;
+    seek(file, &mut rest, b"mdat");
+    file.incomplete |= file.leniently(|file| {
+        let mut is_cut = false;
+        while seek(file, &mut rest, b"mdat").is_some() {
+            is_cut = file.incomplete;
+        }
+        is_cut
+    });
     let mut entries = child(file, &meta, b"iinf")?;
     entries.start += if file.read(&entries, 1)? == [0] { 6 } else { 8 };
     let mut exif_item = None;

@@ -1,10 +1,12 @@
 //! Finds the GPS packets of dashcams. No table names them and only one packet in thousands is one, so
-//! they are picked out while the content passes by.
+//! they are picked out while the content passes by. The clock of the video is followed on the way.
 
-use super::{Packet, TICKS_PER_SECOND, TICKS_WRAP, packet, pes, stride};
+use super::{Packet, TICKS_PER_SECOND, TICKS_WRAP, packet, stride};
 use crate::gps::dashcam;
 use crate::reader::{BLOCK, Reader};
-use crate::{BLOCK_BYTES, HEAD_BYTES, Properties};
+use crate::scanner::{Scanner, Stream};
+use crate::timeline::{Follower, Stamp};
+use crate::{BLOCK_BYTES, Properties};
 
 /// With more packets, every second one is dropped.
 const KEPT_MAX: usize = 256;
@@ -13,14 +15,16 @@ const PRIVATE_STREAM_2: u8 = 0xbf;
 /// A dashcam writes its first GPS packet within so many bytes, even without a fix.
 const SEARCH_BYTES_MAX: u64 = 16 << 20;
 
-/// Sees consecutive bytes of a file, from any offset on, and keeps at most 64 KiB of them. It stops
-/// at once unless they are a transport stream.
-#[derive(Default)]
-pub struct Scanner {
-    seen_bytes: u64,
-    stride: Option<usize>,
-    /// The head until the format is known, and then the start of a packet.
+#[derive(Clone, Default)]
+pub(crate) struct Packets {
+    stride: usize,
+    /// The bytes of M2TS before the first sync byte, until they are skipped.
+    prefix_bytes: usize,
+    /// The start of a packet, from its sync byte on.
     partial: Vec<u8>,
+    /// Absent once a packet was damaged.
+    clock: Option<Follower>,
+    frames: u64,
     /// Of the latest video frame.
     time: Option<u64>,
     found: u64,
@@ -32,27 +36,25 @@ pub struct Scanner {
 /// The time of the preceding frame, and the payload.
 type Record = (Option<u64>, Vec<u8>);
 
-impl Scanner {
-    /// Whether further bytes can change the properties.
-    #[must_use]
-    pub fn wants_more(&self) -> bool {
-        self.found > 0
-            || self.seen_bytes < self.stride.map_or(HEAD_BYTES as u64, |_| SEARCH_BYTES_MAX)
+impl Packets {
+    pub(crate) fn new(head: &[u8]) -> Option<Self> {
+        let stride = stride(head)?;
+        let prefix_bytes = packet(&head[..stride]).map_or(0, |_| stride - Packet::SIZE);
+        Some(Self { stride, prefix_bytes, clock: Some(Follower::default()), ..Self::default() })
     }
 
-    /// Takes the next bytes.
-    pub fn push(&mut self, mut bytes: &[u8]) {
-        if !self.wants_more() {
-            return;
+    pub(crate) fn can_have_positions(&self, seen_bytes: u64) -> bool {
+        self.found > 0 || seen_bytes < SEARCH_BYTES_MAX
+    }
+
+    /// Returns the duration of a video stream, if all of its frames were seen.
+    pub(super) fn duration_ms(&self, pid: u16) -> Option<u64> {
+        let mut ended = self.clone();
+        // No prefix follows the last packet of M2TS.
+        if self.partial.len() >= Packet::SIZE {
+            ended.visit(&self.partial);
         }
-        self.seen_bytes += bytes.len() as u64;
-        if self.stride.is_none()
-            && let Some(head) = self.fill(&mut bytes, HEAD_BYTES)
-        {
-            self.stride = stride(&head);
-            self.split(&head);
-        }
-        self.split(bytes);
+        ended.clock?.finish(pid)?.duration_ms()
     }
 
     /// Moves bytes to `partial`, and returns it when it has this length.
@@ -62,31 +64,43 @@ impl Scanner {
         (self.partial.len() == length).then(|| std::mem::take(&mut self.partial))
     }
 
-    fn split(&mut self, mut bytes: &[u8]) -> Option<()> {
+    pub(crate) fn push(&mut self, mut bytes: &[u8]) -> Option<()> {
         const UNIT_START: u8 = 0x40;
-        let stride = self.stride?;
+        const CONTENTS: u8 = 0x30;
+        const ONLY_PAYLOAD: u8 = 0x10;
+        let stride = self.stride;
+        bytes.split_off(..std::mem::take(&mut self.prefix_bytes))?;
         if !self.partial.is_empty() {
             let whole = self.fill(&mut bytes, stride)?;
             self.visit(&whole);
         }
         loop {
             if *bytes.first()? != Packet::SYNC_BYTE {
+                self.clock = None;
                 bytes = &bytes[memchr::memchr(Packet::SYNC_BYTE, bytes)?..];
             }
             let Some(whole) = bytes.split_off(..stride) else {
                 return self.fill(&mut bytes, stride).map(drop);
             };
-            if whole[1] & UNIT_START != 0 {
+            if whole[1] & UNIT_START != 0 || whole[3] & CONTENTS != ONLY_PAYLOAD {
                 self.visit(whole);
             }
         }
     }
 
     fn visit(&mut self, bytes: &[u8]) -> Option<()> {
-        let packet = packet(&bytes[..Packet::SIZE]).filter(Packet::payload_unit_start_indicator)?;
-        let payload = packet.payload()?;
+        let Some(packet) = packet(&bytes[..Packet::SIZE]) else {
+            self.clock = None;
+            return None;
+        };
+        let payload = packet.payload_unit_start_indicator().then(|| packet.payload())??;
         match (payload, u16::from(packet.pid())) {
-            ([0, 0, 1, 0xe0..0xf0, ..], _) => self.time = Some(pes(payload)?.0),
+            ([0, 0, 1, 0xe0..0xf0, ..], pid) => {
+                let stamp = Stamp::of(&packet)?;
+                (self.time, self.frames) = (Some(stamp.decoded), self.frames + 1);
+                // The duration depends only on the order of the offsets.
+                self.clock.as_mut()?.push(pid, self.frames, stamp);
+            }
             ([0, 0, 1, 0xc0..0xe0, ..], _) => {}
             ([0, 0, 1, PRIVATE_STREAM_2, ..], _) | (_, GPS_PID) => {
                 self.last = Some((self.time, payload.to_vec()));
@@ -104,25 +118,6 @@ impl Scanner {
         Some(())
     }
 
-    /// Decodes what was found. If nothing was seen, it scans the first block, or many for playback.
-    pub(super) fn add_positions(
-        &self,
-        file: &mut Reader,
-        info: &mut Properties,
-        first_time: Option<u64>,
-    ) {
-        self.decode(info, first_time);
-        if self.seen_bytes == 0 {
-            let blocks = if file.is_for_playback { file.size.div_ceil(BLOCK) } else { 1 };
-            file.sample(blocks, 1, |file, index| {
-                let mut scanner = Self::default();
-                scanner.push(&file.read(&(index * BLOCK..file.size), BLOCK_BYTES)?);
-                scanner.decode(info, first_time);
-                Some(())
-            });
-        }
-    }
-
     fn decode(&self, info: &mut Properties, first_time: Option<u64>) {
         for (time, payload) in self.kept.iter().chain(&self.last) {
             let ticks =
@@ -132,4 +127,25 @@ impl Scanner {
             dashcam::record(info, payload);
         }
     }
+}
+
+/// Decodes what was found. If nothing was seen, it scans the first block, or many for playback.
+pub(super) fn add_positions(
+    scanner: &Scanner,
+    file: &mut Reader,
+    info: &mut Properties,
+    first_time: Option<u64>,
+) {
+    if let Some(Stream::Transport(packets)) = &scanner.stream {
+        return packets.decode(info, first_time);
+    }
+    let blocks = if file.is_for_playback { file.size.div_ceil(BLOCK) } else { 1 };
+    file.sample(blocks, 1, |file, index| {
+        let block = file.read(&(index * BLOCK..file.size), BLOCK_BYTES)?;
+        if let Some(mut packets) = Packets::new(&block) {
+            packets.push(&block);
+            packets.decode(info, first_time);
+        }
+        Some(())
+    });
 }

@@ -35,7 +35,7 @@ photo.jpg: jpeg mjpeg 160 96 00:30:00.000Z zoned-tag 31.2040 121.4710 31.2040 12
 recorder.asf: asf 4000 wmv2 160 96 00:30:00.000Z header
 voice_memo.3gp: mp4 3000 aac 00:30:00.000Z header";
 
-fn camera(name: &str) -> Vec<u8> {
+pub(crate) fn camera(name: &str) -> Vec<u8> {
     fixture(&format!("../cameras/{name}"))
 }
 
@@ -91,6 +91,33 @@ fn truncation_is_noticed() {
         let bytes = camera(name);
         assert_ends(&bytes[..bytes.len() * 7 / 8], "incomplete");
     }
+}
+
+#[test]
+fn a_photo_is_whole_if_its_last_picture_ends() {
+    // The end of a thumbnail is not that of the picture.
+    let photo = [b"\xff\xd8\xff\xe0\0\x06\xff\xd8\xff\xd9", &camera("photo.jpg")[2..]].concat();
+    let is_cut = |parts: &[&[u8]]| properties(&parts.concat()).expect("recognized").incomplete;
+    for length in 4..photo.len() {
+        assert!(is_cut(&[&photo[..length]]), "{length}");
+    }
+    // Recovered files are padded, and phones append data and videos.
+    for trailer in [&[][..], &[0; 100_000], &[0xff; 500], b"SEFT", &fixture("clip.mp4")] {
+        assert!(!is_cut(&[&photo, trailer]), "{}", trailer.len());
+    }
+    assert!(is_cut(&[&photo[..3000], &[0; 100_000]]));
+    assert!(is_cut(&[&photo, &camera("photo.jpg")[..3000]]));
+    let (heic, more) = (camera("photo.heic"), atom(b"mdat", &[&[1; 100]]));
+    assert!(is_cut(&[&heic, &more[..50]]) && !is_cut(&[&heic, &more, b"a vendor's trailer"]));
+}
+
+#[test]
+fn a_large_photo_needs_only_its_first_and_last_block() {
+    let mut photo = camera("photo.jpg");
+    patch(&mut photo, b"\xff\xc0", 0, 5, &[12, 0, 16, 0]);
+    let (head, end) = photo.split_at(photo.len() - 2);
+    let (file, blocks) = check_sparse(5 << 20, &[(0, head), ((5 << 20) - 2, end)]);
+    assert_eq!((file.map(|it| (it.width, it.incomplete)), blocks), (Some((Some(4096), false)), 2));
 }
 
 #[test]
@@ -184,13 +211,12 @@ fn a_photo_without_an_offset_has_local_time() {
 }
 
 #[test]
-fn long_sound_files_and_photos_need_one_block() {
+fn long_sound_files_need_one_block() {
     let mut wav = camera("interview.wav");
     patch(&mut wav, b"data", 0, 4, &(48_000u32 * 1000).to_le_bytes());
     let cases = [
         (wav.len() as u64 + 48_000 * 999, wav, Some(3_000_000)),
         (6 + 13 * 180_000, b"#!AMR\n".to_vec(), Some(3_600_000)),
-        (5 << 20, camera("photo.jpg"), None),
     ];
     for (size, head, duration_ms) in cases {
         let (file, blocks) = check_sparse(size, &[(0, &head)]);

@@ -2,13 +2,16 @@
 
 mod cameras;
 mod constructed;
+mod durations;
 mod ffprobe;
 mod fuzz;
+mod kinds;
 mod playback;
 mod real;
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::process::{self, Command};
 use std::sync::Once;
 
 use custos_core::media::{Area, FileProperties, MediaInfo};
@@ -25,6 +28,29 @@ thread_local!(static PANICKED: Cell<bool> = const { Cell::new(false) });
 
 fn fixture(name: &str) -> Vec<u8> {
     std::fs::read(format!("{}/tests/files/{name}", env!("CARGO_MANIFEST_DIR"))).expect(name)
+}
+
+/// Encodes an endless test picture and tone with each of the options. Returns `None` without ffmpeg.
+fn encode(outputs: &[String]) -> Option<Vec<Vec<u8>>> {
+    if Command::new("ffmpeg").arg("-version").output().is_err() {
+        custos_testkit::skip("ffmpeg is not installed");
+        return None;
+    }
+    let thread = std::thread::current().id();
+    let folder = format!("{}/encoded-{}-{thread:?}", env!("CARGO_TARGET_TMPDIR"), process::id());
+    std::fs::create_dir_all(&folder).expect("created");
+    let inputs = "-v error -y -f lavfi -i testsrc=s=96x64,format=yuv420p -f lavfi -i sine";
+    let mut command = Command::new("ffmpeg");
+    command.current_dir(&folder).args(inputs.split(' '));
+    for (number, options) in outputs.iter().enumerate() {
+        command.args(options.split(' ')).args(["-threads", "1", &number.to_string()]);
+    }
+    let output = command.output().expect("ffmpeg");
+    assert!(output.status.success(), "{output:?}");
+    let read = |number| std::fs::read(format!("{folder}/{number}")).expect("written");
+    let files = (0..outputs.len()).map(read).collect();
+    std::fs::remove_dir_all(&folder).expect("removed");
+    Some(files)
 }
 
 /// Probes a virtual file, asserts the promises that hold for any input, and counts the blocks read.
