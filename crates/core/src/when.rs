@@ -191,6 +191,7 @@ fn with_separators(text: &str) -> Option<String> {
 
 fn is_end_of_day(time: &str) -> bool {
     let rest = ["24", "晚上12"].iter().find_map(|hour| time.trim().strip_prefix(hour));
+    let rest = rest.filter(|it| !it.starts_with('0'));
     rest.is_some_and(|it| clock(&format!("0{it}")) == Some(Time::midnight()))
 }
 
