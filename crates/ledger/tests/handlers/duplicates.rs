@@ -183,7 +183,7 @@ fn i1_evidence_without_enough_shards_replaces_no_upload() {
         (6, &[1, 2, 3], false, false),
         (5, &[1, 6], false, true),
         (5, &[1, 2], false, false),
-        (6, &[], true, false),
+        (6, &[2], true, false),
     ] {
         let mut world = with_placement_group();
         world.kv.insert(vec![0x57], 2_u64.to_be_bytes().to_vec());
