@@ -135,7 +135,10 @@ fn of_clock(
     let own = clock(member)?;
     let difference = own.abs_diff(median);
     let side = if own > median { "ahead of" } else { "behind" };
-    let seconds = text::grouped(difference.div_ceil(1000));
-    let predicate = format!("has a clock that is {seconds} s {side} the others: set it");
+    let length = match difference.div_ceil(1000) {
+        seconds @ ..3600 => format!("{} s", text::grouped(seconds)),
+        _ => crate::continuity::Length(i64::try_from(difference).unwrap_or(i64::MAX)).to_string(),
+    };
+    let predicate = format!("has a clock that is {length} {side} the others: set it");
     (difference > CLOCK_DIFFERENCE_MS_MAX).then_some((Error, "ledger-clock", predicate))
 }

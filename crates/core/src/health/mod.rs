@@ -172,7 +172,11 @@ fn of_disk(node: &NodeStatus, disk: &DiskStatus) -> Vec<(Severity, &'static str,
     }
     let mut issues = Vec::new();
     if let Some(why) = report.suspect.as_ref().filter(|why| !why.starts_with(LEDGER_BEHIND)) {
-        let predicate = format!("is suspect and gets no new shards: {why}");
+        let predicate = if why.starts_with("its bucket") {
+            format!("is suspect and keeps new shards in its directory: {why}")
+        } else {
+            format!("is suspect and gets no new shards: {why}")
+        };
         let kind = if why.starts_with(READ_ONLY) { "disk-read-only" } else { "disk-suspect" };
         issues.push((Error, kind, predicate));
     } else if report.io_errors > 0 {

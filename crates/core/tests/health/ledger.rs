@@ -74,7 +74,11 @@ fn a_clock_is_wrong_if_it_is_more_than_ten_seconds_from_the_median() {
     for normal in [990_000, 1_010_000] {
         assert_eq!(issues(&with_clock(normal)), [], "{normal}");
     }
-    for (wrong, difference) in [(989_999, "11 s behind"), (1_075_000, "75 s ahead of")] {
+    for (wrong, difference) in [
+        (989_999, "11 s behind"),
+        (1_075_000, "75 s ahead of"),
+        (1_729_000_000, "20 d 00 h 00 min ahead of"),
+    ] {
         let message =
             format!("ledger node ledger-2 has a clock that is {difference} the others: set it");
         assert_eq!(issues(&with_clock(wrong)), [(Error, "ledger-clock", message)]);

@@ -86,6 +86,11 @@ fn an_issue_names_the_disk_and_the_cause() {
             "is suspect and gets no new shards: slow",
         ),
         (
+            with_report(|r| r.suspect = Some("its bucket: slow".to_owned())),
+            Error,
+            "is suspect and keeps new shards in its directory: its bucket: slow",
+        ),
+        (
             with_report(|r| (r.fullness, r.free_bytes) = (Fullness::Full, 1 << 30)),
             Error,
             "is full and gets no new shards: 1.0 GiB of 100.0 GiB are free",

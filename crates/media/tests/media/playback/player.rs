@@ -89,12 +89,10 @@ impl Player {
     /// Decodes each track of pictures.
     pub(super) fn pictures(&self, bytes: &[u8]) -> Vec<Shown> {
         std::fs::write(self.0.join("pictures"), bytes).expect("written");
-        let arguments = format!(
-            "-copyts -threads 1 -i pictures -map 0:v -vsync passthrough -enc_time_base 1:90000 \
-             -f framemd5 -"
-        );
+        let arguments = "-copyts -threads 1 -i pictures -map 0:v -vsync passthrough \
+                         -enc_time_base 1:90000 -f framemd5 -";
         let mut pictures = Vec::new();
-        for line in self.run("ffmpeg", &arguments)[0].lines() {
+        for line in self.run("ffmpeg", arguments)[0].lines() {
             if line.starts_with("#media_type") {
                 pictures.push(Shown::default());
             } else if let [stream, _, time, _, _, hash] = line.split(',').collect::<Vec<_>>()[..]
