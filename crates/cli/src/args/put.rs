@@ -28,7 +28,7 @@ or recorder stays one item, also from another directory or station; its first re
 printed. Use --again for new evidence.
 
 A file that changes, or that a program on this machine has open for writing, is not sealed;
-the exit code is 5. A file can have at most 1 TiB.
+the exit code is 5. The program that calls `put` may keep it open. A file can have at most 1 TiB.
 
 Without --kind, the content determines the kind. If its format is unknown, the extension
 does: mp4, mov, mkv, avi, ... video; wav, mp3, m4a, ... audio; jpg, png, heic, ... photo;
