@@ -1,8 +1,8 @@
 """Measures the share of reading media properties in a profile of uploads, for each format.
 
-    CUSTOS_BIN_DIR=target/release python3 benches/properties.py [FILE...]
+    CUSTOS_BIN_DIR=target/quick python3 benches/properties.py [FILE...]
 
-It needs ffmpeg and perf. Nothing is played, so every read of a shard counts as reading properties.
+It needs ffmpeg, perf and root. Nothing is played, so every read of a shard counts as reading properties.
 """
 
 import os
@@ -19,11 +19,11 @@ UPLOADED_BYTES = 400 << 20
 UPLOADS_MAX = 200
 READING = re.compile(
     r"custos_media|custos_gateway::(upload::media|parser|playback)|::inspections|::zones"
-    r"|custos_(shardstore|storage_node)\S*::read|pread"
+    r"|custos_(shardstore|storage_node).*::read|pread"
 )
 FIX = "$GPRMC,080000,A,4830.000,N,00215.000,W,0.0,0.0,010326,,*08"
 VIDEO = "-stream_loop 29 -i source.mp4"
-# A minute at 4 Mbit/s, except for the short clip, the sound and the photo.
+# A minute at 4 Mbit/s, except for the short clips, the sound and the photo.
 FORMATS = {
     "plain.mp4": f"{VIDEO} -c copy",
     "short.mp4": "-stream_loop 4 -i source.mp4 -c copy",
@@ -31,10 +31,14 @@ FORMATS = {
     "fragments.mp4": f"{VIDEO} -c copy -movflags frag_keyframe+empty_moov+skip_trailer",
     "live-gps.mkv": f"{VIDEO} -i route.srt -c copy -live 1",
     "plain.ts": f"{VIDEO} -c copy",
-    "program.vob": f"{VIDEO} -c:v copy -c:a mp2",
+    "short.ts": "-stream_loop 4 -i source.mp4 -c copy",
+    "program.vob": "-i plain.ts -c:v copy -c:a mp2",
     "sound.wav": f"{VIDEO} -vn",
     "photo.jpg": "-i source.mp4 -frames:v 1 -vf scale=2560:1440,noise=alls=20 -q:v 2",
 }
+# Ten minutes of AMR at 12.2 kbit/s, for which ffmpeg often has no encoder. Only the headers of the frames are real.
+SPEECH, PAUSE = (b"\x3c" + bytes(31)) * 80, (b"\x44" + bytes(5) + b"\x7c" * 7) * 5
+MEMOS = {"steady.amr": SPEECH * 375, "pauses.amr": (SPEECH + PAUSE) * 250}
 
 
 def generate(folder: Path) -> list[Path]:
@@ -46,7 +50,9 @@ def generate(folder: Path) -> list[Path]:
     )
     for name, options in {"source.mp4": source, **FORMATS}.items():
         subprocess.run(["ffmpeg", "-v", "fatal", *options.split(), name], cwd=folder, check=True)
-    return [folder / name for name in FORMATS]
+    for name, frames in MEMOS.items():
+        (folder / name).write_bytes(b"#!AMR\n" + frames)
+    return [folder / name for name in [*FORMATS, *MEMOS]]
 
 
 def profile(file: Path, folder: Path) -> list[str]:
@@ -54,13 +60,15 @@ def profile(file: Path, folder: Path) -> list[str]:
     count = max(1, min(UPLOADS_MAX, UPLOADED_BYTES // file.stat().st_size))
     copies = [shutil.copy(file, f"{folder}/{n}{file.suffix}") for n in range(count)]
     serve = [f"{PROGRAMS}/custosd", "dev", f"--data={folder}/data", "--listen=127.0.0.1:0"]
-    put = [f"{PROGRAMS}/custos", f"--config={folder}/data/client.toml", "put", "--again", *copies]
+    put = [f"{PROGRAMS}/custos", f"--config={folder}/data/client.toml", "put", "--again", "--json"]
     with subprocess.Popen(serve, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as server:
         try:
             if not server.stdout or not server.stdout.readline().startswith(b"ready"):
                 sys.exit("custosd has not started")
-            record = f"perf record -N -F 997 --call-graph dwarf,16384 -p {server.pid} -o perf.data --"
-            done = subprocess.run([*record.split(), *put, "--json"], cwd=folder, capture_output=True, check=False)
+            # The first use of the server's buffers would make uploads look more expensive than they are.
+            subprocess.run([*put, *copies[: 1 + count // 3]], capture_output=True, check=True)
+            record = f"perf record -N -m 64M -F 997 --call-graph dwarf,16384 -p {server.pid} -o perf.data --"
+            done = subprocess.run([*record.split(), *put, *copies], cwd=folder, capture_output=True, check=False)
             if done.stdout.count(b'"sealed_at"') < count:
                 sys.exit(done.stderr.decode())
         finally:
