@@ -88,8 +88,9 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
             setup::run()?;
             if arguments.is_empty() {
                 verify::run(&workspace)
-            } else if arguments[0] == "--long" {
-                suite::run(&workspace, Tier::Long, &arguments[1..])
+            } else if arguments.iter().any(|word| word == "--long") {
+                arguments.retain(|word| word != "--long");
+                suite::run(&workspace, Tier::Long, &arguments)
             } else {
                 suite::run(&workspace, Tier::Short, &arguments)
             }

@@ -1,5 +1,6 @@
 //! Lints Python, JavaScript and shell files, and checks the types of those that are not tests.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -36,7 +37,7 @@ enum Language {
 pub(crate) fn check(workspace: &Workspace) -> Result<()> {
     let scripts = scripts(&workspace.root)?;
     let mut failed = Vec::new();
-    let mut run = |program: PathBuf, options: &[&str], language, covers: fn(&Path) -> bool| {
+    let mut run = |program: PathBuf, options: &[&str], language, covers: &dyn Fn(&Path) -> bool| {
         let files = scripts.iter().filter(|(file, it)| *it == language && covers(file));
         let files: Vec<_> = files.map(|(file, _)| file).collect();
         let name = program.file_name().unwrap_or_default().display().to_string();
@@ -52,24 +53,29 @@ pub(crate) fn check(workspace: &Workspace) -> Result<()> {
     };
     if let Some(dir) = tools::from_pip(workspace, "python-lints", &PYTHON_PACKAGES)? {
         let ruff = ["check", "--no-cache", "--config", ".config/ruff.toml"];
-        run(dir.join("ruff"), &ruff, Language::Python, |_| true);
+        run(dir.join("ruff"), &ruff, Language::Python, &|_| true);
         // New code may import exempt files, and packages that are not installed here.
         let mypy = ["--strict", "--follow-imports=silent", "--ignore-missing-imports"];
-        run(dir.join("mypy"), &mypy, Language::Python, is_source);
+        // Files in different folders can have one name, which a single run of mypy rejects.
+        let sources = scripts.iter().filter(|(it, of)| *of == Language::Python && is_source(it));
+        for folder in sources.map(|(file, _)| file.parent()).collect::<BTreeSet<_>>() {
+            run(dir.join("mypy"), &mypy, Language::Python, &|file| file.parent() == folder);
+        }
     }
     if let Some(dir) = tools::from_conda(workspace, "shell-lints", &CONDA_PACKAGES)? {
-        run(dir.join("shellcheck"), &["--external-sources"], Language::Shell, |_| true);
+        run(dir.join("shellcheck"), &["--external-sources"], Language::Shell, &|_| true);
     }
     if let Some(dir) = tools::from_npm(workspace, "node-lints", &NODE_PACKAGES)? {
         let programs = dir.join("node_modules/.bin");
         let eslint = ["--max-warnings=0", "--config", ".config/eslint.config.cjs"];
-        run(programs.join("eslint"), &eslint, Language::JavaScript, |_| true);
+        run(programs.join("eslint"), &eslint, Language::JavaScript, &|_| true);
         let sources =
             scripts.iter().filter(|(it, of)| *of == Language::JavaScript && is_source(it));
         let sources: Vec<_> = sources.map(|(file, _)| file.as_path()).collect();
         let has_passed = check_javascript_types(&workspace.root, &dir, &sources)?;
         failed.extend((!has_passed).then(|| "tsc".to_owned()));
     }
+    failed.dedup();
     ensure!(failed.is_empty(), "{} found faults", failed.join(", "));
     Ok(())
 }
@@ -117,12 +123,16 @@ fn scripts(root: &Path) -> Result<Vec<(PathBuf, Language)>> {
     Ok(names.filter_map(script).collect())
 }
 
-/// Decides by the extension, or without one by the interpreter in the first line.
+/// Decides by the extension, or else by the interpreter in the first line.
 fn language(file: &Path, start: &str) -> Option<Language> {
-    let interpreter = start.lines().next().filter(|it| it.starts_with("#!/")).unwrap_or_default();
-    let words = file.extension().and_then(|it| it.to_str()).unwrap_or(interpreter);
-    words.split(['/', ' ']).find_map(|word| match word {
-        "py" | "python3" => Some(Language::Python),
+    let interpreter = start
+        .lines()
+        .next()
+        .filter(|it| it.starts_with("#!/") || it.starts_with("#! /"))
+        .unwrap_or_default();
+    let extension = file.extension().and_then(|it| it.to_str());
+    extension.into_iter().chain(interpreter.split(['/', ' '])).find_map(|word| match word {
+        "py" | "python" | "python3" => Some(Language::Python),
         "js" | "mjs" | "cjs" | "node" => Some(Language::JavaScript),
         "sh" | "bash" => Some(Language::Shell),
         _ => None,
@@ -145,6 +155,8 @@ mod tests {
             ("b.mjs", "", Some(Language::JavaScript)),
             ("deploy/postinst", "#!/bin/sh -e\n", Some(Language::Shell)),
             ("run", "#!/usr/bin/env python3\n", Some(Language::Python)),
+            ("run", "#! /usr/bin/env python\n", Some(Language::Python)),
+            ("custos.postinst", "#!/bin/sh\n", Some(Language::Shell)),
             ("LICENSE", "sh", None),
             ("lib.rs", "#![allow(sh)]", None),
         ] {

@@ -22,6 +22,9 @@ impl Steps {
         console::heading("time");
         console::say(&steps.rows.join("\n"));
         console::say(&row("total", started.elapsed()));
+        if outcome.is_err() {
+            skipped::add("any steps that are not in the table: an earlier step has failed".into());
+        }
         skipped::print();
         outcome
     }

@@ -53,7 +53,7 @@ fn on_kubernetes(scenario: &str, nodes: usize) {
 #[test]
 fn the_manifests_are_valid_and_the_image_runs_with_podman() {
     run(&format!(
-        r#"[ "$(id -u)" = 0 ] || exit {UNSUPPORTED}
+        r#"unshare --mount-proc --net --pid --kill-child true || exit {UNSUPPORTED}
         {IMAGE}
         exec unshare --mount-proc --net --pid --kill-child python "$SCRIPTS/artifacts.py""#
     ));

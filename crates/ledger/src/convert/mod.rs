@@ -1,5 +1,6 @@
 //! Conversions between domain types and the messages that the ledger stores or sends to other
 //! processes. Encoding never fails. Decoding errors name the message and the field.
+//! Start with `command.rs` for what the log stores, and with `query.rs` for what is asked.
 
 /// Converts an enum to the stored enum whose values have the same names, and back.
 macro_rules! stored_enum {

@@ -65,11 +65,13 @@ impl SmallFileSystem {
         let dir = tempfile::tempdir().expect("tempdir");
         let mut mount = Command::new("mount");
         let mount = mount.args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(dir.path());
-        let is_mounted = mount.output().is_ok_and(|outcome| outcome.status.success());
-        if !is_mounted {
-            custos_testkit::skip("cannot mount a tmpfs, which needs root");
-        }
-        is_mounted.then_some(Self { dir })
+        let reason = match mount.output() {
+            Ok(output) if output.status.success() => return Some(Self { dir }),
+            Ok(output) => String::from_utf8_lossy(&output.stderr).trim().replace('\n', " "),
+            Err(error) => error.to_string(),
+        };
+        custos_testkit::skip(&format!("cannot mount a tmpfs: {reason}"));
+        None
     }
 
     fn options(&self, mode: OpenMode) -> Options {
