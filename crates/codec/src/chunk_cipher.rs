@@ -1,8 +1,5 @@
-use aws_lc_rs::{
-    aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey},
-    error::Unspecified,
-};
 use custos_core::{ChunkIndex, ChunkSize, EvidenceId, Salt};
+use custos_kernels::{AesGcm, NotAuthentic};
 use zeroize::Zeroizing;
 
 use crate::{DataKey, FRAME_TAG_BYTES};
@@ -24,7 +21,7 @@ pub(crate) enum Piece {
 }
 
 impl Piece {
-    fn nonce(self) -> Nonce {
+    fn nonce(self) -> [u8; 12] {
         let (index, domain) = match self {
             Self::Frame(frame) => (u32::try_from(frame).expect("at most 1024 frames"), 0),
             Self::Outboard => (0, 1),
@@ -34,13 +31,13 @@ impl Piece {
         let mut nonce = [0; 12];
         nonce[..4].copy_from_slice(&index.to_le_bytes());
         nonce[11] = domain;
-        Nonce::assume_unique_for_key(nonce)
+        nonce
     }
 }
 
 /// AES-256-GCM with the subkey of one attempt to write a chunk. Each piece is encrypted once, so a
 /// nonce is never reused. A second attempt has another salt and therefore another subkey.
-pub(crate) struct ChunkCipher(LessSafeKey);
+pub(crate) struct ChunkCipher(AesGcm);
 
 impl ChunkCipher {
     pub(crate) fn new(
@@ -57,8 +54,7 @@ impl ChunkCipher {
         material[52] = chunk_size.log2();
         material[53..].copy_from_slice(salt.as_bytes());
         let subkey = Zeroizing::new(blake3::derive_key(CHUNK_KEY_CONTEXT, material.as_slice()));
-        let key = UnboundKey::new(&AES_256_GCM, subkey.as_slice()).expect("a subkey has 32 bytes");
-        Self(LessSafeKey::new(key))
+        Self(AesGcm::new(subkey.as_slice()))
     }
 
     /// Encrypts in place. `piece_bytes` has the plaintext followed by space for the tag.
@@ -66,19 +62,13 @@ impl ChunkCipher {
         let (text, tag_bytes) = piece_bytes
             .split_last_chunk_mut::<FRAME_TAG_BYTES>()
             .expect("the layout has space for the tag");
-        let tag = self
-            .0
-            .seal_in_place_separate_tag(piece.nonce(), Aad::from(aad), text)
-            .expect("a piece is shorter than the cipher's limit");
-        tag_bytes.copy_from_slice(tag.as_ref());
+        *tag_bytes = self.0.seal(piece.nonce(), aad, text);
     }
 
     /// Like [`seal`](Self::seal), but reads the plaintext from elsewhere.
     pub(crate) fn seal_into(&self, piece: Piece, plain: &[u8], sealed: &mut [u8]) {
         let (text, tag) = sealed.split_at_mut(plain.len());
-        self.0
-            .seal_out_of_place_scatter(piece.nonce(), Aad::empty(), plain, text, &[], tag)
-            .expect("the layout has space for the text and the tag");
+        tag.copy_from_slice(&self.0.seal_into(piece.nonce(), &[], plain, text));
     }
 
     /// Decrypts into `plain`, which must have the length of the plaintext.
@@ -87,9 +77,8 @@ impl ChunkCipher {
         piece: Piece,
         sealed: &[u8],
         plain: &mut [u8],
-    ) -> Result<(), Unspecified> {
-        let (text, tag) = sealed.split_last_chunk::<FRAME_TAG_BYTES>().ok_or(Unspecified)?;
-        self.0.open_separate_gather(piece.nonce(), Aad::empty(), text, tag, plain)
+    ) -> Result<(), NotAuthentic> {
+        self.0.open_into(piece.nonce(), &[], sealed, plain)
     }
 
     /// Decrypts in place and returns the plaintext.
@@ -98,7 +87,7 @@ impl ChunkCipher {
         piece: Piece,
         aad: &[u8],
         sealed: &'a mut [u8],
-    ) -> Result<&'a mut [u8], Unspecified> {
-        self.0.open_in_place(piece.nonce(), Aad::from(aad), sealed)
+    ) -> Result<&'a mut [u8], NotAuthentic> {
+        self.0.open(piece.nonce(), aad, sealed)
     }
 }

@@ -25,7 +25,7 @@ use crate::{
     parser::{PARSER_BYTES, PARSERS_PER_CLIENT_MAX},
     playback::{DamageReports, Hedging, ParsedFiles, SharedReads},
     stores::{HealthLimits, StoreAccess, StoreDeadlines, Stores},
-    upload::ActiveUploads,
+    upload::{ActiveUploads, HashPool},
     watch::Watches,
 };
 
@@ -170,6 +170,7 @@ pub(crate) struct Inner {
     pub(crate) shared_reads: SharedReads,
     pub(crate) damage_reports: DamageReports,
     pub(crate) active_uploads: ActiveUploads,
+    pub(crate) hash_pool: Arc<HashPool>,
     pub(crate) delayed_destructions: DelayedDestructions,
     pub(crate) cluster_time: ClusterTime,
     pub(crate) watches: Watches,
@@ -204,6 +205,7 @@ impl Gateway {
             shared_reads: SharedReads::default(),
             damage_reports: DamageReports::default(),
             active_uploads: ActiveUploads::default(),
+            hash_pool: Arc::default(),
             delayed_destructions: DelayedDestructions::default(),
             cluster_time: ClusterTime::default(),
             watches: Watches::default(),

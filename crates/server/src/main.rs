@@ -84,6 +84,7 @@ fn main() -> ExitCode {
 }
 
 fn dispatch(command: Command) -> Result<(), ServerError> {
+    custos_kernels::check_mask().map_err(|error| ServerError::new(custos_core::ErrorKind::Invalid, error.to_string()))?;
     match command {
         Command::Dev(args) => {
             let data_dir = DataDir::lock(&args.data, ForeignFiles::Reject)?;
@@ -161,6 +162,7 @@ fn serve(
     let collector = collector.filter(|url| !url.is_empty());
     let runtime = runtime(Some(&config))?;
     let telemetry = runtime.block_on(async { Telemetry::start(log, collector.as_deref()) })?;
+    tracing::info!(paths = custos_kernels::paths(), "kernels chosen");
     sockets::raise_file_limit();
     let (data_path, mut has_served) = (data_dir.path().to_owned(), false);
     let result = runtime.block_on(async {

@@ -2,7 +2,8 @@
 //!
 //! On AMD Zen 3 and Zen 4, `rep movsb` is about 20 times slower if the target starts a few bytes
 //! after the source, modulo 4 KiB. Rustls copies each record behind a header of five bytes. Glibc
-//! has a tunable against this, but reads it only from the environment, before `main`.
+//! has a tunable against this, but reads it only from the environment, before `main`. So does
+//! aws-lc with its mask of processor features, which the same restart sets.
 
 use std::{
     env,
@@ -21,16 +22,24 @@ const THRESHOLD: &str = "glibc.cpu.x86_rep_movsb_threshold=";
 /// More than any buffer.
 const THRESHOLD_BYTES: usize = 1 << 30;
 
-/// Executes the program again with the tunable, if the processor needs it and the user has not set
-/// it. Returns otherwise, or if that fails. Must be the first call of `main`.
+/// Executes the program again if the processor needs the tunable and the user has not set it, or if
+/// features of the processor are masked. Returns otherwise, or if that fails. Must be the first call
+/// of `main`.
 pub fn restart_with_tunable() {
-    if !is_affected() || env::var_os(ORIGINAL_TUNABLES).is_some() {
-        return;
-    }
+    let mut variables: Vec<(&str, OsString)> = Vec::new();
+    variables.extend(custos_kernels::aws_lc_mask().map(|(name, mask)| (name, mask.into())));
     let original = env::var_os(TUNABLES).unwrap_or_default();
-    if let (Some(tunables), Some(mut command)) = (with_threshold(&original), own_command()) {
-        // If a security policy forbids this, the program is only slower.
-        let _error = command.env(TUNABLES, tunables).env(ORIGINAL_TUNABLES, original).exec();
+    if is_affected()
+        && env::var_os(ORIGINAL_TUNABLES).is_none()
+        && let Some(tunables) = with_threshold(&original)
+    {
+        variables.extend([(TUNABLES, tunables), (ORIGINAL_TUNABLES, original)]);
+    }
+    if !variables.is_empty()
+        && let Some(mut command) = own_command()
+    {
+        // If a security policy forbids this, only the speed differs.
+        let _error = command.envs(variables).exec();
         // After the attempt, SIGPIPE is no longer ignored.
         let _ = signal_hook::flag::register(signal_hook::consts::SIGPIPE, Arc::default());
     }

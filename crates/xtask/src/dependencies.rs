@@ -25,9 +25,11 @@ const LICENCES: [&str; 10] = [
 const ONE_COPY: [&str; 9] =
     ["tonic", "prost", "hyper", "http", "rustls", "tokio", "opentelemetry", "openraft", "rocksdb"];
 
+const INSTEAD_OF_RING: &str = "use aws-lc-rs for cryptography";
+
 /// Packages that must not be linked, with the reason.
 const BANNED: [(&str, &str); 4] = [
-    ("ring", "use aws-lc-rs for cryptography"),
+    ("ring", INSTEAD_OF_RING),
     ("openssl-sys", "use rustls with aws-lc-rs for TLS"),
     ("native-tls", "use rustls with aws-lc-rs for TLS"),
     ("madsim", "needs patched versions of tonic and tokio"),
@@ -46,16 +48,14 @@ struct Package {
 /// # Errors
 /// Lists invalid packages. Fails if `Cargo.lock` is outdated.
 pub(crate) fn check(workspace: &Workspace) -> Result<()> {
-    // `Cargo.lock` also lists optional packages that are not enabled.
-    let listing = process::stdout_of(build::cargo(workspace).args([
-        "tree",
-        "--locked",
-        "--workspace",
-        "--edges=normal,build,dev",
-        "--prefix=none",
-        "--format={p}|{l}",
-    ]))?;
-    let wrong = problems(&parse(&listing)?)?;
+    let mut wrong = problems(&linked(workspace, &[])?)?;
+    // The kernels, and nothing else, may use the AES-GCM of ring (ADR 42).
+    if linked(workspace, &["--prune=custos-kernels", "--exclude=custos-kernels"])?
+        .iter()
+        .all(|package| package.name != "ring")
+    {
+        wrong.retain(|problem| !problem.ends_with(INSTEAD_OF_RING));
+    }
     if !wrong.is_empty() {
         bail!("invalid dependencies:\n  {}", wrong.join("\n  "));
     }
@@ -65,6 +65,13 @@ pub(crate) fn check(workspace: &Workspace) -> Result<()> {
         bail!("LICENSE is not the Apache License 2.0");
     }
     Ok(())
+}
+
+/// Asks cargo, because `Cargo.lock` also lists optional packages that are not enabled.
+fn linked(workspace: &Workspace, options: &[&str]) -> Result<BTreeSet<Package>> {
+    let mut cargo = build::cargo(workspace);
+    cargo.args(["tree", "--locked", "--workspace", "--edges=normal,build,dev", "--prefix=none"]);
+    parse(&process::stdout_of(cargo.arg("--format={p}|{l}").args(options))?)
 }
 
 fn parse(listing: &str) -> Result<BTreeSet<Package>> {

@@ -10,7 +10,7 @@ use toml::{Table, Value};
 /// Packages of each layer, lowest first, as in `ARCHITECTURE.md`.
 const LAYERS: &[&[&str]] = &[
     &["custos-testkit"],
-    &["custos-core", "custos-fsutil", "custos-rocksdb", "custos-verify"],
+    &["custos-core", "custos-fsutil", "custos-kernels", "custos-rocksdb", "custos-verify"],
     &["custos-codec", "custos-media", "custos-wire"],
     &["custos-ledger"],
     &["custos-ports", "custos-transport"],

@@ -130,7 +130,7 @@ impl RunningUpload {
         loop {
             match self.next_event(&mut upload).await? {
                 Event::Message(Some((RequestMessage::Chunk(chunk), data))) => {
-                    upload.push_pieces(chunk.offset, &data.iter().collect::<Vec<_>>()).await?;
+                    upload.push_pieces(chunk.offset, data.into()).await?;
                 }
                 Event::Message(Some((RequestMessage::Finish(finish), _))) => {
                     let blake3 = Blake3Hash::from_slice(&finish.blake3).ok_or_else(|| {

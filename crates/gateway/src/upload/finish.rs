@@ -25,7 +25,7 @@ impl Upload {
     /// If the received bytes do not have this size and hash, in which case the upload is aborted,
     /// or if the stores or the ledger fail.
     pub async fn finish(mut self, size: u64, blake3: Blake3Hash) -> Result<Receipt, GatewayError> {
-        self.write_current();
+        self.write_current().await;
         while self.is_writing() {
             self.next_durable().await?;
         }
@@ -40,7 +40,7 @@ impl Upload {
         let mut parts = SealedParts {
             size,
             blake3,
-            sha256: std::mem::take(&mut self.sha256).finalize(),
+            sha256: self.sha256.state().await.finalize(),
             head_salt: None,
             manifest_root: Blake3Hash([0; 32]),
             missing_shards: self.missing_shards,

@@ -5,6 +5,7 @@ mod active;
 mod cleanup;
 mod fanout;
 mod finish;
+mod hashing;
 mod holdings;
 mod listing;
 mod media;
@@ -34,6 +35,8 @@ use tracing::{Instrument, info_span};
 pub(crate) use self::active::{ActiveUploads, Fenced};
 pub(crate) use self::cleanup::remove_from;
 use self::fanout::{ChunkTarget, WrittenChunk};
+pub(crate) use self::hashing::HashPool;
+use self::hashing::PooledSha256;
 use crate::{Gateway, GatewayError, buffers::Buffer, playback::EncodedShard};
 
 /// A request to open or resume an upload.
@@ -67,7 +70,7 @@ pub struct Upload {
     key: DataKey,
     /// All complete chunks in order, including those that are being written.
     manifest: Vec<(ManifestEntry, ChainingValue)>,
-    sha256: EvidenceSha256,
+    sha256: PooledSha256,
     inspector: media::Inspector,
     /// Plaintext bytes from the client.
     received: u64,
@@ -164,7 +167,7 @@ impl Gateway {
             has_quota,
             key,
             manifest: Vec::new(),
-            sha256: EvidenceSha256::new(),
+            sha256: PooledSha256::new(&self.inner.hash_pool, EvidenceSha256::new()),
             inspector: media::Inspector::default(),
             received: 0,
             durable: 0,
@@ -224,14 +227,14 @@ impl Upload {
     /// If the offset is wrong, the evidence is too large, or no buffer is free. After an error, the
     /// upload must be dropped; the client can resume it.
     pub async fn push(&mut self, offset: u64, data: &[u8]) -> Result<(), GatewayError> {
-        self.push_pieces(offset, &[data]).await
+        self.push_pieces(offset, vec![Bytes::copy_from_slice(data)]).await
     }
 
     /// Like [`push`](Self::push), for data in the buffers in which it was received.
     pub(crate) async fn push_pieces(
         &mut self,
         offset: u64,
-        data: &[&[u8]],
+        data: Vec<Bytes>,
     ) -> Result<(), GatewayError> {
         let len = data.iter().map(|piece| piece.len()).sum();
         let (received, max) = (self.received, limits::PUSH_DATA_BYTES_MAX);
@@ -261,19 +264,18 @@ impl Upload {
         Ok(())
     }
 
-    async fn encode(&mut self, mut rest: &[u8]) -> Result<(), GatewayError> {
-        self.inspector.push(self.received, rest);
+    async fn encode(&mut self, mut rest: Bytes) -> Result<(), GatewayError> {
+        self.inspector.push(self.received, &rest);
         while !rest.is_empty() {
             if self.current.is_none() {
                 self.current = Some(self.begin_chunk().await?);
             }
             let chunk = self.current.as_mut().expect("just begun");
-            let taken = chunk.encoder.push(rest, &mut chunk.buffer);
-            self.sha256.update(&rest[..taken]);
+            let taken = chunk.encoder.push(&rest, &mut chunk.buffer);
+            self.sha256.update(rest.split_to(taken)).await;
             self.received += taken as u64;
-            rest = &rest[taken..];
             if chunk.encoder.is_full() {
-                self.write_current();
+                self.write_current().await;
             }
         }
         Ok(())
@@ -291,9 +293,9 @@ impl Upload {
     }
 
     /// Completes the current chunk and starts to write it.
-    fn write_current(&mut self) {
+    async fn write_current(&mut self) {
         let Some(mut chunk) = self.current.take() else { return };
-        let midstate = self.sha256.midstate().unwrap_or(Sha256Midstate::ZERO);
+        let midstate = self.sha256.state().await.midstate().unwrap_or(Sha256Midstate::ZERO);
         let sealed = chunk.encoder.finish(midstate, &mut chunk.buffer);
         let index = ChunkIndex(u32::try_from(self.manifest.len()).expect("checked before"));
         if self.manifest.is_empty() {

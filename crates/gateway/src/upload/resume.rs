@@ -39,7 +39,8 @@ impl Upload {
         self.durable = self.manifest.len() as u64 * self.session.chunk_size.bytes() as u64;
         self.received = self.durable;
         if let Some(midstate) = sha256_after {
-            self.sha256 = EvidenceSha256::resume(midstate, self.durable);
+            let resumed = EvidenceSha256::resume(midstate, self.durable);
+            self.sha256 = super::PooledSha256::new(&self.gateway.inner.hash_pool, resumed);
         }
         info!(evidence = %id, durable = self.durable, "upload resumed");
         Ok(())
