@@ -61,19 +61,19 @@ impl Conflict {
         own: impl Fn(Number) -> i64,
     ) -> Result<Vec<(EvidenceId, bool)>> {
         let mut found = Vec::new();
-        for (part, doc) in view.linked(&self.links(item))? {
+        let differing = match self {
+            Self::EqualContent => Number::ListedCase,
+            Self::TwoPlaces => Number::Place,
+        };
+        let (links, value) = (self.links(item), own(differing));
+        for (part, doc) in view.linked_unless(&links, Some((differing, value)))? {
             let other = |number| view.0[part].number(number, doc);
-            let is_candidate = match self {
-                Self::EqualContent => other(Number::ListedCase) != own(Number::ListedCase),
-                Self::TwoPlaces => {
-                    other(Number::Place) != own(Number::Place)
-                        && overlap_ms(
-                            (own(Number::First), own(Number::Last)),
-                            (other(Number::First), other(Number::Last)),
-                        )
-                        .is_some()
-                }
+            let overlaps = || {
+                let own = (own(Number::First), own(Number::Last));
+                overlap_ms(own, (other(Number::First), other(Number::Last))).is_some()
             };
+            let is_candidate =
+                other(differing) != value && (matches!(self, Self::EqualContent) || overlaps());
             if is_candidate {
                 found.push((view.0[part].evidence_id(doc), self.is_in(other(Number::Conflicts))));
             }

@@ -5,7 +5,8 @@ use std::{collections::BTreeSet, hash::BuildHasher, sync::Arc};
 
 use custos_core::{EvidenceId, continuity::Finding};
 use fixedbitset::FixedBitSet;
-use rustc_hash::{FxBuildHasher, FxHashSet};
+use parking_lot::Mutex;
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use tantivy::Result;
 
 use crate::{
@@ -16,6 +17,31 @@ use crate::{
 
 /// About this many documents are looked up by links at a time, however many have them.
 const LINKED_MAX: usize = 1024;
+/// A segment remembers what is [`Common`] to a link that has this many documents.
+const REMEMBERED_MIN: usize = 64;
+
+/// The case and the place of all documents with one link, where they are the same. Thousands of files
+/// can come from one officer, day and place, and each would otherwise be compared with all others.
+#[derive(Clone, Copy)]
+struct Common([Option<i64>; 2]);
+
+impl Common {
+    fn of(number: impl Fn(Number) -> i64) -> Self {
+        Self([Number::ListedCase, Number::Place].map(number).map(Some))
+    }
+
+    fn with(self, other: Self) -> Self {
+        Self([0, 1].map(|at| self.0[at].filter(|it| Some(*it) == other.0[at])))
+    }
+
+    fn has(self, (number, value): (Number, i64)) -> bool {
+        match number {
+            Number::ListedCase => self.0[0] == Some(value),
+            Number::Place => self.0[1] == Some(value),
+            _ => false,
+        }
+    }
+}
 
 #[derive(Clone, Default)]
 pub(crate) struct Part {
@@ -25,6 +51,9 @@ pub(crate) struct Part {
     pub(crate) recent: Vec<Arc<Document>>,
     /// Hash of each of their links, with the document.
     links: BTreeSet<(u64, usize)>,
+    /// By the hash of a link.
+    common_in_memory: FxHashMap<u64, Common>,
+    common_in_segment: Arc<Mutex<FxHashMap<String, Common>>>,
     /// The documents that were not replaced.
     pub(crate) items: FixedBitSet,
     pub(crate) cases: FixedBitSet,
@@ -43,8 +72,40 @@ impl Part {
         self.cases.grow(doc + 1);
         let alive = if document.case_id().is_some() { &mut self.cases } else { &mut self.items };
         alive.set(doc, !document.keywords.is_empty());
-        self.links.extend(document.links().map(|it| (FxBuildHasher.hash_one(it), doc)));
+        let own = Common::of(|number| document.numbers[number as usize]);
+        for hash in document.links().map(|it| FxBuildHasher.hash_one(it)) {
+            self.links.insert((hash, doc));
+            self.common_in_memory.entry(hash).and_modify(|it| *it = it.with(own)).or_insert(own);
+        }
         self.recent.push(document);
+    }
+
+    /// Returns about `limit` documents with a link, or none if all are known to have the number
+    /// `unless`.
+    fn linked(&self, link: &str, limit: usize, unless: Option<(Number, i64)>) -> Result<Vec<usize>> {
+        let (hash, mut docs) = (FxBuildHasher.hash_one(link), Vec::new());
+        let common = match self.segment {
+            Some(_) => self.common_in_segment.lock().get(link).copied(),
+            None => self.common_in_memory.get(&hash).copied(),
+        };
+        if common.zip(unless).is_some_and(|(common, number)| common.has(number)) {
+            return Ok(docs);
+        }
+        if let Some(segment) = &self.segment {
+            segment.each_with(link, limit, |doc| docs.push(doc))?;
+            if docs.len() >= REMEMBERED_MIN && common.is_none() {
+                let of = |doc| Common::of(|number| segment.number(number, doc));
+                let mut common = of(docs[0]);
+                segment.each_with(link, usize::MAX, |doc| common = common.with(of(doc)))?;
+                self.common_in_segment.lock().insert(link.to_owned(), common);
+            }
+        } else if common.is_some() {
+            let newest = self.links.range((hash, 0)..(hash, usize::MAX)).rev().take(limit);
+            docs.extend(newest.map(|it| it.1));
+            docs.retain(|doc| self.recent[*doc].links().any(|it| it == link));
+        }
+        docs.retain(|doc| self.is_alive(*doc));
+        Ok(docs)
     }
 
     fn is_alive(&self, doc: usize) -> bool {
@@ -202,24 +263,16 @@ impl View {
 
     /// Returns part and number of documents that have one of the links.
     pub(crate) fn linked(&self, links: &[String]) -> Result<Vec<(usize, usize)>> {
+        self.linked_unless(links, None)
+    }
+
+    /// Like [`linked`](Self::linked), but can leave out documents that have the number `unless`.
+    pub(crate) fn linked_unless(&self, links: &[String], unless: Option<(Number, i64)>) -> Result<Vec<(usize, usize)>> {
         let mut found = Vec::new();
         for (number, part) in self.0.iter().enumerate() {
             for link in links {
                 let limit = LINKED_MAX.saturating_sub(found.len());
-                let mut add = |doc| found.extend(part.is_alive(doc).then_some((number, doc)));
-                match &part.segment {
-                    Some(segment) => segment.each_with(link, limit, add)?,
-                    None => {
-                        let hash = FxBuildHasher.hash_one(link);
-                        for (_, doc) in
-                            part.links.range((hash, 0)..(hash, usize::MAX)).rev().take(limit)
-                        {
-                            if part.recent[*doc].links().any(|it| it == link) {
-                                add(*doc);
-                            }
-                        }
-                    }
-                }
+                found.extend(part.linked(link, limit, unless)?.into_iter().map(|doc| (number, doc)));
             }
         }
         Ok(found)

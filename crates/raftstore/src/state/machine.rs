@@ -9,6 +9,7 @@ use tokio::task;
 
 use super::{
     SNAPSHOTS_DIR, STATE_DIR,
+    applier::Applier,
     database::StateDb,
     generations::Generations,
     manifest::Manifest,
@@ -29,6 +30,7 @@ use crate::{
 
 /// Applies committed entries and takes snapshots, as openraft's state machine.
 pub(crate) struct StateMachine {
+    applier: Applier,
     stores: Arc<Stores>,
     floor: StateFloor,
     fault: Fault,
@@ -89,7 +91,8 @@ impl StateMachine {
         }
         floor.raise(marks.installed);
         let revocations = RwLock::new(Arc::new(state.cluster_map()?));
-        Ok(Self { stores: Arc::new(Stores { generations, snapshots, revocations }), floor, fault })
+        let stores = Arc::new(Stores { generations, snapshots, revocations });
+        Ok(Self { applier: Applier::start()?, stores, floor, fault })
     }
 
     pub(crate) fn reader(&self) -> StateReader {
@@ -103,18 +106,18 @@ impl StateMachine {
         work: impl FnOnce(&Stores) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, StorageError> {
         let stores = Arc::clone(&self.stores);
-        run(&self.fault, build, move || work(&stores)).await
+        run(&self.fault, build, self.applier.run(move || work(&stores))).await
     }
 }
 
-/// Runs blocking work. Every error, and every panic of the ledger, raises the fault.
+/// Runs work. Every error, and every panic of the ledger, raises the fault.
 async fn run<T: Send + 'static>(
     fault: &Fault,
     build: fn(openraft::AnyError) -> StorageIoError,
-    work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
+    work: impl Future<Output = Result<T, StoreError>>,
 ) -> Result<T, StorageError> {
     let result = match fault.check_store() {
-        Ok(()) => task::spawn_blocking(work).await.unwrap_or_else(|error| Err(interrupted(&error))),
+        Ok(()) => work.await,
         Err(error) => Err(error),
     };
     result.map_err(|error| storage_error(build, &fault.raised_by(error)))
@@ -212,7 +215,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     async fn build_snapshot(&mut self) -> Result<Snapshot, StorageError> {
         let (stores, state) = (Arc::clone(&self.stores), Arc::clone(&self.state));
-        let build = move || stores.snapshots.build(&state);
+        let build = async {
+            let built = task::spawn_blocking(move || stores.snapshots.build(&state)).await;
+            built.unwrap_or_else(|error| Err(interrupted(&error)))
+        };
         let built = run(&self.fault, |source| StorageIoError::write_snapshot(None, source), build);
         let snapshot = built.await?;
         self.floor.raise(snapshot.meta.last_log_id);

@@ -1,5 +1,6 @@
 //! The replicated state on disk, and its snapshots.
 
+mod applier;
 mod database;
 mod export;
 mod generations;
