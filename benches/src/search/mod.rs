@@ -257,6 +257,7 @@ async fn search(
                 oldest_first: false,
                 page_size: PAGE_ITEMS as u32,
                 page_token,
+                refinement: None,
             };
             let (start, response) = (Instant::now(), readers[reader].call(request).await?);
             let latency = start.elapsed();

@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use custos_core::{
     Actor, Descriptor, EvidenceId, EvidenceKind, Role, Rule, Stage, Timestamp,
     records::*,
-    statistics::{Counts, Figure},
+    statistics::{AnyFigure, Counts, Figure},
 };
 use custos_ledger::{Command, Envelope, Outcome, ViewRequest};
 use custos_ports::{Clock, Ledger};
@@ -276,17 +276,19 @@ impl Day<'_> {
                 captured_at: Some(Timestamp::from_millis(ms)),
                 captured_until: Some(Timestamp::from_millis(ms + length)),
                 notice_at_ms: (segment == 0 && has_notice).then_some(4000),
+                note: (segment == 0).then(|| "a patrol".to_owned()),
                 ..video.clone()
             };
             ms += length;
-            let counts = Counts::default()
-                .with(Figure::AudioVisual, true)
-                .with(Figure::Hours, length.unsigned_abs())
-                .with(Figure::MissingSegments, missing)
-                .with(Figure::Unassigned, is_unassigned)
-                .with(Figure::LateUploads, hours > self.late_after_hours)
-                .with(Figure::Gaps, has_gap)
-                .with(Figure::MissingNotices, segment == 0 && !has_notice);
+            let counts =
+                Counts::from_fn(|it| u64::from(it == AnyFigure::MissingNotes && segment > 0))
+                    .with(Figure::AudioVisual, true)
+                    .with(Figure::Hours, length.unsigned_abs())
+                    .with(Figure::MissingSegments, missing)
+                    .with(Figure::Unassigned, is_unassigned)
+                    .with(Figure::LateUploads, hours > self.late_after_hours)
+                    .with(Figure::Gaps, has_gap)
+                    .with(Figure::MissingNotices, segment == 0 && !has_notice);
             let id = self.put(station, descriptor, counts, &mut r).await?;
             if r.u8(..15) == 0 {
                 self.pending.borrow_mut().push(Pending::Review(id));

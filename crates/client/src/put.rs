@@ -1,8 +1,9 @@
-use std::{path::Path, time::Duration};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use backon::BackoffBuilder;
 use custos_core::{
-    Descriptor, ErasureProfile, EvidenceId, Receipt, RejectionCode, UploadKey, limits,
+    Descriptor, ErasureProfile, EvidenceId, Receipt, RejectionCode, UploadKey,
+    details::DescriptorDetails, limits,
 };
 use custos_transport::Encoded;
 use custos_wire::{
@@ -24,7 +25,7 @@ use tracing::{debug, warn};
 use crate::{
     Client, ClientError,
     connection::{RETRY_PAUSES, wait_for_status},
-    source_file::SourceFile,
+    source_file::{ContentReader, SourceFile},
     upload_keys::{file_key_of, successor, upload_key_of},
 };
 
@@ -78,6 +79,10 @@ pub struct FileHandling {
     /// The descriptor that an earlier version of the program gave this file, so that its uploads are
     /// found.
     pub former_descriptor: Option<Descriptor>,
+    /// Supplies the content, in place of plain reads of the file.
+    pub reader: Option<Arc<dyn ContentReader>>,
+    /// Further claims about the evidence. They are ignored if the file is sealed already.
+    pub details: DescriptorDetails,
 }
 
 /// What happens during a put.
@@ -145,10 +150,14 @@ impl Client {
         mut on_event: impl FnMut(PutEvent) + Send,
     ) -> Result<PutReport, ClientError> {
         let (mut source, metadata) = SourceFile::open(path)?;
+        if let Some(reader) = handling.reader.clone() {
+            source.read_with(reader)?;
+        }
         source.check_size(limits::EVIDENCE_BYTES_MAX)?;
         source.settle_for(handling.settle);
         let descriptor = &options.descriptor;
         descriptor.check().map_err(|it| ClientError::Server(it.into()))?;
+        handling.details.check(descriptor).map_err(|it| ClientError::Server(it.into()))?;
         let former_descriptor = handling.former_descriptor.as_ref().unwrap_or(descriptor);
         let (upload_key, file_key) = match options.upload_key {
             Some(given) => (given, None),
@@ -164,6 +173,7 @@ impl Client {
             former_descriptor,
             upload_key,
             file_key,
+            details: &handling.details,
             merge: handling.merge,
             probable_size: handling.merge.map(|_| source.size()),
             restarts: 0,
@@ -221,6 +231,7 @@ struct Put<'a> {
     /// The one that is sent.
     descriptor: &'a Descriptor,
     former_descriptor: &'a Descriptor,
+    details: &'a DescriptorDetails,
     upload_key: UploadKey,
     /// `None` if the caller has chosen the upload key.
     file_key: Option<UploadKey>,
@@ -250,6 +261,7 @@ impl Put<'_> {
             descriptor: Some(self.descriptor.to_proto()),
             erasure_profile: self.options.profile.map(|it| it.to_string()).unwrap_or_default(),
             sign_receipt: self.options.sign_receipt,
+            details: (!self.details.is_empty()).then(|| self.details.to_proto()),
             recognition: Some(recognition).filter(|it| *it != UploadRecognition::default()),
         }
     }

@@ -1,6 +1,7 @@
 use custos_core::{
     ClusterStatus, DamagedShard, EvidenceId, EvidenceSummary, LedgerMemberStatus, Quarantined,
     continuity::Report,
+    details::{CaseRecording, DescriptorDetails},
     media::{Inspection, Zone},
     records::{
         CaseReport, ClockState, DestructionRecord, DoubtfulTimes, GrantScope, RecordKind,
@@ -51,6 +52,8 @@ macro_rules! reads {
 reads! {
     /// Returns sealed evidence.
     evidence(evidence: EvidenceId) -> EvidenceSummary { GetEvidenceRequest.evidence }
+    /// Returns the details of the descriptor, with all corrections.
+    details(evidence: EvidenceId) -> DescriptorDetails { GetEvidenceDetailsRequest.details }
     /// Returns the retention of evidence and the holds that cover it.
     retention_status(evidence: EvidenceId) -> RetentionStatus { GetRetentionStatusRequest.status }
     /// Returns what remains of destroyed evidence.
@@ -109,6 +112,15 @@ impl Client {
         let request = v1::ReinspectEvidenceRequest { request_id, evidence, reason };
         let response = self.call_signed(request, &view).await?;
         Ok((ProtoField::from_proto(response.inspections)?, response.changed))
+    }
+
+    /// Returns the recordings of a case, and whether their ends are known.
+    ///
+    /// # Errors
+    /// What the server rejects, or a server that does not respond.
+    pub async fn case_recordings(&self, case: &str) -> Result<Vec<CaseRecording>, ClientError> {
+        let response = self.call(v1::GetCaseReportRequest { case: case.to_owned() }).await?;
+        Ok(ProtoField::from_proto(response.recordings)?)
     }
 
     /// Reports gaps and other faults of a recording (rules R3, R5).

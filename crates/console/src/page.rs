@@ -83,9 +83,17 @@ impl Page {
     pub(crate) fn missing(&self, item: &MissingItem) -> String {
         let text = match item.requirement {
             Requirement::Evidence => self.t("Needs a record", "须有记录"),
+            Requirement::AudioVisual if !item.names.is_empty() => {
+                self.t("Open gap in a recording: ", "录制有未说明的中断：")
+            }
             Requirement::AudioVisual => self.t("Needs video or audio", "须有音像记录"),
             Requirement::Document => self.t("Document: ", "缺少文书："),
             Requirement::Signature => self.t("Signature on: ", "缺少签名："),
+            Requirement::LegalReview if !item.names.is_empty() => {
+                return self
+                    .t("A legal review of the new decision", "新的决定须重新法制审核")
+                    .to_owned();
+            }
             Requirement::LegalReview => self.t("A favourable legal review", "须经法制审核通过"),
             Requirement::NoticeDetails => self.t("In an electronic notice: ", "电子告知缺少："),
         };

@@ -221,6 +221,14 @@ impl Descriptor {
         fields.into_iter().filter(|(_, is_absent)| *is_absent).map(|(name, _)| name)
     }
 
+    /// Those of the [missing fields](Self::missing_fields) that say when, where and by whom.
+    #[must_use]
+    pub fn missing_basics(&self) -> Vec<&'static str> {
+        let mut missing = self.missing_fields();
+        missing.retain(|it| ["captured_at", "location", "officers"].contains(it));
+        missing
+    }
+
     /// Names of the fields that rules R4 and R31 require and that are absent.
     #[must_use]
     pub fn missing_fields(&self) -> Vec<&'static str> {
@@ -250,7 +258,11 @@ impl Descriptor {
     }
 }
 
-fn check_text(field: &'static str, text: &str, bytes_max: usize) -> Result<(), Rejection> {
+pub(crate) fn check_text(
+    field: &'static str,
+    text: &str,
+    bytes_max: usize,
+) -> Result<(), Rejection> {
     let is_forbidden = |c: char| c.is_control() && !(field == "note" && matches!(c, '\n' | '\t'));
     let (code, rule, reason) = if text.is_empty() {
         (RejectionCode::FieldRequired, Rule::R4, "must not be empty".to_owned())

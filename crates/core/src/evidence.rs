@@ -204,6 +204,13 @@ impl EvidenceSummary {
         }
     }
 
+    /// Whether a correction has marked the notice, or moved its mark (rule R8).
+    #[must_use]
+    pub fn is_notice_marked_later(&self) -> bool {
+        let current = self.current_descriptor().notice_at_ms;
+        current.is_some() && current != self.descriptor.notice_at_ms
+    }
+
     /// Whether the evidence belongs to no case. `None` if the reader may not know.
     #[must_use]
     pub fn unassigned(&self) -> Option<bool> {

@@ -7,7 +7,8 @@ use std::{fmt, str::FromStr};
 use serde::Serialize;
 
 pub use self::properties::{
-    FileProperties, Format, Inspection, TimeSource, UtcOffset, Zone, ZoneSource, segments_of,
+    FileProperties, Format, Inspection, TimeSource, UtcOffset, Zone, ZoneSource, is_no_recording,
+    segments_of,
 };
 use crate::{ParseError, Timestamp, named::named_enum};
 

@@ -3,9 +3,10 @@
 use std::{fmt, str::FromStr};
 
 use crate::{
-    EvidenceId, EvidenceKind, EvidenceSummary, ParseError, Rejection, RejectionCode, Rule,
+    EvidenceId, EvidenceKind, EvidenceSummary, ParseError, Rejection, RejectionCode, Rule, Stage,
     Timestamp,
-    continuity::{Finding, FindingKind},
+    continuity::{Cause, Finding, FindingKind},
+    descriptor::check_text,
     limits::{DESCRIPTOR_NAME_BYTES_MAX, DESCRIPTOR_NOTE_BYTES_MAX},
     records::{CaseType, Classification},
     reference::{Reference, ReferenceKind},
@@ -197,6 +198,65 @@ pub struct Search {
     pub after: Option<SortKey>,
     /// Page size; 0 for the default.
     pub limit: usize,
+}
+
+/// The conditions that are newer than [`SearchFilter`]. `custos.v1.SearchRefinement` describes them.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[non_exhaustive]
+pub struct Refinement {
+    pub stage: Option<Stage>,
+    pub volume: Option<String>,
+    pub media_type: Option<String>,
+    pub consent: Option<bool>,
+    /// Alternatives to [`SearchFilter::findings`].
+    pub causes: Vec<Cause>,
+    pub undescribed: bool,
+    pub important: bool,
+}
+
+impl Refinement {
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Checks lengths and counts.
+    ///
+    /// # Errors
+    /// A rejection of kind `Invalid` that names the field.
+    pub fn check(&self) -> Result<(), Rejection> {
+        let (count, max) = (self.causes.len(), Cause::ALL.len());
+        if count > max {
+            let reason = format!("has {count} items; must have at most {max}");
+            return Err(Rejection::new(
+                RejectionCode::TooManyItems,
+                Rule::R15,
+                "refinement.causes",
+                reason,
+            ));
+        }
+        for (field, text) in
+            [("refinement.volume", &self.volume), ("refinement.media_type", &self.media_type)]
+        {
+            let checked =
+                text.iter().try_for_each(|it| check_text(field, it, DESCRIPTOR_NAME_BYTES_MAX));
+            checked.map_err(|it| Rejection { rule: Rule::R15, ..it })?;
+        }
+        Ok(())
+    }
+}
+
+/// A search with all conditions.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct RefinedSearch {
+    pub search: Search,
+    pub refinement: Refinement,
+}
+
+impl From<Search> for RefinedSearch {
+    fn from(search: Search) -> Self {
+        Self { search, refinement: Refinement::default() }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

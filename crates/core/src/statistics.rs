@@ -1,9 +1,12 @@
 //! The figures of supervision (rules R15, R17, R25). `docs/statistics.md` has their formulas.
 
+mod any_figure;
+
 use std::ops::{AddAssign, Index, IndexMut};
 
 use serde::Serialize;
 
+pub use self::any_figure::{AnyFigure, ListAnyCounted};
 use crate::{
     Calendar, EvidenceSummary, Period, Rejection, RejectionCode, Rule, Timestamp,
     continuity::Finding,
@@ -260,9 +263,9 @@ impl StatisticsFilter {
     }
 }
 
-/// One number for each of [`Figure::COUNTS`].
+/// One number for each of [`AnyFigure::COUNTS`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Counts([u64; COUNTS]);
+pub struct Counts([u64; AnyFigure::COUNTS.len()]);
 
 impl Index<Figure> for Counts {
     type Output = u64;
@@ -387,7 +390,7 @@ pub struct CountedRecord {
     /// What Custos has found in the evidence.
     pub findings: Vec<Finding>,
     pub reviews: Vec<Revision>,
-    /// What a case lacks in the stages that it has left.
+    /// What a case lacks in the stages that it has left. `note` for video or audio without one.
     pub missing: Vec<String>,
 }
 

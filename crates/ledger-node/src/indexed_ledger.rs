@@ -135,7 +135,7 @@ impl Ledger for IndexedLedger {
         };
         self.store.wait_until_current().await?;
         self.run_in_turn(move |index| match query {
-            Query::Search(it) => index.search(&reader, &it).map(QueryResponse::Search),
+            Query::Search(it) => index.search(&reader, &*it).map(QueryResponse::Search),
             Query::Statistics(it) => {
                 index.statistics(&reader, &it).map(|it| QueryResponse::Statistics(Box::new(it)))
             }

@@ -23,6 +23,7 @@ mod matroska;
 mod mp4;
 mod mpeg_ps;
 mod mpeg_ts;
+mod other_content;
 mod playback;
 mod reader;
 mod route;
@@ -37,6 +38,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use custos_core::media::{FileProperties, Format, MediaInfo, TimeSource};
 use custos_core::{EvidenceKind, Timestamp};
 
+pub use crate::other_content::other_content;
 pub use crate::playback::{ClipError, ClipFile, Playlist, clip, clip_v1, gps_track, playlist};
 use crate::reader::Reader;
 pub use crate::scanner::Scanner;

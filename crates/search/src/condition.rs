@@ -4,9 +4,10 @@ use std::{cell::OnceCell, collections::BTreeMap, ops::Range};
 
 use custos_core::{
     Actor, Rejection, RejectionCode, Role, Rule, Timestamp,
-    records::{Classification, EvidenceFilter, Hold},
+    records::{CaseState, Classification, EvidenceFilter, Hold},
     reference::ReferenceKind,
-    search::{SearchFilter, TimeOfDay},
+    search::{RefinedSearch, Refinement, SearchFilter, TimeOfDay},
+    statistics::Dimension,
 };
 use custos_ledger::{
     KvRead,
@@ -17,7 +18,7 @@ use rustc_hash::FxHashSet;
 
 use self::Condition::{All, Any};
 use crate::{
-    document::{Number, Tag, Text, uploader},
+    document::{Number, Tag, Text, counted, plain_media_type, uploader},
     text::Tokens,
 };
 
@@ -64,9 +65,10 @@ pub(crate) fn of_search(
     kv: &impl KvRead,
     actor: &Actor,
     reader: &Reader<'_>,
-    filter: &SearchFilter,
+    RefinedSearch { search, refinement }: &RefinedSearch,
 ) -> Result<Condition, Rejection> {
-    filter.check()?;
+    search.filter.check()?;
+    refinement.check()?;
     let scope = reader.scope(kv)?;
     let SearchFilter {
         text,
@@ -87,7 +89,9 @@ pub(crate) fn of_search(
         hold,
         findings,
         evidence,
-    } = filter;
+    } = &search.filter;
+    let Refinement { stage, volume, media_type, consent, causes, undescribed, important, .. } =
+        refinement;
     // Own evidence can belong to a case that the reader may not read.
     let in_readable_case = |condition| in_case(All(vec![condition, in_units(&scope)]));
     let station = station.as_ref().map(|it| Actor {
@@ -104,10 +108,21 @@ pub(crate) fn of_search(
         station.as_ref().map(|it| vec![uploader(it)]),
         org_unit.as_ref().map(|it| vec![Tag::Unit.of(spelled(kv, ReferenceKind::OrgUnit, it))]),
         kind.map(|it| vec![Tag::Kind.of(it)]),
+        stage.map(|it| vec![Tag::Stage.of(it)]),
+        volume.as_ref().map(|it| vec![Tag::Volume.of(it.trim_end_matches('/'))]),
+        media_type.as_ref().map(|it| vec![Tag::MediaType.of(plain_media_type(it))]),
+        consent.map(|it| vec![Tag::Consent.of(it)]),
+        important.then(|| vec![Tag::Important.of("")]),
     ];
     let mut all: Vec<_> = fields.into_iter().flatten().map(keywords).collect();
-    if !findings.is_empty() {
-        all.push(keywords(findings.iter().map(|it| Tag::Finding.of(it))));
+    if !findings.is_empty() || !causes.is_empty() {
+        let names = findings.iter().map(|it| it.name()).chain(causes.iter().map(|it| it.name()));
+        all.push(keywords(names.map(|it| Tag::Finding.of(it))));
+    }
+    if *undescribed {
+        let pending =
+            [CaseState::Open, CaseState::Closed].map(|it| counted(Dimension::CaseState, it.name()));
+        all.extend([keywords([Tag::Undescribed.of("")]), in_readable_case(keywords(pending))]);
     }
     if let Some(id) = hold {
         all.push(held_by(kv, Some(reader.hold(kv, id)?).filter(|it| it.released.is_none())));
@@ -178,7 +193,9 @@ fn in_scope(actor: &Actor, scope: &ReadScope) -> Condition {
     let mut any = vec![in_units(scope)];
     if scope.includes_own {
         let owner = scope.certificate_no.iter().map(|it| Tag::Owner.of(it));
-        any.push(keywords(owner.clone().chain([uploader(actor)])));
+        any.push(keywords(
+            owner.clone().chain([uploader(actor), crate::document::holder(&actor.name)]),
+        ));
         any.push(in_case(All(vec![keywords(owner), not(in_units(scope))])));
     }
     Any(any)

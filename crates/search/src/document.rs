@@ -3,11 +3,12 @@
 use std::fmt::Display;
 
 use custos_core::{
-    Actor, Descriptor, EvidenceId, Role, Timestamp,
+    Actor, Descriptor, EvidenceId, EvidenceKind, Role, Timestamp,
     continuity::{Finding, FindingKind},
+    media::{FileProperties, Format},
     records::{Case, EvidenceMetadata},
     reference::fold,
-    statistics::{Dimension, Figure, Selector},
+    statistics::{AnyFigure, Dimension, Figure, Selector},
 };
 use custos_ledger::{
     KvRead,
@@ -59,6 +60,13 @@ pub(crate) enum Tag {
     Counted,
     /// The value is the folded form of a keyword, if that differs.
     Folded,
+    /// These two have each path that the value starts with; see [`paths`].
+    Volume,
+    MediaType,
+    /// Whether an electronic notice has the consent of its recipient.
+    Consent,
+    Undescribed,
+    Important,
 }
 
 impl Tag {
@@ -88,6 +96,11 @@ impl Tag {
     }
 }
 
+/// Returns the keyword of evidence that is attributed to a person, who owns it as an uploader does.
+pub(crate) fn holder(person: &str) -> String {
+    Tag::Uploader.of(format_args!("holder/{person}"))
+}
+
 pub(crate) fn uploader(actor: &Actor) -> String {
     Tag::Uploader.of(format_args!("{}/{}", actor.role, actor.name))
 }
@@ -98,8 +111,60 @@ pub(crate) fn counted(dimension: Dimension, value: &str) -> String {
 }
 
 /// Returns the bit of a figure in [`Number::Flags`].
-pub(crate) fn flag(figure: Figure) -> i64 {
-    1 << figure as u8
+pub(crate) fn flag(figure: impl Into<AnyFigure>) -> i64 {
+    1 << figure.into().slot()
+}
+
+/// Returns a media type in lower case, without parameters and wildcard.
+pub(crate) fn plain_media_type(text: &str) -> String {
+    let plain = text.split(';').next().unwrap_or_default();
+    plain.trim().trim_end_matches(['*', '/']).to_ascii_lowercase()
+}
+
+/// Most uploaders state no media type.
+fn media_type_of(file: &FileProperties) -> Option<&'static str> {
+    Some(match (file.container, file.kind() == Some(EvidenceKind::Audio)) {
+        (Format::Mp4, false) => "video/mp4",
+        (Format::Mp4, true) => "audio/mp4",
+        (Format::Matroska, false) => "video/matroska",
+        (Format::Matroska, true) => "audio/matroska",
+        (Format::MpegTs, _) => "video/mp2t",
+        (Format::MpegPs, _) => "video/mpeg",
+        (Format::Avi, _) => "video/x-msvideo",
+        (Format::Dav, _) => "video/x-dav",
+        (Format::Asf, false) => "video/x-ms-asf",
+        (Format::Asf, true) => "audio/x-ms-wma",
+        (Format::Wav, _) => "audio/wav",
+        (Format::Amr, _) => "audio/amr",
+        (Format::Jpeg, _) => "image/jpeg",
+        (Format::Heif, _) => "image/heif",
+        _ => return None,
+    })
+}
+
+/// Returns `a`, `a/b` and `a/b/c` for the last one.
+fn paths(text: &str) -> impl Iterator<Item = &str> {
+    text.match_indices('/').map(|(at, _)| &text[..at]).chain([text])
+}
+
+/// Returns the keywords for the conditions of a `Refinement`.
+fn refining_keywords(kv: &impl KvRead, item: &Item) -> Vec<String> {
+    let descriptor = item.descriptor();
+    let media_type = descriptor
+        .media_type
+        .as_deref()
+        .or_else(|| media_type_of(item.inspection.properties.as_ref()?))
+        .map(plain_media_type);
+    let is_notice = item.record.descriptor.is_notice()
+        || (descriptor.kind == EvidenceKind::Electronic
+            && Descriptor { stage: item.metadata.stage, ..descriptor.clone() }.is_notice());
+    Tag::Volume
+        .all(item.metadata.volume.iter().flat_map(|it| paths(it)))
+        .chain(Tag::MediaType.all(media_type.iter().flat_map(|it| paths(it))))
+        .chain(is_notice.then(|| Tag::Consent.of(descriptor.consent.is_some())))
+        .chain((!item.missing_basics(kv).is_empty()).then(|| Tag::Undescribed.of("")))
+        .chain(item.details.important.then(|| Tag::Important.of("")))
+        .collect()
 }
 
 /// A field with text.
@@ -199,6 +264,7 @@ impl Document {
         let past = earlier.iter().flat_map(|it| mutable_keywords(kv, sealed, it));
         let past: Vec<_> = Tag::Past.all(past.filter(|it| !keywords.contains(it))).collect();
         keywords.extend(past);
+        keywords.extend(refining_keywords(kv, item));
         keywords.extend([
             key.clone(),
             Tag::Kind.of(sealed.kind),
@@ -207,6 +273,10 @@ impl Document {
         ]);
         keywords.extend(Tag::Recording.references(&sealed.recording));
         keywords.extend(Tag::Owner.all(&sealed.officers));
+        if let Some((person, number)) = custos_ledger::filing::attributed(kv, record.evidence_id) {
+            keywords.push(holder(&person));
+            keywords.extend(Tag::Officer.references(&number));
+        }
         keywords.extend(Conflict::ALL.iter().flat_map(|it| it.links(item)));
         for Selector { dimension, mut values } in dimensions(kv, item) {
             values.resize(values.len().max(1), String::new());
@@ -226,7 +296,9 @@ impl Document {
             [location, note, file_name, source, recorder, document, signed_by, landmark, recipient]
                 .into_iter()
                 .flatten()
+                .chain(&descriptor.consent)
                 .chain(officers)
+                .chain(&item.details.others_present)
                 .chain(notes);
         let text = Tokens::of(texts.map(String::as_str).chain(item.listed_case()));
 
@@ -257,7 +329,8 @@ impl Document {
             (Figure::Reviewed, is_audio_visual && has_passed.is_some()),
             (Figure::FailedReviews, is_audio_visual && has_passed == Some(false)),
         ];
-        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(it, _)| flag(it)).sum();
+        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(it, _)| flag(it));
+        let flags = flags.chain(item.lacks_note(kv).then(|| flag(AnyFigure::MissingNotes))).sum();
         let duration = if is_audio_visual { duration_ms(item) } else { 0 };
         let entered = item.entered_at(kv).as_millis();
         Self {
@@ -285,6 +358,7 @@ impl Document {
 
     pub(crate) fn with_findings(mut self, mut findings: Vec<Finding>) -> Self {
         self.keywords.extend(Tag::Finding.all(findings.iter().map(|it| it.kind)));
+        self.keywords.extend(Tag::Finding.all(findings.iter().filter_map(Finding::cause)));
         self.keywords.extend(Tag::Involved.all(findings.iter().filter_map(|it| it.previous)));
         self.keywords.sort_unstable();
         self.keywords.dedup();

@@ -1,16 +1,15 @@
-//! The checks that run over new evidence (rules R3, R5, R6, R8); `docs/search.md` lists their
+//! The checks that run over new evidence (rules R3, R5, R6, R8, R23); `docs/search.md` lists their
 //! conditions. Changes here need a new `store::FORMAT`.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use custos_core::{
-    EvidenceId, EvidenceKind, EvidenceRecord, EvidenceSummary, LogIndex, Role, Timestamp,
-    continuity::{self, Finding, FindingKind, Length, Limits, Segment},
-    media::{FileProperties, Format, Inspection, segments_of},
+    EvidenceKind, SignatureCheck, Timestamp,
+    continuity::{self, Cause, Finding, FindingKind, Length, Limits},
+    media::{FileProperties, Format, segments_of},
 };
 use custos_ledger::{
     KvRead,
-    catalogue::{Item, agency_of, limits_at, segments},
+    catalogue::{Item, limits_at},
+    proofs::has_failed_read_back,
 };
 
 /// The claimed duration may differ from that of the file by this much, plus 1 %.
@@ -21,9 +20,6 @@ const FORMATS_WITHOUT_VIDEO: [&str; 20] = [
     "bmp", "csv", "doc", "docx", "flac", "html", "jpeg", "jpg", "mp3", "ofd", "pdf", "plain",
     "png", "tif", "tiff", "txt", "wav", "x-wav", "xls", "xlsx",
 ];
-
-/// The findings of each checked segment.
-pub(crate) type ByEvidence = BTreeMap<EvidenceId, Vec<Finding>>;
 
 pub(crate) fn finding(kind: FindingKind, item: &Item, text: String) -> Finding {
     Finding {
@@ -37,89 +33,64 @@ pub(crate) fn finding(kind: FindingKind, item: &Item, text: String) -> Finding {
     }
 }
 
-/// The segments with one recording ID, each with its seal, its agency at that time, and its file.
-type Segments = Vec<(LogIndex, Option<String>, Inspection, Segment)>;
-
-/// Returns a segment with only the times of its descriptor.
-fn claimed(record: EvidenceRecord) -> Segment {
-    EvidenceSummary { media: None, ..record.into() }.into()
-}
-
-/// Segments that are compared with each other. Other kinds than video and audio, and the uploads of
-/// each officer, are apart, so that they can neither fill nor cause a gap in the uploads of a station.
-pub(crate) struct Recording(BTreeMap<(bool, Option<String>), Segments>);
-
-impl Recording {
-    pub(crate) fn load(kv: &impl KvRead, id: &str) -> Self {
-        let (mut agencies, mut parts) = (BTreeMap::new(), BTreeMap::<_, Segments>::new());
-        for Item { record, metadata, earlier, inspection } in segments(kv, id) {
-            let unit = earlier.into_iter().next().unwrap_or(metadata).org_unit;
-            let agency = unit
-                .map(|it| agencies.entry(it).or_insert_with_key(|it| agency_of(kv, it)).clone());
-            let is_recorded_by_uploader =
-                matches!(record.actor.role, Role::Officer | Role::Auxiliary);
-            let part = (
-                record.is_audio_visual(),
-                is_recorded_by_uploader.then(|| record.actor.name.clone()),
-            );
-            parts.entry(part).or_default().push((
-                record.seal_index,
-                agency,
-                inspection,
-                claimed(record),
-            ));
-        }
-        Self(parts)
-    }
-
-    /// Whether the file of a segment was read again since the log had `log_size` entries.
-    pub(crate) fn is_reinspected(&self, log_size: u64) -> bool {
-        self.0
-            .values()
-            .flatten()
-            .any(|(seal, _, it, _)| it.log_index > *seal && it.log_index.0 >= log_size)
-    }
-
-    /// Checks the segments that were sealed when the log had `log_size` entries.
-    pub(crate) fn check(&self, kv: &impl KvRead, log_size: u64) -> ByEvidence {
-        self.0.values().flat_map(|segments| check(kv, segments, log_size)).collect()
-    }
-}
-
-/// Segments of different agencies are not compared, because they can use the same ID.
-fn check(kv: &impl KvRead, segments: &Segments, log_size: u64) -> ByEvidence {
-    let sealed = segments.iter().filter(|(seal, ..)| seal.0 < log_size);
-    let mut found = ByEvidence::new();
-    for agency in sealed.clone().map(|(_, agency, ..)| agency).collect::<BTreeSet<_>>() {
-        let compared =
-            sealed.clone().filter(|(_, it, ..)| it == agency || it.is_none() || agency.is_none());
-        let first = compared.clone().map(|(seal, ..)| *seal).min().unwrap_or_default();
-        let own = compared.clone().filter(|(_, it, ..)| it == agency);
-        let mut own: ByEvidence = own.map(|(.., it)| (it.evidence, Vec::new())).collect();
-        let segments = segments_of(compared.map(|(.., file, it)| (it, file.properties.as_ref())));
-        for finding in continuity::check(&segments, limits_at(kv, first)).findings {
-            own.entry(finding.evidence).and_modify(|it| it.push(finding));
-        }
-        found.append(&mut own);
-    }
-    found
-}
-
 /// Checks evidence that is not checked with a recording.
-pub(crate) fn of_single(kv: &impl KvRead, Item { record, inspection, .. }: &Item) -> Vec<Finding> {
-    if !record.is_audio_visual() {
+pub(crate) fn of_single(kv: &impl KvRead, item: &Item) -> Vec<Finding> {
+    let Item { record, inspection, .. } = item;
+    let is_audio_visual = record.is_audio_visual();
+    // A message or a web page can be of any age when it is collected.
+    if !is_audio_visual && record.descriptor.kind == EvidenceKind::Electronic {
         return Vec::new();
     }
-    let segments =
-        segments_of([(&claimed(record.clone()), inspection.properties.as_ref())].into_iter());
+    let file =
+        inspection.properties.as_ref().filter(|_| is_audio_visual || item.time_in_file().is_some());
+    let segments = segments_of([(&item.claimed(), file)].into_iter());
     let mut found = continuity::check(&segments, limits_at(kv, record.seal_index)).findings;
-    // Only segments need a number and an end.
-    found.retain(|it| !matches!(it.kind, FindingKind::NoNumber | FindingKind::NoCaptureTime));
+    found.retain(|it| match it.kind {
+        // Only segments need a number and an end.
+        FindingKind::NoNumber | FindingKind::NoCaptureTime => false,
+        FindingKind::NoNotice => is_audio_visual && !item.is_false_recording(),
+        _ => true,
+    });
     found
+}
+
+/// Returns the checks of the content that have failed at the seal or after it.
+pub(crate) fn of_failed_checks(kv: &impl KvRead, Item { record, .. }: &Item) -> Vec<Finding> {
+    let signature = match record.recorder_signature {
+        Some(SignatureCheck::Invalid) => {
+            Some((Cause::InvalidSignature, "the key of the recorder has not signed this content"))
+        }
+        Some(SignatureCheck::Missing) => {
+            Some((Cause::MissingSignature, "is not signed, although its recorder has a key"))
+        }
+        _ => None,
+    };
+    let read_back = has_failed_read_back(kv, record.evidence_id).then_some((
+        Cause::FailedReadBack,
+        "the stored bytes are not the sealed ones; upload the original again",
+    ));
+    let failed = signature.into_iter().chain(read_back);
+    failed.map(|(cause, text)| cause.finding(record.evidence_id, text)).collect()
+}
+
+fn false_recording(Item { record, inspection, .. }: &Item) -> Finding {
+    let fact = match inspection.properties.as_ref().map(|it| it.container) {
+        None => "is empty",
+        Some(Format::Jpeg | Format::Heif | Format::Picture) => "is a picture",
+        Some(Format::Document) => "is a document",
+        Some(Format::Text) => "is text",
+        Some(Format::Zeros) => "has only zeros",
+        Some(_) => "has neither video nor sound",
+    };
+    let text = format!("the kind is {}, but the file {fact}", record.descriptor.kind);
+    Cause::NoRecording.finding(record.evidence_id, text)
 }
 
 /// Compares the file with its descriptor.
 pub(crate) fn of_media(kv: &impl KvRead, item: &Item) -> Vec<Finding> {
+    if item.is_false_recording() {
+        return vec![false_recording(item)];
+    }
     let Item { record, inspection, .. } = item;
     let mut mismatches = Vec::from_iter(format_mismatch(item));
     if let Some(media) = &inspection.properties {

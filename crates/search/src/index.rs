@@ -10,8 +10,8 @@ use std::{
 use custos_core::{
     Actor, Rejection, RejectionCode, Rule,
     continuity::FindingKind,
-    search::{Search, SearchPage},
-    statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
+    search::{RefinedSearch, SearchPage},
+    statistics::{CountedPage, GetStatistics, ListAnyCounted, Statistics},
 };
 use custos_ledger::{KvRead, catalogue::Reader, feed};
 use custos_ports::{LedgerError, LedgerState, names_shortage};
@@ -185,10 +185,15 @@ impl<S: LedgerState> SearchIndex<S> {
     ///
     /// # Errors
     /// The search is invalid or not permitted, or the index is being rebuilt.
-    pub fn search(&self, actor: &Actor, search: &Search) -> Result<SearchPage, LedgerError> {
+    pub fn search(
+        &self,
+        actor: &Actor,
+        search: &(impl Clone + Into<RefinedSearch>),
+    ) -> Result<SearchPage, LedgerError> {
+        let search = &search.clone().into();
         self.with_view(|kv, view| {
             let reader = Reader::new(&kv, actor)?;
-            let condition = condition::of_search(&kv, actor, &reader, &search.filter)?;
+            let condition = condition::of_search(&kv, actor, &reader, search)?;
             self.guarded(|| results::page(&kv, &reader, search, view, &condition))
         })
     }
@@ -213,7 +218,12 @@ impl<S: LedgerState> SearchIndex<S> {
     ///
     /// # Errors
     /// As [`search`](Self::search).
-    pub fn counted(&self, actor: &Actor, query: &ListCounted) -> Result<CountedPage, LedgerError> {
+    pub fn counted(
+        &self,
+        actor: &Actor,
+        query: &(impl Clone + Into<ListAnyCounted>),
+    ) -> Result<CountedPage, LedgerError> {
+        let query: &ListAnyCounted = &query.clone().into();
         self.with_view(|kv, view| {
             let counter = Counter::new(&kv, view, actor, &query.filter)?;
             self.guarded(|| counter.page(query))

@@ -9,7 +9,7 @@ use std::{
 use custos_core::{EvidenceId, continuity::Finding};
 use custos_ledger::{
     KvRead,
-    catalogue::{self, Item},
+    catalogue::{self, CheckedSegments, Item, Recording},
     feed::{self, Event},
 };
 use tantivy::Result;
@@ -17,7 +17,7 @@ use tantivy::Result;
 use crate::{
     conflicts::Conflict,
     document::{Document, Tag},
-    findings::{self, ByEvidence, Recording},
+    findings,
     store::Position,
     view::{Part, View},
 };
@@ -103,6 +103,7 @@ impl Projection {
         let document = Document::of_item(kv, &item);
         let mut found = batch.continuity(&item).unwrap_or_else(|| findings::of_single(kv, &item));
         found.extend(findings::of_media(kv, &item));
+        found.extend(findings::of_failed_checks(kv, &item));
         for conflict in Conflict::ALL {
             let mut first = None;
             for (other, is_marked) in
@@ -128,7 +129,7 @@ struct Batch<'a, K> {
     from: u64,
     end: u64,
     /// Each recording is checked once.
-    recordings: BTreeMap<String, ByEvidence>,
+    recordings: BTreeMap<String, CheckedSegments>,
     /// Evidence whose findings can have changed with other evidence.
     affected: BTreeSet<EvidenceId>,
 }
@@ -142,11 +143,16 @@ impl<K: KvRead> Batch<'_, K> {
             let [before, after] = [self.from, self.end].map(|size| recording.check(self.kv, size));
             // Both checks use the current properties, so they cannot show a change of those.
             let is_reinspected = recording.is_reinspected(self.from);
-            self.affected.extend(
-                before.keys().filter(|id| is_reinspected || before.get(id) != after.get(id)),
-            );
+            let has_changed = |id| before.get(id).map(|it| &it.0) != after.get(id).map(|it| &it.0);
+            self.affected.extend(before.keys().filter(|id| is_reinspected || has_changed(*id)));
             after
         });
-        found.get(&item.record.evidence_id).cloned()
+        // A notice that is marked later, or no longer, changes the finding of another segment.
+        let mut corrections =
+            item.earlier.iter().chain([&item.metadata]).flat_map(|it| &it.descriptor);
+        if corrections.any(|it| it.notice_at_ms != item.record.descriptor.notice_at_ms) {
+            self.affected.extend(found.keys());
+        }
+        found.get(&item.record.evidence_id).map(|(findings, _)| findings.clone())
     }
 }

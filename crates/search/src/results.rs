@@ -5,7 +5,7 @@ use std::collections::{BinaryHeap, HashMap};
 use custos_core::{
     EvidenceId, Timestamp,
     continuity::Finding,
-    search::{Search, SearchPage, SearchResult, SortKey},
+    search::{RefinedSearch, Search, SearchPage, SearchResult, SortKey},
 };
 use custos_ledger::{
     KvRead,
@@ -36,7 +36,7 @@ type Rank = (i64, u128);
 pub(crate) fn page(
     kv: &impl KvRead,
     reader: &Reader<'_>,
-    search: &Search,
+    RefinedSearch { search, refinement }: &RefinedSearch,
     view: &View,
     condition: &Condition,
 ) -> Result<SearchPage> {
@@ -45,7 +45,11 @@ pub(crate) fn page(
     let mut may_read =
         |id| *readable.entry(id).or_insert_with(|| reader.evidence(kv, id).is_some());
     let (limit, kinds) = (page_items(search.limit), &search.filter.findings);
-    let wanted = limit + if kinds.is_empty() { 1 } else { HIDDEN_MATCHES_MAX };
+    let wants_all = kinds.is_empty() && refinement.causes.is_empty();
+    let is_sought = |it: &Finding| {
+        kinds.contains(&it.kind) || it.cause().is_some_and(|it| refinement.causes.contains(&it))
+    };
+    let wanted = limit + if wants_all { 1 } else { HIDDEN_MATCHES_MAX };
     let first = first_matches(search, matches, wanted);
     let (mut results, mut bytes, mut last, mut has_more) =
         (Vec::new(), 0, None, first.len() == wanted);
@@ -56,8 +60,8 @@ pub(crate) fn page(
         // The ledger checks again, so that a wrong index cannot disclose evidence.
         let evidence = reader.evidence(kv, key.evidence);
         let findings = findings(kv, view, (part, doc), &mut may_read)?;
-        let is_wanted = kinds.is_empty() || findings.iter().any(|it| kinds.contains(&it.kind));
-        if let Some(evidence) = evidence.filter(|_| is_wanted) {
+        let is_wanted = wants_all || findings.iter().any(is_sought);
+        if let Some(mut evidence) = evidence.filter(|_| is_wanted) {
             if results.len() == limit || bytes >= PAGE_BYTES_MAX {
                 let key = |it: &SearchResult| SortKey {
                     captured_at: it.captured_at,
@@ -65,6 +69,12 @@ pub(crate) fn page(
                 };
                 (has_more, last) = (true, results.last().map(key));
                 break;
+            }
+            if refinement.undescribed
+                && let Some(item) = Item::load(kv, key.evidence)
+            {
+                evidence.missing_fields =
+                    item.missing_basics(kv).into_iter().map(Into::into).collect();
             }
             bytes += approximate_bytes(&evidence)
                 + findings.iter().map(|it| it.text.len() + 100).sum::<usize>();
@@ -75,7 +85,7 @@ pub(crate) fn page(
     Ok(SearchPage {
         results,
         next: last.filter(|_| has_more),
-        total_size: kinds.is_empty().then(|| count(matches)),
+        total_size: wants_all.then(|| count(matches)),
         log_size: feed::log_size(kv),
     })
 }

@@ -13,8 +13,8 @@ use custos_core::{
     Actor, Calendar, CalendarUnit, EvidenceId, Period, Rejection, RejectionCode, Rule, Timestamp,
     records::{CaseState, Record, RecordKind, RecordsPolicy, Revision},
     statistics::{
-        CountedPage, CountedRecord, Counts, Dimension, Figure, ListCounted, Population, Selector,
-        Statistics, StatisticsFilter, StatisticsRow,
+        AnyFigure, CountedPage, CountedRecord, Counts, Dimension, Figure, ListAnyCounted,
+        Population, Selector, Statistics, StatisticsFilter, StatisticsRow,
     },
 };
 use custos_ledger::{
@@ -150,7 +150,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
         }
     }
 
-    pub(crate) fn page(&self, query: &ListCounted) -> Result<CountedPage> {
+    pub(crate) fn page(&self, query: &ListAnyCounted) -> Result<CountedPage> {
         let (figure, limit) = (query.figure.listed(), page_items(query.limit));
         let after = query.after.as_deref().and_then(|it| it.split_once('_'));
         let after = after
@@ -167,7 +167,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
         let records = candidates.filter(|it| Some(it) > after.as_ref()).map(|position| {
             let found = self.load(population, &position).filter(|(record, counts)| {
                 // The ledger checks again, so that a wrong index cannot disclose a case.
-                counts[figure] > 0 && self.reader.may_read(self.kv, &record.record.record)
+                counts.get(figure) > 0 && self.reader.may_read(self.kv, &record.record.record)
             });
             Ok((position, found.map(|(record, _)| record)))
         });
@@ -190,7 +190,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
 
     fn first_evidence(
         &self,
-        figure: Figure,
+        figure: AnyFigure,
         after: Option<Position>,
         wanted: usize,
     ) -> Result<Vec<(Timestamp, EvidenceId, &'a Part, usize)>> {
@@ -200,7 +200,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
         for (part, docs) in self.evidence(&self.filter.selectors)? {
             for doc in docs.ones() {
                 let ms = part.number(Number::Sealed, doc);
-                if !(earliest..=latest).contains(&ms) || counts_of(part, doc)[figure] == 0 {
+                if !(earliest..=latest).contains(&ms) || counts_of(part, doc).get(figure) == 0 {
                     continue;
                 }
                 let key = (Timestamp::from_millis(ms), part.evidence_id(doc));
@@ -219,7 +219,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
 
     fn load_evidence(
         &self,
-        figure: Figure,
+        figure: AnyFigure,
         part: &Part,
         doc: usize,
     ) -> Result<Option<CountedRecord>> {
@@ -236,12 +236,12 @@ impl<'a, K: KvRead> Counter<'a, K> {
         Ok(evidence.metadata.take().map(|record| CountedRecord {
             record,
             time: Timestamp::from_millis(part.number(Number::Sealed, doc)),
-            amount: counts_of(part, doc)[figure],
+            amount: counts_of(part, doc).get(figure),
             keys: dimensions(kv, &item),
             evidence: Some(evidence),
             findings,
             reviews: self.reader.reviews(kv, id),
-            missing: Vec::new(),
+            missing: Vec::from_iter(item.lacks_note(kv).then(|| "note".to_owned())),
         }))
     }
 
@@ -412,9 +412,8 @@ impl Sums {
 }
 
 fn counts_of(part: &Part, doc: usize) -> Counts {
-    let (flags, mut counts) = (part.number(Number::Flags, doc), Counts::default());
-    Figure::COUNTS.iter().for_each(|it| counts[*it] = u64::from(flags & flag(*it) != 0));
-    counts
+    let flags = part.number(Number::Flags, doc);
+    Counts::from_fn(|it| u64::from(flags & flag(it) != 0))
         .with(Figure::Hours, part.number(Number::DurationMs, doc).unsigned_abs())
         .with(Figure::MissingSegments, part.number(Number::MissingSegments, doc).unsigned_abs())
 }

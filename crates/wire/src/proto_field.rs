@@ -8,11 +8,12 @@ use custos_core::{
     ErasureProfile, EvidenceId, LedgerMemberId, LogIndex, NodeId, NodeIdentity, PlacementGroupId,
     RejectionCode, RemovalReason, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp,
     TokenId, UploadKey,
+    continuity::Cause,
     feed::Feed,
     records::{Classification, RecordKind, RecordList},
     repair::SlotSet,
     search::SortKey,
-    statistics::Figure,
+    statistics::{AnyFigure, Figure},
 };
 use prost::bytes::Bytes;
 use prost_types::Timestamp as ProtoTimestamp;
@@ -219,6 +220,7 @@ macro_rules! text_in_proto {
         }
     )+};
 }
+pub(crate) use text_in_proto;
 
 text_in_proto!(
     EvidenceId,
@@ -238,6 +240,8 @@ text_in_proto!(
     Feed,
     SortKey,
     Figure,
+    AnyFigure,
+    Cause,
     TokenId,
 );
 

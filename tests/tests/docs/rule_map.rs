@@ -69,3 +69,25 @@ fn the_tables_in_the_operations_guide_are_the_output_of_the_durability_model() {
         );
     }
 }
+
+#[test]
+fn the_page_of_rules_has_a_valid_command_and_a_limit_for_each_rule() {
+    let page = fs::read_to_string("../docs/rules.md").expect("the page");
+    let (_, table) = page.split_once("## Check a rule").expect("the section");
+    let scratch = custos_tests::Scratch::new("rules");
+    let cli = custos_tests::Cli::new(scratch.path().join("absent.toml"), scratch.path());
+    for number in 1..=33 {
+        let row = table.lines().find_map(|it| it.strip_prefix(&format!("| R{number} | `")));
+        let (commands, limit) = row.and_then(|it| it.split_once("` | ")).expect("a row");
+        assert!(limit.contains(char::is_alphabetic), "R{number}");
+        for command in commands.split("`, `") {
+            let args = command.split(' ').skip(1).map(|it| match it {
+                "ID" => "0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20",
+                "URL" => "http://127.0.0.1",
+                other => other,
+            });
+            // The arguments before `--help` are parsed.
+            cli.run(args.chain(["--help"])).expect_exit(0);
+        }
+    }
+}

@@ -1,9 +1,9 @@
-use clap::Args;
+use clap::{Args, builder::PossibleValuesParser};
 use custos_core::{
-    EvidenceId, EvidenceKind, Timestamp,
-    continuity::FindingKind,
+    EvidenceId, EvidenceKind, Stage, Timestamp,
+    continuity::{Cause, FindingKind},
     records::{CaseType, Classification},
-    search::{SearchFilter, TimeOfDay, words},
+    search::{Refinement, SearchFilter, TimeOfDay, words},
 };
 
 use super::{records::named, when};
@@ -14,10 +14,12 @@ Examples:
   custos find 南门 摊贩 --time-of-day 22:00-02:00
   custos find --unit traffic --since 2026-04 --until 2026-04 --held --all --json
   custos find --finding equal-content,two-places
+  custos find --stage service --no-consent
+  custos find --volume traffic/inspection --media-type image
 
-Each TEXT must occur in the location, notes, file name, source, officers, recorder or case ID of
-the evidence, or in the title, location or parties of its case. Words in quotes must follow each
-other.
+Each TEXT must occur in the location, notes, file name, source, officers, others present, consent,
+recorder or case ID of the evidence, or in the title, location or parties of its case. Words in
+quotes must follow each other.
 
 WHEN is today, yesterday, monday, 3d, \"2 hours ago\", 14:30, \"yesterday 22:00\", 2026-04,
 2026-04-17, 2026年4月17日8:30 or an RFC 3339 time. Times are in the time zone of this machine ($TZ).
@@ -59,6 +61,27 @@ pub(crate) struct FindArgs {
     /// Type of the case
     #[arg(long, value_name = "TYPE", value_parser = named(CaseType::ALL, CaseType::name))]
     case_type: Option<CaseType>,
+    /// Stage of the case to which the evidence belongs
+    #[arg(long, value_name = "STAGE", value_parser = named(Stage::ALL, Stage::name))]
+    stage: Option<Stage>,
+    /// Volume of routine records such as traffic/inspection/2026-03, or its first parts
+    #[arg(long, value_name = "NAME")]
+    volume: Option<String>,
+    /// Media type such as video/mp4, or its first part
+    #[arg(long, value_name = "TYPE")]
+    media_type: Option<String>,
+    /// Electronic notice with the consent of its recipient
+    #[arg(long)]
+    consent: bool,
+    /// Electronic notice without the consent of its recipient
+    #[arg(long, conflicts_with = "consent")]
+    no_consent: bool,
+    /// Lacks time, place or officers, in a case that is not archived
+    #[arg(long)]
+    undescribed: bool,
+    /// Marked as important at its upload
+    #[arg(long)]
+    important: bool,
     /// Recording
     #[arg(long, value_name = "ID")]
     recording: Option<String>,
@@ -79,8 +102,8 @@ pub(crate) struct FindArgs {
     not_held: bool,
     /// Has a finding of one of these kinds
     #[arg(long, value_name = "KIND,...", value_delimiter = ',')]
-    #[arg(value_parser = named(FindingKind::ALL, FindingKind::name))]
-    finding: Vec<FindingKind>,
+    #[arg(value_parser = finding_names())]
+    finding: Vec<String>,
     /// Has any finding
     #[arg(long, conflicts_with = "finding")]
     any_finding: bool,
@@ -96,7 +119,21 @@ pub(crate) struct FindArgs {
     pub(crate) all: bool,
 }
 
+fn finding_names() -> PossibleValuesParser {
+    let kinds = FindingKind::ALL.iter().map(|it| it.name());
+    PossibleValuesParser::new(kinds.chain(Cause::ALL.iter().map(|it| it.name())))
+}
+
 impl FindArgs {
+    pub(crate) fn refinement(&self) -> Refinement {
+        let mut it = Refinement::default();
+        (it.stage, it.undescribed, it.important) = (self.stage, self.undescribed, self.important);
+        (it.volume, it.media_type) = (self.volume.clone(), self.media_type.clone());
+        it.consent = (self.consent || self.no_consent).then_some(self.consent);
+        it.causes = self.finding.iter().filter_map(|name| Cause::from_name(name)).collect();
+        it
+    }
+
     pub(crate) fn into_filter(mut self) -> SearchFilter {
         self.text = self.text.iter().flat_map(|it| words(it)).map(str::to_owned).collect();
         // As in `South - Gate`.
@@ -123,7 +160,11 @@ impl FindArgs {
             classification: self.classification,
             hold: self.hold,
             held: (self.held || self.not_held).then_some(self.held),
-            findings: if self.any_finding { FindingKind::ALL.to_vec() } else { self.finding },
+            findings: if self.any_finding {
+                FindingKind::ALL.to_vec()
+            } else {
+                self.finding.iter().filter_map(|it| FindingKind::from_name(it)).collect()
+            },
             evidence,
         }
     }

@@ -32,10 +32,13 @@ pub(super) struct ResultObject {
 /// Searches evidence.
 pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
     let (limit, oldest_first) = ((!args.all).then_some(args.limit), args.oldest_first);
-    let filter = args.into_filter();
+    let (refinement, filter) = (args.refinement(), args.into_filter());
+    refinement.check()?;
     filter.check()?;
     let if_empty = no_match_message(&filter);
-    let request = SearchEvidenceRequest { oldest_first, ..request(&filter, page_size(limit)) };
+    let refinement = (!refinement.is_empty()).then(|| refinement.to_proto());
+    let request =
+        SearchEvidenceRequest { oldest_first, refinement, ..request(&filter, page_size(limit)) };
     let total = Cell::new(None);
     let pages = session.client.search(request).map_ok(|page| {
         page.into_iter()
@@ -94,11 +97,11 @@ pub(super) fn findings<'a>(
 
 pub(super) fn finding_row(finding: &Finding) -> Row {
     vec![
-        left("FINDING", finding.kind),
+        left("FINDING", finding.name()),
         left("RULE", finding.kind.rule()),
         left("EVIDENCE", finding.evidence),
         left("COMPARED WITH", finding.previous.or_dash()),
-        left("DETAIL", &finding.text),
+        left("DETAIL", finding.description()),
     ]
 }
 
@@ -110,6 +113,7 @@ pub(super) fn row(SearchResult { evidence, captured_at, findings }: &SearchResul
     };
     let time = jiff::Timestamp::from_millisecond(captured_at.as_millis());
     let time = time.map(|it| it.to_zoned(TimeZone::system()).strftime("%F %T%:z").to_string());
+    let names: BTreeSet<_> = findings.iter().map(|it| (it.kind, it.name())).collect();
     vec![
         left("EVIDENCE", evidence.evidence_id),
         left("CAPTURED AT", time.unwrap_or_else(|_| captured_at.to_string())),
@@ -118,6 +122,6 @@ pub(super) fn row(SearchResult { evidence, captured_at, findings }: &SearchResul
         left("OFFICERS", joined(&descriptor.officers, ",")),
         left("LOCATION", descriptor.location.or_dash()),
         left("FILE", descriptor.file_name.or_dash()),
-        left("FINDINGS", joined(findings.iter().map(|it| it.kind).collect::<BTreeSet<_>>(), ",")),
+        left("FINDINGS", joined(names.iter().map(|(_, name)| name), ",")),
     ]
 }

@@ -220,7 +220,7 @@ async fn tasks_are_shown_by_list() {
 async fn a_complete_recording_has_no_findings() {
     let fake = start().await;
     let run = fake.custos(&["recording", "check", "R-1"]).await;
-    assert!(run.stdout.ends_with("findings        none: it is complete\n"), "{}", run.stdout);
+    assert!(run.stdout.ends_with("findings        none in these segments\n"), "{}", run.stdout);
     let report = fake.json(&["recording", "check", "R-1"]).await;
     let expected = json!({
         "recording": "R-1", "segments": 2, "captured_from": "1970-01-01T00:00:01.000Z",

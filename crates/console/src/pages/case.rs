@@ -3,6 +3,7 @@ use axum::response::Response;
 use custos_core::{
     CustodyEntry, LogIndex, Rule, Stage,
     continuity::FindingKind,
+    details::CaseRecording,
     records::{
         Case, CaseName, CaseReport, CaseState, Hold, HoldReason, LegalOpinion, ListPage,
         MissingItem, Record, RecordKind, RecordList,
@@ -46,6 +47,7 @@ struct CaseScreen {
     case: Case,
     officers: String,
     report: CaseReport,
+    recordings: Vec<CaseRecording>,
     permissions: Permissions,
     holds: Vec<Hold>,
     items: Vec<Item>,
@@ -57,6 +59,17 @@ struct CaseScreen {
 impl CaseScreen {
     fn missing_in(&self, stage: &Stage) -> Vec<&MissingItem> {
         self.report.missing_items.iter().filter(|it| it.stage == *stage).collect()
+    }
+
+    fn ends_of(&self, CaseRecording { ends, .. }: &CaseRecording) -> &'static str {
+        match (ends.start_known, ends.end_known) {
+            (true, true) => {
+                self.page.t("The first and the last segment are stated", "已声明首段和末段")
+            }
+            (true, false) => self.page.t("The end is unknown", "结尾是否完整未知"),
+            (false, true) => self.page.t("The start is unknown", "开头是否完整未知"),
+            (false, false) => self.page.t("The ends are unknown", "首尾是否完整未知"),
+        }
     }
 
     /// Evidence of a later stage is not due yet.
@@ -100,6 +113,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         }
     }
     Ok(render(&CaseScreen {
+        recordings: visit.console.gateway.case_recordings(&visit.actor, &case.id).await?,
         officers: officers.names(&case.officers),
         next: evidence.resume_after.map(|it| visit.query.with("after", &it.to_string())),
         next_entry: log.next.map(|it| visit.query.with("entry", &it.to_string())),

@@ -23,6 +23,10 @@ impl EntryRow {
         parts.extend(texts.map(|it| it.1.clone()));
         parts.extend(parameters.iter().filter_map(|(key, value)| describe(page, *key, value)));
         let (action, detail) = (page.name(entry.action), parts.join(" · "));
+        let action = match parameters.first().filter(|_| entry.action != CustodyAction::Rejected) {
+            Some((Key::Command, name)) => decision(page, name).map_or(action, str::to_owned),
+            _ => action,
+        };
         let row = Self { action, detail, by: name.to_owned(), role: page.name(role) };
 
         // The owner of a link is the actor of what others do with it.
@@ -39,9 +43,22 @@ impl EntryRow {
     }
 }
 
+/// Names the decisions that share a more general action.
+fn decision(page: &Page, command: &str) -> Option<&'static str> {
+    Some(match command {
+        "review_hold" => page.t("Hold reviewed", "复核保全"),
+        "record_grant_arrival" => page.t("Arrival recorded", "登记收到时间"),
+        "decline_hold" => page.t("Decided against a hold", "决定不予保全"),
+        "dismiss_match" => page.t("Doubtful match dismissed", "匹配存疑，保持现状"),
+        "withdraw_dispatch_rule" => page.t("Dispatch rule withdrawn", "撤回派警归案规则"),
+        _ => return None,
+    })
+}
+
 /// Leaves out texts and technical parameters.
 fn describe(page: &Page, key: Key, value: &str) -> Option<String> {
     let label = match key {
+        Key::Tag if value.contains("-sequence:") => return None,
         Key::Scope
         | Key::HoldReason
         | Key::Stage

@@ -2,7 +2,7 @@
 
 use custos_core::{
     Descriptor, EvidenceKind, EvidenceSummary, Timestamp,
-    continuity::{Finding, FindingKind},
+    continuity::Finding,
     records::{Classification, EvidenceMetadata, Grant, Person, Record, RecordKind},
     reference::{Reference, ReferenceKind, SimilarRecord, fold, fold_name},
     search::SearchResult,
@@ -128,8 +128,10 @@ impl Item {
     }
 
     pub(super) fn finding_of_each_kind(&self) -> Vec<&Finding> {
-        let first = |kind: &FindingKind| self.findings.iter().find(|it| it.kind == *kind);
-        FindingKind::ALL.iter().filter_map(first).collect()
+        let mut found = Vec::from_iter(&self.findings);
+        found.sort_by_key(|it| (it.kind, it.cause()));
+        found.dedup_by_key(|it| it.name());
+        found
     }
 
     pub(super) fn is_video(&self) -> bool {

@@ -291,7 +291,7 @@ fn moments(page: &Page, item: &Item, later: &[Item]) -> Vec<Moment> {
     let mut all = Vec::new();
     for finding in &item.findings {
         let found = match finding.kind {
-            kind if GAPS.contains(&kind) => moment(
+            kind if GAPS.contains(&kind) && finding.cause().is_none() => moment(
                 Some(0),
                 page.t("Gap before this segment", "本片段之前有中断"),
                 &length(finding.duration_ms),
@@ -301,7 +301,7 @@ fn moments(page: &Page, item: &Item, later: &[Item]) -> Vec<Moment> {
                 page.t("No notice is marked", "未标记告知时刻"),
                 page.t("Is the party told of the recording?", "是否告知当事人正在记录？"),
             ),
-            kind => moment(None, &page.name(kind), &finding.text),
+            _ => moment(None, &page.name(finding.name()), finding.description()),
         };
         all.push(Moment { is_fault: true, other: finding.previous, ..found });
     }
@@ -322,7 +322,10 @@ fn moments(page: &Page, item: &Item, later: &[Item]) -> Vec<Moment> {
     if let Some(ms) = item.descriptor.notice_at_ms {
         all.push(moment(
             Some(ms),
-            page.t("Notice", "告知"),
+            match item.evidence.is_notice_marked_later() {
+                true => page.t("Notice, marked later", "告知（事后标记）"),
+                false => page.t("Notice", "告知"),
+            },
             page.t("Is the party told of the recording?", "是否告知当事人正在记录？"),
         ));
     }

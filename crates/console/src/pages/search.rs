@@ -1,10 +1,10 @@
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
-    EvidenceId, EvidenceKind,
+    EvidenceId, EvidenceKind, Stage,
     continuity::FindingKind,
     reference::{ReferenceKind, SimilarRecord},
-    search::{Search, SearchFilter, words},
+    search::{RefinedSearch, Refinement, Search, SearchFilter, words},
     when::Direction,
 };
 
@@ -55,11 +55,14 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         if let [only] = &named[..] {
             search.filter.officer = Some(only.id.clone());
         }
-        let found = visit.read(search.clone()).await?;
+        let refined =
+            RefinedSearch { search: search.clone(), refinement: refinement_of(&visit.query)? };
+        let is_filtered = filter != SearchFilter::default() || !refined.refinement.is_empty();
+        let found = visit.console.gateway.search(&visit.actor, refined).await?;
         if found.results.is_empty() {
             hints = hints_for(&visit, &search.filter, &named).await?;
         }
-        Ok::<_, Failure>((filter != SearchFilter::default(), found))
+        Ok::<_, Failure>((is_filtered, found))
     };
     let result = result.await;
     // This is the first screen after signing in.
@@ -148,6 +151,14 @@ async fn search_of(Visit { console, page, actor, query }: &Visit) -> Result<Sear
         ..SearchFilter::default()
     };
     Ok(Search { filter, oldest_first: false, after: query.parse("after")?, limit: PAGE_ITEMS })
+}
+
+fn refinement_of(query: &Form) -> Result<Refinement, Failure> {
+    let mut it = Refinement::default();
+    (it.stage, it.consent) = (query.parse("stage")?, query.parse("consent")?);
+    (it.volume, it.media_type) = (query.optional("volume"), query.optional("media_type"));
+    (it.undescribed, it.important) = (query.has("undescribed"), query.has("important"));
+    Ok(it)
 }
 
 /// Splits a text into words, and keeps those in quotes together.

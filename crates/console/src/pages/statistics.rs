@@ -7,8 +7,8 @@ use custos_core::{
     records::{OrgUnit, Record, RecordKind},
     reference::suggestion,
     statistics::{
-        CountedRecord, Counts, Dimension, Figure, GetStatistics, ListCounted, Selector, Statistics,
-        StatisticsFilter, StatisticsRow, percent,
+        AnyFigure, CountedRecord, Counts, Dimension, Figure, GetStatistics, ListAnyCounted,
+        Selector, Statistics, StatisticsFilter, StatisticsRow, percent,
     },
 };
 use custos_wire::WireError;
@@ -191,12 +191,18 @@ impl Selection {
         format!("{path}?{}", query.finish())
     }
 
-    fn number(&self, filter: &StatisticsFilter, figure: Figure, counts: &Counts) -> Number {
+    fn number(
+        &self,
+        filter: &StatisticsFilter,
+        figure: impl Into<AnyFigure>,
+        counts: &Counts,
+    ) -> Number {
+        let figure: AnyFigure = figure.into();
         let url = format!("{}&figure={figure}", self.url("/statistics/records", filter));
-        Number { text: figure.format(counts.value(figure)), url }
+        Number { text: figure.format(figure.value(counts, None)), url }
     }
 
-    fn line(&self, figure: Figure, now: &Counts, before: &Counts) -> Line {
+    fn line(&self, figure: AnyFigure, now: &Counts, before: &Counts) -> Line {
         let sources = figure.sources().into_iter().flatten();
         Line {
             figure,
@@ -247,7 +253,7 @@ fn score_text(score: Option<f64>) -> String {
 
 /// A figure with its value in the period before, and the counts of a rate.
 struct Line {
-    figure: Figure,
+    figure: AnyFigure,
     value: Number,
     before: Number,
     sources: Vec<(Figure, Number)>,
@@ -325,9 +331,9 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         Plot { figure: *figure, highest: number(highest), bars: labels.iter().map(bar).collect() }
     };
     let applies = |it: &&Figure| filter.applies_to(it.population());
-    let lines = |all: &[Figure]| {
+    let lines = |all: &[AnyFigure]| {
         all.iter()
-            .filter(applies)
+            .filter(|it| filter.applies_to(it.population()))
             .map(|it| selection.line(*it, &now.total, &before.total))
             .collect()
     };
@@ -339,7 +345,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         .collect();
     Ok(render(&StatisticsScreen {
         by,
-        headline: lines(&HEADLINE),
+        headline: lines(&HEADLINE.map(AnyFigure::from)),
         plots: PLOTTED.iter().filter(|_| labels.len() > 1).map(plot).collect(),
         groups: now
             .rows
@@ -347,8 +353,8 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
             .map(|it| selection.group(&visit.page, by, it, &now, &columns))
             .collect(),
         columns,
-        rates: lines(Figure::RATES),
-        counts: lines(Figure::COUNTS),
+        rates: lines(AnyFigure::RATES),
+        counts: lines(AnyFigure::COUNTS),
         page: visit.page,
         selection,
     }))
@@ -384,7 +390,7 @@ pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
     let by_unit = selection.read(&visit, &selection.filter, Some(Dimension::OrgUnit)).await?;
     let now = selection.read(&visit, &selection.filter, Some(Dimension::Officer)).await?;
     let before = selection.read(&visit, &selection.previous(), None).await?;
-    let line = |figure: Figure| selection.line(figure, &now.total, &before.total);
+    let line = |figure: AnyFigure| selection.line(figure, &now.total, &before.total);
     let columns: Vec<_> = now.weights.iter().map(|it| it.figure).collect();
     let ranking = |(by, all): (Dimension, &Statistics)| {
         let mut groups: Vec<_> =
@@ -401,8 +407,14 @@ pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
             text: score_text(before.total.score(&before.weights)),
             url: selection.url("/assessment", &selection.previous()),
         },
-        lines: now.weights.iter().map(|it| (line(it.figure), it.weight)).collect(),
-        counts: others.into_iter().filter(|it| !columns.contains(it)).map(line).collect(),
+        lines: now.weights.iter().map(|it| (line(it.figure.into()), it.weight)).collect(),
+        counts: others
+            .into_iter()
+            .filter(|it| !columns.contains(it))
+            .map(AnyFigure::from)
+            .chain([AnyFigure::MissingNotes])
+            .map(line)
+            .collect(),
         rankings: rankings
             .into_iter()
             .filter(|(_, groups)| groups.len() > 1 && !is_of_officer)
@@ -421,7 +433,7 @@ pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
 struct RecordsScreen {
     page: Page,
     selection: Selection,
-    figure: Figure,
+    figure: AnyFigure,
     line: Line,
     items: Vec<Item>,
     rows: Vec<RecordRow>,
@@ -441,7 +453,7 @@ pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
     let (selection, figure) = (Selection::of(&visit).await?, visit.query.required("figure")?);
     let (filter, after) = (selection.filter.clone(), visit.query.optional("after"));
     let total = selection.read(&visit, &filter, None).await?.total;
-    let found = visit.read(ListCounted { filter, figure, after, limit: PAGE_ITEMS }).await?;
+    let found = visit.read(ListAnyCounted { filter, figure, after, limit: PAGE_ITEMS }).await?;
     let (mut items, mut rows, page) = (Vec::new(), Vec::new(), &visit.page);
     for counted in found.records {
         let officers = selection.officers.names(counted.values(Dimension::Officer));
@@ -477,22 +489,33 @@ pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
 }
 
 /// Says in one line what a figure counts. `docs/statistics.md` is exact.
-fn meaning(page: &Page, figure: &Figure) -> &'static str {
+fn meaning(page: &Page, figure: &AnyFigure) -> &'static str {
+    match figure {
+        AnyFigure::Basic(figure) => basic_meaning(page, figure),
+        AnyFigure::MissingNotes => {
+            page.t("Video and audio without a written note", "没有文字说明的音像记录")
+        }
+        _ => "",
+    }
+}
+
+fn basic_meaning(page: &Page, figure: &Figure) -> &'static str {
     let (english, chinese) = match figure {
         Figure::Items => ("Evidence that was sealed in the period", "本期封存的证据"),
         Figure::AudioVisual => ("The items that are video or audio", "其中的视频和音频"),
         Figure::Hours => ("Length of all video and audio", "音像记录的总时长"),
         Figure::MissingSegments => {
-            ("Numbers that are missing before these segments", "这些片段之前缺失的编号数")
+            ("Numbers that are missing next to these segments", "这些片段前后缺失的编号数")
         }
         Figure::Unassigned => ("Items without a case or a volume", "未归入案件或日常监管卷的证据"),
         Figure::LateUploads => (
             "Uploaded after the limit, or without a time of capture",
             "超过时限上传，或没有拍摄时间",
         ),
-        Figure::Gaps => {
-            ("Segments that follow a gap or a missing segment", "之前有中断或缺失的片段")
-        }
+        Figure::Gaps => (
+            "Segments that follow a gap, or precede a missing end",
+            "之前有中断或缺失，或之后缺少结尾的片段",
+        ),
         Figure::MissingNotices => {
             ("Recordings in which the party was not notified", "未告知当事人的录制")
         }

@@ -52,6 +52,13 @@ pub(super) fn numbers<'a>(numbered: &[&'a Segment], limits: Limits, found: &mut 
     }
 }
 
+pub(super) fn missing_numbers(first: u64, last: u64) -> String {
+    match first == last {
+        true => format!("number {first} is missing"),
+        false => format!("numbers {first} to {last} are missing"),
+    }
+}
+
 fn neighbours<'a>(
     before: &Interval<'a>,
     next: &Interval<'a>,
@@ -63,10 +70,7 @@ fn neighbours<'a>(
     let follows = number - last == 1;
     if !follows {
         let (first_missing, last_missing) = (last + 1, number - 1);
-        let what = match first_missing == last_missing {
-            true => format!("number {first_missing} is missing"),
-            false => format!("numbers {first_missing} to {last_missing} are missing"),
-        };
+        let what = missing_numbers(first_missing, last_missing);
         let hole_ms = hole_ms.filter(|ms| *ms > 0);
         let text = match hole_ms {
             Some(ms) => format!("{what}, with a gap of {}", Length(ms)),

@@ -3,8 +3,8 @@
 //!
 //! [`check`] takes the segments of one recording in any order and reports each fault with the
 //! affected segment. It compares the recorded times of the device, the station and the cluster, and
-//! corrects none by another. Missing segments at the start or the end of a recording cannot be
-//! detected.
+//! corrects none by another. [`check_ends`] finds missing segments at the start or the end, if an
+//! uploader has stated their numbers.
 //!
 //! # Findings
 //!
@@ -42,12 +42,16 @@
 
 mod arrival;
 mod capture;
+mod cause;
+mod ends;
 mod finding;
 
 use serde::Serialize;
 
 use crate::{EvidenceId, EvidenceSummary, Timestamp, records::RecordsPolicy};
 
+pub use cause::Cause;
+pub use ends::{Ends, check_ends};
 pub use finding::{Finding, FindingKind, Length};
 
 /// Holes and overlaps between consecutive segments up to this length are ignored.
@@ -79,9 +83,10 @@ pub struct Segment {
 }
 
 /// Uses the sealed descriptor, so that a correction cannot hide a fault. Missing times are those of
-/// the file.
+/// the file. Only the notice can be marked later, because few cameras can mark it.
 impl From<EvidenceSummary> for Segment {
     fn from(evidence: EvidenceSummary) -> Self {
+        let marked_later = evidence.current_descriptor().notice_at_ms;
         let (descriptor, media) = (evidence.descriptor, evidence.media.as_ref());
         let captured_at = descriptor.captured_at.or_else(|| media?.captured_at);
         let end_ms = || Some(captured_at?.as_millis().saturating_add_unsigned(media?.duration_ms?));
@@ -96,7 +101,7 @@ impl From<EvidenceSummary> for Segment {
             sealed_at: evidence.sealed_at,
             station_at: descriptor.station_at,
             device_ahead_ms: descriptor.device_ahead_ms,
-            notice_at_ms: descriptor.notice_at_ms,
+            notice_at_ms: descriptor.notice_at_ms.or(marked_later),
         }
     }
 }

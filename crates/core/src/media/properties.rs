@@ -31,6 +31,12 @@ named_enum!(
         Jpeg = "jpeg",
         /// Includes HEIC and AVIF.
         Heif = "heif",
+        /// This format and the next three are recorded only for a file that claims to be a recording.
+        Picture = "picture",
+        /// PDF or the file of an office program.
+        Document = "document",
+        Text = "text",
+        Zeros = "zeros",
         /// Only a later version knows it.
         #[default]
         Other = "other",
@@ -267,6 +273,14 @@ impl Inspection {
     pub fn at_seal(evidence: &EvidenceSummary) -> Self {
         Self::new(evidence.log_index, evidence.media.as_deref().map(FileProperties::from))
     }
+}
+
+/// Whether content is known to be neither video nor audio. An unknown format can be that of a maker,
+/// and a damaged file can have tracks that were not found.
+#[must_use]
+pub fn is_no_recording(size: u64, file: Option<&FileProperties>) -> bool {
+    size == 0
+        || file.is_some_and(|it| it.kind().map_or(!it.incomplete, |kind| !kind.is_audio_visual()))
 }
 
 /// Completes the segments of one recording with the times of their files, where the descriptors

@@ -98,9 +98,10 @@ named_enum!(
 pub struct MissingItem {
     pub stage: Stage,
     pub requirement: Requirement,
-    /// Name of the document, or of the fields that a notice lacks.
+    /// Name of the document, of the fields that a notice lacks, or of the finding of a recording with
+    /// a gap. `new-decision` for a legal review that is out of date.
     pub names: Vec<String>,
-    /// The incomplete notice.
+    /// The incomplete notice, the segment next to the gap, or the new decision.
     pub evidence: Option<EvidenceId>,
 }
 
@@ -109,6 +110,7 @@ impl MissingItem {
     pub fn rule(&self) -> Rule {
         match self.requirement {
             Requirement::Evidence => Rule::R1,
+            Requirement::AudioVisual if !self.names.is_empty() => Rule::R5,
             Requirement::AudioVisual => Rule::R9,
             Requirement::Document => Rule::R29,
             Requirement::Signature => Rule::R33,
@@ -122,17 +124,23 @@ impl MissingItem {
 impl fmt::Display for MissingItem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (stage, names) = (self.stage, self.names.join(", "));
+        let id = self.evidence.map(|it| format!(" {it}")).unwrap_or_default();
         write!(f, "{}: ", self.rule())?;
         match self.requirement {
             Requirement::Evidence => write!(f, "no evidence for stage {stage}"),
+            Requirement::AudioVisual if !names.is_empty() => {
+                write!(f, "a recording of {stage} has an open gap ({names}) at segment{id}")
+            }
             Requirement::AudioVisual => write!(f, "{stage} has no audio-visual recording"),
             Requirement::Document => write!(f, "{stage} lacks the document {names}"),
             Requirement::Signature => write!(f, "the document {names} of {stage} is not signed"),
+            Requirement::LegalReview if !names.is_empty() => {
+                write!(f, "the decision{id} is newer than the legal review, and needs a new one")
+            }
             Requirement::LegalReview => {
                 f.write_str("no legal review has found the decision lawful")
             }
             Requirement::NoticeDetails => {
-                let id = self.evidence.map(|it| format!(" {it}")).unwrap_or_default();
                 write!(f, "the electronic notice{id} of {stage} lacks {names}")
             }
         }

@@ -13,7 +13,8 @@ use custos_core::{
     Calendar, LogIndex, Timestamp,
     records::{AssessmentWeight, ExportRecords, Record},
     statistics::{
-        CountedRecord, Counts, Dimension, Figure, GetStatistics, Statistics, StatisticsFilter,
+        AnyFigure, CountedRecord, Counts, Dimension, Figure, GetStatistics, Statistics,
+        StatisticsFilter,
     },
 };
 use futures::{TryStreamExt, stream::BoxStream};
@@ -176,7 +177,7 @@ fn values(
     key: &str,
     counts: &Counts,
 ) -> Vec<Value> {
-    let figures = Figure::ALL.iter().map(|it| (it.name(), counts.value_by(*it, dimension)));
+    let figures = AnyFigure::ALL.iter().map(|it| (it.name(), it.value(counts, dimension)));
     let figures = figures.chain([("score", counts.score(&all.weights))]);
     figures.map(|(figure, value)| Value { dimension, key: key.to_owned(), figure, value }).collect()
 }

@@ -82,6 +82,8 @@ pub(super) const EVIDENCE: &[Column<Row<Evidence>>] = &[
     Integer("size", |(it, _)| Some(it.sealed.size)),
     Text("blake3", |(it, _)| text(it.sealed.blake3)),
     Text("sha256", |(it, _)| text(it.sealed.sha256)),
+    Integer("corrected_notice_at_ms", |(it, _)| it.corrected().notice_at_ms),
+    Texts("missing", |(_, it)| it.missing.clone()),
 ];
 
 pub(super) const AUTOMATIC_FINDINGS: &[Column<Finding>] = &[
@@ -93,6 +95,7 @@ pub(super) const AUTOMATIC_FINDINGS: &[Column<Finding>] = &[
     Integer("first_number", |it| it.first_number),
     Integer("last_number", |it| it.last_number),
     Text("text", |it| text(&it.text)),
+    Text("cause", |it| text(it.cause()?)),
 ];
 
 pub(super) const REVIEWS: &[Column<(Review, Timestamp)>] = &[

@@ -95,7 +95,12 @@ async fn inspect(content: &Content) -> Result<Option<FileProperties>, GatewayErr
         // The parser waits for the reply.
         let _ = reply.send(read(content, number * FRAME, FRAME).await?);
     }
-    parser.result().await.ok_or_else(|| GatewayError::internal("a parser has stopped"))
+    match parser.result().await.ok_or_else(|| GatewayError::internal("a parser has stopped"))? {
+        None if content.record().descriptor.kind.is_audio_visual() => {
+            Ok(custos_media::other_content(size, &read(content, 0, FRAME).await?))
+        }
+        found => Ok(found),
+    }
 }
 
 async fn read(content: &Content, start: u64, length: u64) -> Result<Vec<u8>, GatewayError> {

@@ -2,6 +2,7 @@
 //! are checked and certificates issued here.
 
 mod certificate;
+mod details;
 mod preview;
 mod recording;
 mod references;

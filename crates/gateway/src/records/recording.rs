@@ -2,13 +2,15 @@ use std::collections::HashSet;
 
 use custos_core::{
     Actor, EvidenceId, EvidenceSummary, Rejection, RejectionCode, Rule,
-    continuity::{self, Limits, Report, SEGMENTS_MAX, Segment},
+    continuity::{self, Cause, Ends, Limits, Report, SEGMENTS_MAX, Segment},
+    details::DescriptorDetails,
     limits::PAGE_ITEMS_MAX,
-    media::segments_of,
+    media::{FileProperties, is_no_recording, segments_of},
     records::{Record, RecordKind, RecordsPolicy},
 };
 use custos_ledger::{
     GetEvidenceSummary, ListEvidence,
+    details::GetDetails,
     inspections::{GetInspections, QUERY_ITEMS_MAX},
     maintenance::PROTOCOL_2,
 };
@@ -25,6 +27,21 @@ pub struct CheckedRecording {
     pub report: Report,
     /// The recording has more segments than were checked.
     pub truncated: bool,
+    /// Whether a missing first or last segment would be found.
+    pub ends: Ends,
+    /// Only a correction says when the party was notified.
+    pub notice_marked_later: bool,
+}
+
+/// What the file of a segment says, and what its uploader has stated.
+type File = (Option<FileProperties>, DescriptorDetails);
+
+/// What is kept of each listed segment.
+struct Listed {
+    segment: Segment,
+    /// Of video and audio.
+    size: Option<u64>,
+    has_sealed_notice: bool,
 }
 
 impl Gateway {
@@ -43,15 +60,19 @@ impl Gateway {
         }
         let limits = self.time_limits().await?;
         let has_inspections = self.protocol().await? >= PROTOCOL_2;
-        let segment = |it: EvidenceSummary| {
-            Segment::from(EvidenceSummary { media: it.media.filter(|_| !has_inspections), ..it })
+        let segment = |it: EvidenceSummary| Listed {
+            size: it.descriptor.kind.is_audio_visual().then_some(it.size),
+            has_sealed_notice: it.descriptor.notice_at_ms.is_some(),
+            segment: EvidenceSummary { media: it.media.filter(|_| !has_inspections), ..it }.into(),
         };
         let (mut segments, is_complete) =
             self.segments(&Actor::system(), recording, segment).await?;
         // Without this check, segments that the reader may not see would look like gaps.
         let (readable, _) = self.segments(reader, recording, |it| it.evidence_id).await?;
         let readable: HashSet<EvidenceId> = readable.into_iter().collect();
-        for hidden in segments.iter().filter(|it| !readable.contains(&it.evidence)) {
+        for hidden in
+            segments.iter().map(|it| &it.segment).filter(|it| !readable.contains(&it.evidence))
+        {
             self.read_as(reader, GetEvidenceSummary(hidden.evidence)).await?;
         }
         if segments.is_empty() {
@@ -61,23 +82,39 @@ impl Gateway {
         }
         let truncated = !is_complete || segments.len() > SEGMENTS_MAX;
         segments.truncate(SEGMENTS_MAX);
-        if has_inspections {
-            segments = self.with_times_of_files(&segments).await?;
-        }
-        Ok(CheckedRecording { report: continuity::check(&segments, limits), truncated })
+        let files = match has_inspections {
+            true => self.files(&segments).await?,
+            false => vec![File::default(); segments.len()],
+        };
+        let (unreal, real): (Vec<_>, Vec<_>) =
+            segments.iter().zip(&files).partition(|(it, (file, _))| {
+                it.size.is_some_and(|size| is_no_recording(size, file.as_ref()))
+            });
+        let checked = segments_of(real.iter().map(|(it, (file, _))| (&it.segment, file.as_ref())));
+        let mut report = continuity::check(&checked, limits);
+        let (ends, at_ends) =
+            continuity::check_ends(&checked, real.iter().map(|(_, (_, details))| details));
+        report.findings.extend(at_ends);
+        report.findings.sort_by_key(|it| it.cause() != Some(Cause::MissingStart));
+        report.findings.extend(unreal.iter().map(|(it, _)| {
+            Cause::NoRecording
+                .finding(it.segment.evidence, "is neither video nor audio, and does not count")
+        }));
+        report.segments += unreal.len() as u32;
+        let notice_marked_later = checked.iter().any(|it| it.notice_at_ms.is_some())
+            && !real.iter().any(|(it, _)| it.has_sealed_notice);
+        Ok(CheckedRecording { report, truncated, ends, notice_marked_later })
     }
 
-    async fn with_times_of_files(
-        &self,
-        segments: &[Segment],
-    ) -> Result<Vec<Segment>, GatewayError> {
-        let mut files = Vec::new();
+    async fn files(&self, segments: &[Listed]) -> Result<Vec<File>, GatewayError> {
+        let (mut files, system) = (Vec::new(), Actor::system());
         for part in segments.chunks(QUERY_ITEMS_MAX) {
-            let query = GetInspections(part.iter().map(|it| it.evidence).collect());
-            let found = self.read_as(&Actor::system(), query).await?;
-            files.extend(found.into_iter().map(|it| it.current().properties));
+            let ids: Vec<_> = part.iter().map(|it| it.segment.evidence).collect();
+            let found = self.read_as(&system, GetInspections(ids.clone())).await?;
+            let details = self.read_as(&system, GetDetails(ids)).await?;
+            files.extend(found.into_iter().map(|it| it.current().properties).zip(details));
         }
-        Ok(segments_of(segments.iter().zip(files.iter().map(Option::as_ref))))
+        Ok(files)
     }
 
     /// Returns the segments that `reader` may read, and whether the list is complete.

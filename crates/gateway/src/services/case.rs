@@ -98,6 +98,7 @@ impl CaseService for Api {
         let reader = actor_of(&request)?;
         let query = CaseName { case: request.into_inner().case };
         let report = self.gateway.read_as(&reader, query).await?;
-        Ok(Response::new(GetCaseReportResponse { report: Some(report.to_proto()) }))
+        let recordings = self.gateway.case_recordings(&reader, &report.case).await?.to_proto();
+        Ok(Response::new(GetCaseReportResponse { report: Some(report.to_proto()), recordings }))
     }
 }

@@ -1,8 +1,10 @@
+use std::fmt::Debug;
+
 use custos_core::{
     Actor, EvidenceSummary,
     feed::Feed,
     records::{ListPage, RecordKind, RecordList},
-    search::Search,
+    search::{RefinedSearch, Search},
 };
 use custos_ledger::ListEvidence;
 use custos_remote::actor_of;
@@ -13,11 +15,13 @@ use custos_wire::{
         CheckRecordingRequest, CheckRecordingResponse, ClassifyEvidenceRequest,
         ClassifyEvidenceResponse, CreateMediaCopyRequest, CreateMediaCopyResponse,
         CreateNoteRequest, CreateNoteResponse, CreateRelationRequest, CreateRelationResponse,
-        GetEvidenceRequest, GetEvidenceResponse, ListEvidenceRequest, ListEvidenceResponse,
-        ListMediaCopiesRequest, ListMediaCopiesResponse, ListNotesRequest, ListNotesResponse,
-        ListRelationsRequest, ListRelationsResponse, RecordingReport, SearchEvidenceRequest,
-        SearchEvidenceResponse, UpdateEvidenceRequest, UpdateEvidenceResponse,
-        WatchEvidenceRequest, WatchEvidenceResponse, evidence_service_server::EvidenceService,
+        GetEvidenceDetailsRequest, GetEvidenceDetailsResponse, GetEvidenceRequest,
+        GetEvidenceResponse, ListEvidenceRequest, ListEvidenceResponse, ListMediaCopiesRequest,
+        ListMediaCopiesResponse, ListNotesRequest, ListNotesResponse, ListRelationsRequest,
+        ListRelationsResponse, RecordingReport, SearchEvidenceRequest, SearchEvidenceResponse,
+        UpdateEvidenceDetailsRequest, UpdateEvidenceDetailsResponse, UpdateEvidenceRequest,
+        UpdateEvidenceResponse, WatchEvidenceRequest, WatchEvidenceResponse,
+        evidence_service_server::EvidenceService,
     },
 };
 use futures::{StreamExt, TryStreamExt, stream};
@@ -97,14 +101,26 @@ impl EvidenceService for Api {
         request: Request<SearchEvidenceRequest>,
     ) -> Reply<SearchEvidenceResponse> {
         let reader = actor_of(&request)?;
-        let SearchEvidenceRequest { filter, oldest_first, page_size, page_token: token } =
-            request.into_inner();
+        let SearchEvidenceRequest {
+            filter,
+            oldest_first,
+            page_size,
+            page_token: token,
+            refinement,
+        } = request.into_inner();
         let filter = parse("filter", filter.unwrap_or_default())?;
-        let query = Search { filter, oldest_first, after: None, limit: 0 };
-        query.filter.check().map_err(WireError::from)?;
-        let after = page_position(&query, &token)?;
-        let page = Search { after, limit: page_items(page_size), ..query.clone() };
-        let page = self.gateway.read_as(&reader, page).await?;
+        let refinement = parse("refinement", refinement.unwrap_or_default())?;
+        let search = Search { filter, oldest_first, after: None, limit: 0 };
+        search.filter.check().map_err(WireError::from)?;
+        let mut page = RefinedSearch { search, refinement };
+        // Gateways of release 0.1.0 issue and accept the same tokens for a plain search.
+        let query: Box<dyn Debug + Send> = match page.refinement.is_empty() {
+            true => Box::new(page.search.clone()),
+            false => Box::new(page.clone()),
+        };
+        (page.search.after, page.search.limit) =
+            (page_position(&query, &token)?, page_items(page_size));
+        let page = self.gateway.search(&reader, page).await?;
         Ok(Response::new(SearchEvidenceResponse {
             results: page.results.to_proto(),
             next_page_token: page_token(&query, page.next),
@@ -151,6 +167,23 @@ impl EvidenceService for Api {
                 .complete(base.current_descriptor().to_proto())
                 .map_err(WireError::from)?;
         }
+        self.execute(request).await
+    }
+
+    async fn get_evidence_details(
+        &self,
+        request: Request<GetEvidenceDetailsRequest>,
+    ) -> Reply<GetEvidenceDetailsResponse> {
+        let reader = actor_of(&request)?;
+        let id = parse("evidence", request.into_inner().evidence)?;
+        let details = self.gateway.details(&reader, id).await?;
+        Ok(Response::new(GetEvidenceDetailsResponse { details: Some(details.to_proto()) }))
+    }
+
+    async fn update_evidence_details(
+        &self,
+        request: Request<UpdateEvidenceDetailsRequest>,
+    ) -> Reply<UpdateEvidenceDetailsResponse> {
         self.execute(request).await
     }
 
@@ -219,7 +252,7 @@ impl EvidenceService for Api {
     ) -> Reply<CheckRecordingResponse> {
         let reader = actor_of(&request)?;
         let recording = request.into_inner().recording;
-        let CheckedRecording { report, truncated } =
+        let CheckedRecording { report, truncated, ends, notice_marked_later } =
             self.gateway.check_recording(&reader, &recording).await?;
         let report = RecordingReport {
             recording,
@@ -228,6 +261,8 @@ impl EvidenceService for Api {
             captured_until: report.captured_until.to_proto(),
             findings: report.findings.to_proto(),
             truncated,
+            ends: Some(ends.to_proto()),
+            notice_marked_later,
         };
         Ok(Response::new(CheckRecordingResponse { report: Some(report) }))
     }

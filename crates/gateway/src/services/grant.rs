@@ -1,8 +1,8 @@
 use custos_wire::v1::{
     ApproveGrantRequest, ApproveGrantResponse, CreateGrantRequest, CreateGrantResponse,
     DenyGrantRequest, DenyGrantResponse, GetGrantRequest, GetGrantResponse, ListGrantsRequest,
-    ListGrantsResponse, RevokeGrantRequest, RevokeGrantResponse,
-    grant_service_server::GrantService,
+    ListGrantsResponse, RecordGrantArrivalRequest, RecordGrantArrivalResponse, RevokeGrantRequest,
+    RevokeGrantResponse, grant_service_server::GrantService,
 };
 use tonic::Request;
 
@@ -14,6 +14,13 @@ impl GrantService for Api {
         &self,
         request: Request<CreateGrantRequest>,
     ) -> Reply<CreateGrantResponse> {
+        self.execute(request).await
+    }
+
+    async fn record_grant_arrival(
+        &self,
+        request: Request<RecordGrantArrivalRequest>,
+    ) -> Reply<RecordGrantArrivalResponse> {
         self.execute(request).await
     }
 

@@ -1,7 +1,9 @@
+use std::fmt::Debug;
+
 use custos_core::{
     limits::PAGE_ITEMS_MAX,
     records::ExportRecords,
-    statistics::{Figure, GetStatistics, ListCounted, StatisticsFilter},
+    statistics::{AnyFigure, Figure, GetStatistics, ListAnyCounted, ListCounted, StatisticsFilter},
 };
 use custos_remote::actor_of;
 use custos_wire::{
@@ -45,9 +47,19 @@ impl StatisticsService for Api {
             request.into_inner();
         let filter: StatisticsFilter = parse_field("filter", filter)?;
         filter.check().map_err(WireError::from)?;
-        let query = ListCounted { filter, figure: parse("figure", figure)?, after: None, limit: 0 };
+        let figure = parse("figure", figure)?;
+        let query: Box<dyn Debug + Send> = match figure {
+            // Gateways of release 0.1.0 issue and accept the same tokens.
+            AnyFigure::Basic(figure) => {
+                Box::new(ListCounted { filter: filter.clone(), figure, after: None, limit: 0 })
+            }
+            newer => {
+                self.gateway.check_has_inspections().await?;
+                Box::new((filter.clone(), newer))
+            }
+        };
         let after = page_position(&query, &token)?;
-        let page = ListCounted { after, limit: page_items(page_size), ..query.clone() };
+        let page = ListAnyCounted { filter, figure, after, limit: page_items(page_size) };
         let page = self.gateway.read_as(&reader, page).await?;
         Ok(Response::new(ListCountedRecordsResponse {
             records: page.records.to_proto(),

@@ -65,6 +65,7 @@ impl Upload {
         if first.is_empty() && size > 0 {
             first = self.read_frame(0).await?;
         }
+        let claims_recording = self.session.descriptor.kind.is_audio_visual();
         let mut kept = BTreeMap::from([(size / FRAME_BYTES as u64, last), (0, first)]);
         // A short recording needs no other frames, and parsing it costs less than waking a thread.
         let mut needs_more = false;
@@ -72,8 +73,11 @@ impl Upload {
             needs_more = !kept.contains_key(&number);
             kept.get(&number).cloned()
         });
+        let other = (claims_recording && info.is_none())
+            .then(|| custos_media::other_content(size, &kept[&0]))
+            .flatten();
         if !needs_more {
-            return Ok(info);
+            return Ok(info.or(other));
         }
         let memory = self.gateway.parser_memory.reserve(PARSER_BYTES).await?;
         let mut parser = Parser::spawn(memory, move |read| {
@@ -87,7 +91,7 @@ impl Upload {
                 let _ = reply.send(self.read_frame(number).await?);
             }
         }
-        Ok(parser.result().await.flatten())
+        Ok(parser.result().await.flatten().or(other))
     }
 
     async fn read_frame(&self, number: u64) -> Result<Vec<u8>, GatewayError> {

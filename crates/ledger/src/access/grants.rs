@@ -2,15 +2,15 @@
 //! use.
 
 use custos_core::{
-    ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
     limits::CLIP_RANGES_MAX,
     records::{
-        ApproveGrant, ByteRange, CreateGrant, DenyGrant, Grant, GrantState, Record, RecordKind,
-        RevokeGrant,
+        ApproveGrant, ByteRange, CreateGrant, DenyGrant, Grant, GrantState, Record,
+        RecordGrantArrival, RecordKind, RevokeGrant,
     },
 };
 
-use super::principal::Principal;
+use super::{permissions::Permission, principal::Principal, reading::Reader};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -30,12 +30,15 @@ use crate::{
 handlers! {
     CreateGrant => create(clock),
     ApproveGrant => approve(clock),
+    RecordGrantArrival => record_arrival,
     DenyGrant => deny,
     RevokeGrant => revoke,
 }
 
 /// Most evidence items of a grant.
 const ITEMS_MAX: usize = 64;
+/// An earlier arrival of an application is a typing error.
+const ARRIVAL_DAYS_MAX: u32 = 3660;
 /// Most uses of a grant.
 const USES_MAX: u32 = 1000;
 
@@ -86,6 +89,43 @@ fn create(
         .with_all(ParameterKey::Count, count)
         .with(ParameterKey::Purpose, &request.purpose);
     context.save(kv, parameters, Record::Grant(grant))
+}
+
+/// The deadline keeps its length, so it never becomes later than it was at first.
+fn record_arrival(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    RecordGrantArrival { grant: id, arrived_at }: &RecordGrantArrival,
+) -> Result<Outcome, Rejection> {
+    let grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
+    context.check_permission(kv, grant.org_unit.as_deref())?;
+    if grant.holder != context.principal.name() {
+        context.principal.check(kv, Permission::Revoke, grant.org_unit.as_deref())?;
+        Reader::new(kv, context.principal.actor)?
+            .check_record(kv, &Record::Grant(grant.clone()))?;
+    }
+    check_state(&grant, &[GrantState::Pending])?;
+    let entered = grant.applied.at;
+    if *arrived_at > entered || arrived_at.plus_days(ARRIVAL_DAYS_MAX) < entered {
+        let reason = format!(
+            "is {arrived_at}; must be within {ARRIVAL_DAYS_MAX} days before {entered}, when the \
+             application was entered"
+        );
+        return reject(RejectionCode::OutOfRange, Rule::R27, "arrived_at", reason);
+    }
+    let first_due =
+        match revisions::history(kv, RecordKind::Grant, id, 0, 1).pop().map(|it| it.record) {
+            Some(Record::Grant(first)) => first.response_due,
+            _ => unreachable!("a grant has a first revision"),
+        };
+    let waited_ms = entered.as_millis() - arrived_at.as_millis();
+    let response_due = Timestamp::from_millis(first_due.as_millis() - waited_ms);
+    let parameters = Parameters::default()
+        .with(ParameterKey::Command, "record_grant_arrival")
+        .with(ParameterKey::Since, arrived_at)
+        .with(ParameterKey::PreviousUntil, grant.response_due)
+        .with(ParameterKey::Until, response_due);
+    context.save(kv, parameters, Record::Grant(Grant { response_due, ..grant }))
 }
 
 /// Checks the requested evidence or case, and returns its unit. All evidence must belong to one

@@ -6,12 +6,15 @@ use custos_core::{
     records::{
         ArchiveCase, Case, CaseState, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase,
         CreateLegalReview, LegalOpinion, LegalReview, MarkCaseMajor, MissingItem, Party, Record,
-        ReopenCase, Requirement, SetCaseParties, UpdateCase,
+        ReopenCase, SetCaseParties, Setting, UpdateCase,
     },
     reference::ReferenceKind,
 };
 
-use super::case_report;
+use super::{
+    case_report::{self, Checks},
+    decisions,
+};
 use crate::{
     Kv, KvRead, Outcome,
     access::{permissions::Permission, registers},
@@ -28,6 +31,7 @@ use crate::{
     },
     evidence::classify::{self, Classified},
     references,
+    retention::settings,
     supervision::findings,
 };
 
@@ -227,7 +231,7 @@ fn change_stage(
         check_certified(kv, "officers", &case)?;
     }
     if case.stage <= Stage::Review && stage > Stage::Review {
-        check_legal_review(context, &case, "stage")?;
+        check_legal_review(kv, context, &case, "stage")?;
     }
     if stage < Stage::Review {
         forget_lawful_opinion(&mut case);
@@ -255,8 +259,9 @@ fn close(
         && case_report::lacks_legal_review(&context.policy, &case)
         && case_report::has_decision(kv, &case)
     {
-        check_legal_review(context, &case, "case")?;
+        check_legal_review(kv, context, &case, "case")?;
     }
+    check_no_new_decision(kv, context, &case, "case")?;
     let due = context.now.plus_days(context.policy.archive_days);
     case.stage = Stage::Archiving;
     case.state = CaseState::Closed;
@@ -278,17 +283,19 @@ fn archive(
     let mut case = permitted(kv, context, &request.case)?;
     check_state(&case, &[CaseState::Closed])?;
     check_optional("override_reason", override_reason, REASON_BYTES_MAX)?;
-    let report = case_report::report(kv, &context.policy, &case);
-    let missing = report.missing_items;
-    if let (Some(rule), None) = (missing.iter().map(MissingItem::rule).min(), override_reason) {
+    let report = case_report::report_with(kv, &context.policy, &case, Checks::enforced(kv));
+    let rule = report.missing_items.iter().map(MissingItem::rule).min();
+    if let (Some(rule), None) = (rule, override_reason) {
         let more =
             report.missing.len().checked_sub(NAMED_MAX + 1).map(|it| format!("{} more", it + 1));
         let named: Vec<_> = report.missing.into_iter().take(NAMED_MAX).chain(more).collect();
         let reason = format!("is required, because the case is incomplete: {}", named.join("; "));
         return reject(RejectionCode::CaseIncomplete, rule, "override_reason", reason);
     }
+    let missing =
+        case_report::report_with(kv, &context.policy, &case, Checks::stored(kv)).missing_items;
     let stages = |rule| missing.iter().filter(move |it| it.rule() == rule).map(|it| it.stage);
-    let others = missing.iter().filter(|it| it.requirement > Requirement::AudioVisual);
+    let others = missing.iter().filter(|it| !matches!(it.rule(), Rule::R1 | Rule::R9));
     let others = others.map(|it| {
         [&[format!("{}/{}", it.stage, it.requirement)], &it.names[..]].concat().join("/")
     });
@@ -320,7 +327,7 @@ fn reopen(
     }
     context.check_stage(case.case_type, request.stage)?;
     match request.stage > Stage::Review {
-        true => check_legal_review(context, &case, "stage")?,
+        true => check_legal_review(kv, context, &case, "stage")?,
         false => forget_lawful_opinion(&mut case),
     }
     case.stage = request.stage;
@@ -405,14 +412,32 @@ fn create_legal_review(
     context.save(kv, parameters, Record::Case(case))
 }
 
+fn check_no_new_decision(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    case: &Case,
+    field: &str,
+) -> Result<(), Rejection> {
+    if settings::is_on(kv, Setting::RequireCompleteCaseFiles)
+        && context.policy.stages_of(case.case_type).contains(&Stage::Review)
+        && decisions::new_decision(kv, &context.policy, case).is_some()
+    {
+        let reason =
+            "the decision is newer than the legal review; record a new one at the stage review";
+        return reject(RejectionCode::CaseIncomplete, Rule::R28, field, reason);
+    }
+    Ok(())
+}
+
 fn check_legal_review(
+    kv: &impl KvRead,
     context: &CommandContext<'_>,
     case: &Case,
     field: &str,
 ) -> Result<(), Rejection> {
     let has_stage = context.policy.stages_of(case.case_type).contains(&Stage::Review);
     if !has_stage || !case_report::lacks_legal_review(&context.policy, case) {
-        return Ok(());
+        return check_no_new_decision(kv, context, case, field);
     }
     let reason = match &case.legal_review {
         Some(review) => format!("{} has found the decision unlawful", review.by.actor),

@@ -26,7 +26,7 @@ proto_message!(GroupUsage => proto::GroupUsage { placement_group, chunks, slot_b
 proto_message!(IncompleteChunks => proto::IncompleteChunks {
     placement_group, slots, missing, chunks,
 });
-proto_message!(Written => proto::Written { gateway, holdings, properties, merge });
+proto_message!(Written => proto::Written { gateway, holdings, properties, merge, details });
 proto_message!(Holding => proto::Holding { disk, slot, runs } required { signature });
 proto_message!(NodeSignature => proto::NodeSignature { root, signature, index, size, path });
 proto_message!(HoldingRequest => internal::HoldingRequest {

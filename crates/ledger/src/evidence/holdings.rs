@@ -38,6 +38,8 @@ pub struct Written {
     pub properties: Option<custos_core::media::FileProperties>,
     /// Whose evidence with the same content can take the place of the upload.
     pub merge: Option<crate::MergeScope>,
+    /// Further claims of the uploader, from version 2 of the protocols on.
+    pub details: Option<Box<custos_core::details::DescriptorDetails>>,
 }
 
 /// Asks a disk to sign for the shards of one slot that match a manifest.

@@ -94,6 +94,7 @@ pub(crate) fn recover(
     // It is unknown where the shards are, so each disk checks its slot.
     let incomplete = (0..).map(ShardSlot).take(open.profile.total()).collect();
     let coverage = Coverage { incomplete, ..Coverage::default() };
-    let stored = seal::Stored { gateway: None, coverage, properties: None };
+    let details = &Default::default();
+    let stored = seal::Stored { gateway: None, coverage, properties: None, details };
     Ok(seal::complete(kv, &of_uploader, clock, open, parts, stored))
 }

@@ -4,6 +4,7 @@ use custos_core::{
     Blake3Hash, CustodyAction, Descriptor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey,
     Parameters, Rejection, RejectionCode, Role, Rule, SealedParts, Sha256Hash, SignatureCheck,
     Stage, Timestamp, UploadSession,
+    details::DescriptorDetails,
     limits::EVIDENCE_BYTES_MAX,
     records::{Case, CaseState, Record, RecordsPolicy},
 };
@@ -11,7 +12,8 @@ use custos_verify::note::is_signature;
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 
 use super::{
-    duplicates, inspections, metadata::volume_of, node_signatures, quotas, uploads::discard,
+    details, duplicates, inspections, metadata::volume_of, node_signatures, quotas,
+    uploads::discard,
 };
 use crate::{
     Envelope, Kv, KvRead, Outcome,
@@ -24,6 +26,7 @@ use crate::{
     },
     cluster::{moves, operation::NAME_BYTES_MAX},
     custody::{self, NewEntry, SamplingUnit, SealedSubject, Subject},
+    filing::{attribution, matching},
     holdings::{Coverage, Written},
     maintenance::CHARGE_BYTES,
     retention::{policy, retention_status},
@@ -85,6 +88,8 @@ pub(crate) fn seal(
     };
     check_parts(parts)?;
     inspections::check(written.properties.as_ref())?;
+    let details = &*written.details.clone().unwrap_or_default();
+    details.check(&session.descriptor)?;
     check_line("gateway", &written.gateway, NAME_BYTES_MAX)?;
     let coverage = node_signatures::check_holdings(kv, &session, parts, &written.holdings)?;
     if let Some(scope) = written.merge.filter(|_| duplicates::is_enabled(kv))
@@ -100,7 +105,7 @@ pub(crate) fn seal(
         clock,
         session,
         parts,
-        Stored { gateway, coverage, properties: written.properties.as_ref() },
+        Stored { gateway, coverage, properties: written.properties.as_ref(), details },
     ))
 }
 
@@ -127,6 +132,7 @@ pub(crate) struct Stored<'a> {
     pub(crate) gateway: Option<&'a str>,
     pub(crate) coverage: Coverage,
     pub(crate) properties: Option<&'a custos_core::media::FileProperties>,
+    pub(crate) details: &'a DescriptorDetails,
 }
 
 /// Seals an open upload after all checks.
@@ -158,9 +164,14 @@ pub(crate) fn complete(
         // The shards already carry the time of the session, so it must not become earlier.
         retain_until: retain_until.max(session.retain_until),
     };
+    let filing = attribution::decide(kv, &policy, &record, stored.properties);
+    let holder = filing.as_ref().and_then(|it| it.filing.attributed_to.as_deref());
     let sampling = assign(kv, &policy, &record);
-    enter(kv, envelope, clock.time, &record, sampling, recorder_key, stored);
+    enter(kv, envelope, clock.time, &record, sampling, (recorder_key, holder), stored);
     inspections::save_first(kv, &policy, &record, stored.properties);
+    if !stored.details.is_empty() {
+        crate::stored::details::save(kv, evidence_id, vec![stored.details.clone()]);
+    }
     listing::add(kv, Listing::All, evidence_id);
     if let Some(case) = &record.descriptor.case {
         listing::add(kv, Listing::Case(case), evidence_id);
@@ -176,6 +187,8 @@ pub(crate) fn complete(
     quotas::charge(kv, &policy, &record.actor, clock.time, parts.size % CHARGE_BYTES);
     let record = Box::new(record);
     evidence::save(kv, evidence_id, &EvidenceLifecycle::Sealed(record.clone()));
+    let occasion = matching::Occasion { envelope, now: clock.time };
+    matching::after_seal(kv, occasion, &record, stored.details, filing);
     Outcome::Sealed(record)
 }
 
@@ -281,8 +294,8 @@ fn enter(
     now: Timestamp,
     record: &EvidenceRecord,
     sampling: Option<SamplingUnit>,
-    recorder_key: Option<String>,
-    Stored { gateway, coverage, .. }: Stored<'_>,
+    (recorder_key, holder): (Option<String>, Option<&str>),
+    Stored { gateway, coverage, details, .. }: Stored<'_>,
 ) {
     let parts = &record.parts;
     let missing = Some(parts.missing_shards).filter(|count| *count > 0);
@@ -292,7 +305,9 @@ fn enter(
         .with_all(ParameterKey::MissingShards, missing)
         .with_all(ParameterKey::RecorderSignature, record.recorder_signature)
         .with_all(ParameterKey::RecorderKey, recorder_key)
+        .with_all(ParameterKey::Holder, holder)
         .with_all(ParameterKey::Gateway, gateway);
+    let parameters = details::describe(parameters, details);
     let entry = NewEntry {
         evidence_id: Some(record.evidence_id),
         descriptor: Some(&record.descriptor),

@@ -1,10 +1,11 @@
 //! Reads of the state for projections on the same member, such as the search index.
 
 use custos_core::{
-    Descriptor, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, Rejection, RejectionCode,
-    Role, Rule, Timestamp,
-    continuity::{Limits, SEGMENTS_MAX},
-    media::Inspection,
+    Descriptor, EvidenceId, EvidenceKind, EvidenceRecord, EvidenceSummary, LogIndex, Rejection,
+    RejectionCode, Role, Rule, Timestamp,
+    continuity::{Limits, Segment},
+    details::DescriptorDetails,
+    media::{Inspection, is_no_recording},
     records::{
         Case, EvidenceMetadata, Hold, MissingItem, Record, RecordKind, RecordsPolicy, Revision,
     },
@@ -24,8 +25,7 @@ use crate::{
     inspections,
     retention::policy,
     stored::{
-        clock,
-        listing::{self, Listing},
+        clock, details,
         record_index::{self, SecondaryIndex},
         revisions,
     },
@@ -35,7 +35,10 @@ use crate::{
 pub use crate::{
     access::reading::{ReadScope, Reader},
     apply::context::{agency_of, ancestors_of},
-    evidence::queries::approximate_bytes,
+    evidence::{
+        queries::approximate_bytes,
+        recording::{CheckedSegments, Recording},
+    },
     query::{PAGE_BYTES_MAX, encoded_bytes, page_items},
 };
 
@@ -46,6 +49,8 @@ pub struct Item {
     pub record: EvidenceRecord,
     /// The last reading of the content.
     pub inspection: Inspection,
+    /// The current details of the descriptor.
+    pub details: DescriptorDetails,
     /// The current metadata.
     pub metadata: EvidenceMetadata,
     /// Earlier metadata, which legal holds match too.
@@ -65,13 +70,62 @@ impl Item {
             Record::Evidence(it) if current.log_index == record.seal_index => vec![it],
             _ => metadata_history_of(kv, &record),
         };
-        Some(Self { record, inspection, metadata: earlier.pop()?, earlier })
+        Some(Self {
+            record,
+            inspection,
+            details: details::load(kv, id),
+            metadata: earlier.pop()?,
+            earlier,
+        })
     }
 
     /// Returns the descriptor with all corrections.
     #[must_use]
     pub fn descriptor(&self) -> &Descriptor {
         self.metadata.descriptor.as_ref().unwrap_or(&self.record.descriptor)
+    }
+
+    /// Returns a segment with only the times of its sealed descriptor.
+    #[must_use]
+    pub fn claimed(&self) -> Segment {
+        let sealed = Segment::from(EvidenceSummary { media: None, ..self.record.clone().into() });
+        Segment { notice_at_ms: sealed.notice_at_ms.or(self.descriptor().notice_at_ms), ..sealed }
+    }
+
+    /// Whether it claims to be video or audio, and is known to be neither.
+    #[must_use]
+    pub fn is_false_recording(&self) -> bool {
+        self.record.descriptor.kind.is_audio_visual()
+            && is_no_recording(self.record.parts.size, self.inspection.properties.as_ref())
+    }
+
+    /// Returns which of time, place and officers are known from no source (rule R4).
+    pub fn missing_basics(&self, kv: &impl KvRead) -> Vec<&'static str> {
+        let file = self.inspection.properties.as_ref();
+        let mut missing = self.descriptor().missing_basics();
+        missing.retain(|field| match *field {
+            "captured_at" => self.time_in_file().is_none(),
+            "location" => {
+                self.details.position.is_none() && file.is_none_or(|it| it.area.is_none())
+            }
+            _ => crate::filing::attributed(kv, self.record.evidence_id).is_none(),
+        });
+        missing
+    }
+
+    /// Returns the time of capture by the file. The time of a document is not that of its scan.
+    #[must_use]
+    pub fn time_in_file(&self) -> Option<Timestamp> {
+        let is_captured =
+            self.record.is_audio_visual() || self.record.descriptor.kind == EvidenceKind::Photo;
+        self.inspection.properties.as_ref()?.captured_at.filter(|_| is_captured)
+    }
+
+    /// Whether it is video or audio with a note neither in its descriptor nor added later (rule R6).
+    pub fn lacks_note(&self, kv: &impl KvRead) -> bool {
+        self.record.is_audio_visual()
+            && self.descriptor().note.as_ref().is_none_or(|it| it.trim().is_empty())
+            && self.notes(kv).next().is_none()
     }
 
     /// Returns the assigned case, else the one that the descriptor names.
@@ -195,12 +249,6 @@ pub fn overdue_in(kv: &impl KvRead, case: &Case) -> Vec<MissingItem> {
 /// If the cluster is not initialized.
 pub fn now(kv: &impl KvRead) -> Timestamp {
     clock::load(kv).expect("the clock is stored with the cluster").time
-}
-
-/// Returns the first [`SEGMENTS_MAX`] segments of a recording.
-pub fn segments(kv: &impl KvRead, recording: &str) -> impl Iterator<Item = Item> {
-    let ids = listing::page(kv, Listing::Recording(recording), None, SEGMENTS_MAX);
-    ids.into_iter().filter_map(|id| Item::load(kv, id))
 }
 
 /// Returns the limits of the policy that was in force at an entry of the custody log.

@@ -24,6 +24,7 @@ use crate::{
         },
         dispatch::{RecordsContext, handlers},
     },
+    cases::recordings,
     catalogue::officers_of,
     evidence::metadata::check_position,
     stored::{
@@ -224,7 +225,12 @@ fn close(
         )
         .with(ParameterKey::Reason, reason);
     (finding.closed, finding.escalate_at) = (Some(context.attribution(reason)), None);
-    context.save(kv, parameters, Record::Finding(finding))
+    let explained = recordings::explained_by(&finding);
+    let outcome = context.save(kv, parameters, Record::Finding(finding))?;
+    if let Some(segment) = explained {
+        recordings::explain(kv, segment);
+    }
+    Ok(outcome)
 }
 
 /// Raises overdue findings by one unit. In an agency, which has no unit above it, they stay.

@@ -86,6 +86,14 @@ generate_values!(
     SignatureCheck => one_of(SignatureCheck::ALL),
     Container => one_of(Container::ALL),
     Box<MediaInfo> => MediaInfo::generate(source).prop_map(Box::new),
+    Box<custos_core::details::DescriptorDetails> =>
+        (any::<(Option<u64>, Option<u64>, bool)>(), Vec::generate(source), Option::generate(source))
+        .prop_map(|(stated, others_present, position)| {
+            let mut it = Self::default();
+            (it.first_sequence, it.last_sequence, it.important) = stated;
+            (it.others_present, it.position) = (others_present, position);
+            it
+        }),
     MoveReason => one_of(MoveReason::ALL),
     SlotCondition =>
         one_of(&[SlotCondition::Complete, SlotCondition::Incomplete, SlotCondition::Unreadable]),
@@ -157,7 +165,7 @@ generate_structs! {
     MoveId { placement_group, slot, to, epoch }
     PlannedMove { placement_group, slot, from, to, reason }
     Recognition { file_key, merge, size }
-    Written { gateway, holdings, properties, merge }
+    Written { gateway, holdings, properties, merge, details }
     Holding { disk, slot, runs, signature }
     NodeSignature { root, signature, index, size, path }
     ReportCopied { id, signature }

@@ -169,6 +169,25 @@ fn r19_a_finding_does_not_reveal_other_evidence_and_ends_with_its_cause() {
 }
 
 #[test]
+fn r32_one_copy_in_another_case_is_found_among_many_in_one_case() {
+    for commit in [Commit::WhenFull, Commit::Now] {
+        let w = &mut World::new();
+        let mut all = [(); 70].map(|()| copy(w, "A", video(-9))).to_vec();
+        w.update(commit);
+        all.push(copy(w, "A", video(-9)));
+        assert!(findings(w, &developer()).is_empty());
+        for case in ["B", "A", "A"] {
+            all.push(copy(w, case, video(-9)));
+            assert_eq!(
+                findings(w, &developer()),
+                all.iter().map(|it| (*it, EqualContent)).collect()
+            );
+            w.update(commit);
+        }
+    }
+}
+
+#[test]
 fn r19_r32_hidden_copies_do_not_displace_readable_ones() {
     let w = &mut World::new();
     let reader = w.person("r", Role::Reviewer, "city", Classification::Ordinary);

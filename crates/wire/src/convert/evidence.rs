@@ -3,6 +3,7 @@
 use custos_core::{
     Checkpoint, CustodyEntry, EvidenceSummary, ParameterKey, Parameters, Receipt, SignatureCheck,
     continuity::{Finding, FindingKind, Report},
+    details::{CaseRecording, Ends, Position},
     media::{Area, Container, MediaInfo},
 };
 
@@ -33,7 +34,26 @@ proto_message!(Finding => v1::Finding {
 
 proto_message!(Report => v1::RecordingReport {
     segments, captured_from, captured_until, findings,
-} header { recording, truncated });
+} header { recording, truncated, ends, notice_marked_later });
+proto_message!(Ends => v1::RecordingEnds { start_known, end_known });
+proto_message!(Position => v1::Position { latitude_e7, longitude_e7 });
+
+impl ProtoField<v1::CaseRecording> for CaseRecording {
+    fn to_proto(&self) -> v1::CaseRecording {
+        v1::CaseRecording {
+            stage: self.stage.to_proto(),
+            recording: self.recording.clone(),
+            segments: self.segments,
+            ends: Some(self.ends.to_proto()),
+        }
+    }
+
+    fn from_proto(message: v1::CaseRecording) -> Result<Self, FieldError> {
+        let v1::CaseRecording { stage, recording, segments, ends } = message;
+        let ends = Ends::from_proto(ends.unwrap_or_default())?;
+        Ok(Self::new(ProtoField::from_proto(stage)?, recording, segments, ends))
+    }
+}
 
 proto_message!(Checkpoint => v1::Checkpoint { origin, size, root });
 proto_message!(CustodyEntry => v1::CustodyEntry {

@@ -1,6 +1,11 @@
-//! Field lists of the properties of files. Later versions can add fields and values to these types.
+//! Field lists of the properties of files, and of other types to which later versions can add fields
+//! and values.
 
-use custos_core::media::{FileProperties, Format, Inspection, TimeSource, Zone, ZoneSource};
+use custos_core::{
+    details::DescriptorDetails,
+    media::{FileProperties, Format, Inspection, TimeSource, Zone, ZoneSource},
+    search::Refinement as SearchRefinement,
+};
 
 use crate::{FieldError, ProtoField, v1};
 
@@ -36,9 +41,13 @@ macro_rules! open_messages {
         }
     )+};
 }
+pub(super) use open_enums;
+pub(super) use open_messages;
 
 open_enums!(Format, TimeSource, ZoneSource);
 open_messages! {
+    DescriptorDetails { first_sequence, last_sequence, others_present, position, important }
+    SearchRefinement { stage, volume, media_type, consent, causes, undescribed, important }
     Zone { utc_offset_minutes, source }
     Inspection { log_index, properties }
     FileProperties {

@@ -56,17 +56,16 @@ proto_message!(CountedRecord => v1::CountedRecord {
 /// Rates are computed from the counts, so they are not parsed.
 impl ProtoField<Option<v1::Figures>> for Counts {
     fn to_proto(&self) -> Option<v1::Figures> {
-        let counts = Figure::COUNTS.iter().filter(|it| self[**it] > 0);
+        let counts = AnyFigure::COUNTS.iter().filter(|it| self.get(**it) > 0);
         Some(v1::Figures {
-            counts: counts.map(|it| (it.to_string(), self[*it])).collect(),
+            counts: counts.map(|it| (it.to_string(), self.get(*it))).collect(),
             rates: Default::default(),
         })
     }
 
     fn from_proto(message: Option<v1::Figures>) -> Result<Self, FieldError> {
         let sent = message.ok_or_else(FieldError::required)?.counts;
-        let count = |it: &Figure| sent.get(it.name()).copied().unwrap_or(0);
-        Ok(Figure::COUNTS.iter().fold(Self::default(), |all, it| all.with(*it, count(it))))
+        Ok(Self::from_fn(|it| sent.get(it.name()).copied().unwrap_or(0)))
     }
 }
 

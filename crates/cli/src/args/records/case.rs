@@ -35,7 +35,7 @@ Examples:
 
 JSON, one object: case, stages (stage, items, audio_visual, audio_visual_required),
 missing (one line each, rule first), missing_items (stage, requirement, names, evidence),
-truncated.";
+truncated, recordings (stage, recording, segments, ends with start_known and end_known).";
 
 /// The commands of `custos case`.
 #[derive(Debug, Subcommand)]

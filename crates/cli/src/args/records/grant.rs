@@ -1,6 +1,6 @@
 use clap::{Args, Subcommand};
 use custos_core::{
-    EvidenceId, ParseError,
+    EvidenceId, ParseError, Timestamp,
     media::Position,
     records::{Clip, GrantScope},
 };
@@ -13,6 +13,16 @@ fn deadline(text: &str) -> Result<String, ParseError> {
     when::deadline(text).map(|_| text.to_owned())
 }
 
+/// Rejects a mistake before the application is entered.
+fn arrival(text: &str) -> Result<Timestamp, String> {
+    match when::since(text).map_err(|it| it.to_string())? {
+        time if time.as_millis() > jiff::Timestamp::now().as_millisecond() => {
+            Err(format!("{time} is in the future"))
+        }
+        time => Ok(time),
+    }
+}
+
 const HELP: &str = help!(
     "custos grant apply --scope copy --purpose \"appeal 2026-88\" \\",
     "    --evidence 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20",
@@ -20,6 +30,7 @@ const HELP: &str = help!(
     "    --for \"Wei Ming\" --relationship respondent --contact \"by post\"",
     "custos grant apply --scope view --evidence 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 \\",
     "    --clip 1:05-1:35 --purpose \"hearing\" --for \"Wei Ming\" --relationship respondent",
+    "custos grant arrived G1 --at 2026-04-17",
     "custos tasks --list grants-pending",
     "custos grant approve G1 --reason \"party to the case\" --uses 1",
     "custos get 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --grant G1 -o copy.mp4",
@@ -32,6 +43,15 @@ pub(crate) enum GrantCommand {
     /// Apply for a grant, for yourself or an external party (rule R27)
     #[command(after_help = HELP)]
     Apply(Box<GrantApplyArgs>),
+    /// Record when an application has arrived; its deadline runs from then (rule R27)
+    #[command(after_help = HELP)]
+    Arrived {
+        #[command(flatten)]
+        grant: RecordArgs,
+        /// Time of the arrival, such as 2026-04-17 or monday
+        #[arg(long, value_name = "TIME", value_parser = when::since)]
+        at: Timestamp,
+    },
     /// Approve an application of another person
     #[command(after_help = HELP)]
     Approve {
@@ -74,6 +94,9 @@ pub(crate) struct GrantApplyArgs {
     /// End of the validity that you ask for, such as 7d or 2031-04-30
     #[arg(long, value_name = "TIME", value_parser = deadline)]
     pub(crate) until: Option<String>,
+    /// When the application has arrived, such as 2026-04-17; its deadline runs from then [default: now]
+    #[arg(long, value_name = "TIME", value_parser = arrival)]
+    pub(crate) arrived: Option<Timestamp>,
     /// Purpose
     #[arg(long, value_name = "TEXT")]
     pub(crate) purpose: String,

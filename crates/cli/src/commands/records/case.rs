@@ -1,7 +1,9 @@
 use std::collections::BTreeMap;
 
+use custos_client::ClientError;
 use custos_core::{
     EvidenceSummary, Stage,
+    details::CaseRecording,
     records::{
         ArchiveCase, CaseReport, ChangeCaseStage, ClassifyCase, CloseCase, CreateCase,
         CreateLegalReview, MarkCaseMajor, Party, Record, RecordKind, ReopenCase, Revision,
@@ -10,7 +12,10 @@ use custos_core::{
     reference::is_alike,
     text,
 };
-use custos_wire::v1::{GetCaseRequest, ListCasesRequest, ListEvidenceRequest};
+use custos_wire::ProtoField;
+use custos_wire::v1::{
+    GetCaseReportRequest, GetCaseRequest, ListCasesRequest, ListEvidenceRequest,
+};
 use futures::TryStreamExt;
 use serde::Serialize;
 
@@ -77,9 +82,9 @@ pub(super) async fn run(session: &Session<'_>, command: CaseCommand) -> Result<(
             session.ls_if(request, records.limit, matches).await
         }
         CaseCommand::Report(args) => {
-            let report = session.client.case_report(&args.id).await?;
-            let stages = report.stages.iter().map(stage_heading);
-            let lines = stages.chain([String::new()]).chain(missing(&report));
+            let report = Report::read(session, &args.id).await?;
+            let stages = report.file.stages.iter().map(stage_heading);
+            let lines = stages.chain([String::new()]).chain(report.conclusion());
             session.console.print(&report, lines)
         }
         CaseCommand::History(args) => session.history(RecordKind::Case, &args.id).await,
@@ -132,25 +137,50 @@ fn position_of(parties: &[Party], wanted: &str) -> Result<usize> {
 /// Shows a case with its evidence by stage, and what is missing.
 async fn show(session: &Session<'_>, id: &str) -> Result<()> {
     let case = session.client.get::<GetCaseRequest>(id).await?;
-    let report = session.client.case_report(id).await?;
+    let report = Report::read(session, id).await?;
     let request = ListEvidenceRequest { case: Some(id.to_owned()), ..Default::default() };
     let mut evidence = session.client.list_evidence(request).try_concat().await?;
     // The descriptor names the case; the evidence can be assigned to another one since.
     evidence.retain(|it| assignment(it).is_none_or(|(case, _)| case == id));
     let mut lines = table::fields(&records::fields(&case));
     lines.push(String::new());
-    lines.extend(timeline(&report, &evidence));
+    lines.extend(timeline(&report.file, &evidence));
     lines.push(String::new());
-    lines.extend(missing(&report));
+    lines.extend(report.conclusion());
 
     #[derive(Serialize)]
     struct CaseObject {
         case: Revision,
-        report: CaseReport,
+        report: Report,
         evidence: Vec<EvidenceObject>,
     }
     let evidence = evidence.into_iter().map(EvidenceObject::from).collect();
     session.console.print(&CaseObject { case, report, evidence }, lines)
+}
+
+#[derive(Serialize)]
+struct Report {
+    #[serde(flatten)]
+    file: CaseReport,
+    recordings: Vec<CaseRecording>,
+}
+
+impl Report {
+    async fn read(session: &Session<'_>, case: &str) -> Result<Self, ClientError> {
+        let sent = session.client.call(GetCaseReportRequest { case: case.to_owned() }).await?;
+        let file = ProtoField::from_proto(sent.report.unwrap_or_default())?;
+        Ok(Self { file, recordings: ProtoField::from_proto(sent.recordings)? })
+    }
+
+    /// Lists what is missing, and what cannot be known.
+    fn conclusion(&self) -> Vec<String> {
+        let unknown = self.recordings.iter().filter(|it| !it.ends.are_known());
+        let mut lines: Vec<_> = unknown.map(|it| printable::line(&format!("  {it}"))).collect();
+        if !lines.is_empty() {
+            lines.insert(0, "Not checked:".to_owned());
+        }
+        [lines, missing(&self.file)].concat()
+    }
 }
 
 /// Returns the case and stage that evidence is assigned to.

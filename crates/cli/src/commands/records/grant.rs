@@ -1,6 +1,7 @@
 use custos_core::media::Position;
 use custos_core::records::{
-    ApproveGrant, ByteRange, CreateGrant, DenyGrant, ExternalParty, Record, RevokeGrant,
+    ApproveGrant, ByteRange, CreateGrant, DenyGrant, ExternalParty, Record, RecordGrantArrival,
+    RevokeGrant,
 };
 use custos_core::{
     Timestamp,
@@ -24,6 +25,9 @@ pub(super) async fn run(session: &Session<'_>, command: GrantCommand) -> Result<
             let max_uses = uses.unwrap_or(0);
             let valid_until = deadline(session, until).await?;
             session.execute(ApproveGrant { grant, reason, valid_until, max_uses }).await
+        }
+        GrantCommand::Arrived { grant, at } => {
+            session.execute(RecordGrantArrival { grant: grant.id, arrived_at: at }).await
         }
         GrantCommand::Deny(args) => {
             session.execute(DenyGrant { grant: args.id, reason: args.reason }).await
@@ -85,7 +89,14 @@ async fn apply(session: &Session<'_>, args: GrantApplyArgs) -> Result<()> {
         requested_until: deadline(session, args.until).await?,
         purpose: args.purpose,
     };
-    let executed = session.submit(session.client.execute(application)).await?;
+    let mut executed = session.submit(session.client.execute(application)).await?;
+    if let (Some(arrived_at), Some(revision)) = (args.arrived, &executed.1) {
+        let grant = revision.record.id().to_owned();
+        let hint =
+            format!("{grant} is entered without its arrival; run `custos grant arrived {grant}`");
+        let recorded = session.client.execute(RecordGrantArrival { grant, arrived_at }).await;
+        executed = recorded.inspect_err(|_| session.note(&hint))?;
+    }
     let clip = executed.1.as_ref().and_then(|it| match &it.record {
         Record::Grant(grant) => grant.clip.clone(),
         _ => None,
