@@ -118,6 +118,23 @@ impl Witness {
         self.last.as_ref().map(|(_, note)| note.as_str())
     }
 
+    /// Returns the sizes for which it has seen two signed checkpoints, as long as their files are in
+    /// its directory.
+    ///
+    /// # Errors
+    /// The directory cannot be read.
+    pub fn splits(&self) -> io::Result<Vec<u64>> {
+        let mut sizes = Vec::new();
+        for entry in self.dir.read_dir()? {
+            let name = entry?.file_name();
+            sizes.extend(
+                name.to_str().and_then(|it| it.strip_prefix("split-")?.parse::<u64>().ok()),
+            );
+        }
+        sizes.sort_unstable();
+        Ok(sizes)
+    }
+
     /// Follows the changes of keys that the trusted keys have signed.
     ///
     /// # Errors

@@ -64,7 +64,9 @@ const CHINESE: &str = "
     gap=中断 overlap=重叠 repeated-number=编号重复 missing-number=编号缺失 clock-jump=时钟跳变
     out-of-order=顺序错乱 late-upload=逾期上传 clock-offset=时钟偏差 no-capture-time=无拍摄时间
     no-number=无编号 no-notice=未告知 equal-content=内容雷同 two-places=同时出现在两地
-    media-mismatch=文件与描述不符 damaged-media=文件损坏
+    media-mismatch=文件与描述不符 damaged-media=文件损坏 missing-start=缺少开头 missing-end=缺少结尾
+    no-recording=非音像内容 invalid-signature=签名无效 missing-signature=缺少签名 failed-read-back=回读失败
+    missing-notes=缺少说明 important=重要
 
     genesis=创建日志 upload-opened=开始上传 sealed=封存 upload-aborted=中止上传 viewed=查阅
     rejected=拒绝 cluster-changed=集群变更 damage-found=发现损坏 damage-repaired=修复损坏
@@ -101,18 +103,24 @@ const CHINESE: &str = "
     in-service=运行中 released=已释放 removed=已移除 offline=离线 suspect=可疑 unreachable=无法连接
     leader=领导者 follower=跟随者 candidate=候选者 learner=学习者 stopped=已停止
     error=故障 notice=提示
+    witness-split=见证方发现日志分叉 witness-silent=见证方未联署 time-stamp-silent=时间戳服务未签发
+    station-silent=采集站失联 station-behind=采集站上传积压
+
+    no-location=无地点 no-officers=无执法人员 no-copy=无副本 check-failed=介质检测不合格 check-due=检测到期
+    ambiguous=匹配多个案件 not-permitted=签署人无权归案 rule-withdrawn=规则已撤回
 ";
 
 #[cfg(test)]
 mod tests {
     use custos_core::{
         CustodyAction, DiskState, EvidenceKind, RaftRole, Role, Stage,
-        continuity::FindingKind,
+        continuity::{Cause, FindingKind},
+        health::ClusterAlarmKind,
         records::{
             CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState,
             HoldReason, LegalOpinion, ReviewTag, SampleItemState,
         },
-        statistics::{Dimension, Figure},
+        statistics::{AnyFigure, Dimension},
     };
 
     use super::*;
@@ -128,7 +136,8 @@ mod tests {
         }
         check!(CustodyAction, DiskState, EvidenceKind, RaftRole, Role, Stage, FindingKind);
         check!(CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState);
-        check!(HoldReason, LegalOpinion, ReviewTag, SampleItemState, Dimension, Figure);
+        check!(HoldReason, LegalOpinion, ReviewTag, SampleItemState, Dimension, AnyFigure, Cause);
+        check!(ClusterAlarmKind);
         assert_eq!(Language::English.name("unit-head"), "Unit head");
     }
 

@@ -103,7 +103,7 @@ fn the_example_tables_can_be_imported_again_and_corrected() {
 #[test]
 fn the_example_policy_can_be_set() {
     let mut store = Store::new();
-    let policy = policy_file::parse(&example("policy.toml")).expect("valid");
+    let (policy, _) = policy_file::parse(&example("policy.toml")).expect("valid");
     store.execute(Some(1), UpdatePolicy { policy: policy.clone() }.into());
     assert_eq!(store.record(RecordKind::Policy, RecordsPolicy::ID), Some(Record::Policy(policy)));
 }

@@ -6,11 +6,11 @@ use custos_core::{
     EvidenceKind, Role, Rule, Stage,
     records::{
         CaseFilePolicy, CaseType, CaseTypePolicy, Classification, ClassificationPolicy, HoldReason,
-        IncompleteDescriptor, KindPolicy, Quota, RecordsPolicy, ReportInvalidPolicy, RoleMapping,
-        SignOnPolicy, SupervisionPolicy,
+        IncompleteDescriptor, KindPolicy, PolicySettings, Quota, RecordsPolicy,
+        ReportInvalidPolicy, RoleMapping, Setting, SettingValue, SignOnPolicy, SupervisionPolicy,
     },
 };
-use serde::Deserialize;
+use serde::{Deserialize, de::Error as _};
 
 use crate::printable;
 
@@ -42,6 +42,8 @@ struct PolicyFile {
     #[serde(default)]
     quotas: QuotaTables,
     sign_on: Option<SignOnTable>,
+    #[serde(default)]
+    settings: BTreeMap<Setting, SettingValue>,
 }
 
 /// MiB per day, by ID.
@@ -105,17 +107,23 @@ impl PolicyFileError {
     }
 }
 
-/// Parses a policy file. The ledger checks the values when the policy is set.
-pub fn parse(text: &str) -> Result<RecordsPolicy, PolicyFileError> {
+/// Returns the policy of a file, and the settings that it names. The ledger checks the values of the
+/// policy when it is set.
+pub fn parse(text: &str) -> Result<(RecordsPolicy, PolicySettings), PolicyFileError> {
     let whole = |source| PolicyFileError { field: "policy".to_owned(), source: Box::new(source) };
     let toml = toml::Deserializer::parse(text).map_err(whole)?;
     let file: PolicyFile = serde_path_to_error::deserialize(toml).map_err(|error| {
         PolicyFileError { field: error.path().to_string(), source: Box::new(error.into_inner()) }
     })?;
+    let settings: PolicySettings = file.settings.into_iter().collect();
+    settings.check().map_err(|it| PolicyFileError {
+        field: it.field,
+        source: Box::new(toml::de::Error::custom(it.reason)),
+    })?;
     let kinds = file.kinds.into_iter();
     let classifications = file.classifications.into_iter();
     let case_types = file.case_types.into_iter();
-    Ok(RecordsPolicy {
+    let policy = RecordsPolicy {
         incomplete_descriptor: file.incomplete_descriptor,
         min_retention_days: file.min_retention_days,
         kinds: kinds.map(|(kind, retention_days)| KindPolicy { kind, retention_days }).collect(),
@@ -155,7 +163,8 @@ pub fn parse(text: &str) -> Result<RecordsPolicy, PolicyFileError> {
             role_claim: it.role_claim,
             roles: it.roles.into_iter().map(|(group, role)| RoleMapping { group, role }).collect(),
         }),
-    })
+    };
+    Ok((policy, settings))
 }
 
 #[cfg(test)]
@@ -166,13 +175,36 @@ mod tests {
 
     #[test]
     fn the_documented_example_is_the_standard_policy() {
-        assert_eq!(parse(EXAMPLE), Ok(RecordsPolicy::standard()));
+        assert_eq!(parse(EXAMPLE), Ok((RecordsPolicy::standard(), PolicySettings::default())));
+    }
+
+    #[test]
+    fn the_example_names_every_setting_with_its_recommended_value() {
+        let names = Setting::ALL.iter().map(|it| format!("{it} =")).chain(["[settings]".into()]);
+        let text = names.fold(EXAMPLE.to_owned(), |text, it| text.replace(&format!("# {it}"), &it));
+        let expected = PolicySettings::standard().changed_by(&PolicySettings::recommended());
+        assert_eq!(parse(&text).expect("valid").1, expected);
+    }
+
+    #[test]
+    fn an_invalid_setting_is_named_with_its_valid_values() {
+        for (line, expected) in [
+            ("require_signature = true", "require_signatures, "),
+            ("require_signatures = 1", "is 1; must be true or false"),
+            ("require_signatures = \"yes\"", "expected true, false or"),
+            ("media_check_days = 0", "is 0; must be 1 to 3660"),
+            ("media_check_days = true", "is true; must be 1 to 3660"),
+        ] {
+            let error = parse(&format!("{EXAMPLE}\n[settings]\n{line}")).expect_err(line);
+            assert!(error.field.starts_with("settings"), "{error}");
+            assert!(error.to_string().contains(expected), "{error}");
+        }
     }
 
     #[test]
     fn a_case_type_has_defaults() {
         let text = format!("{EXAMPLE}\n[case_types.fee]\n");
-        let policy = parse(&text).expect("valid");
+        let (policy, _) = parse(&text).expect("valid");
         let fee = policy.case_type(CaseType::Fee).expect("in the file");
         assert_eq!(fee.stages, Stage::ALL);
         assert_eq!((fee.audio_visual.len(), fee.retention_days), (0, 0));

@@ -37,7 +37,9 @@ pub struct GatewayMetrics {
     pub delayed_destructions: Gauge,
     /// Reads of parity shards because a data shard was slow.
     pub hedged_reads: Counter,
+    pub(crate) alarms: Family<[(&'static str, &'static str); 1], Gauge>,
     pub(crate) repair: RepairMetrics,
+    pub(crate) stations: crate::station_metrics::StationMetrics,
     pub(crate) writes: WriteMetrics,
 }
 
@@ -87,7 +89,9 @@ impl GatewayMetrics {
 
     /// Adds all metrics to `registry`.
     pub fn register(&self, registry: &mut Registry) {
+        registry.register("custos_alarms", "Current alarms of each kind", self.alarms.clone());
         self.repair.register(registry);
+        self.stations.register(registry);
         let registry = registry.sub_registry_with_prefix("custos_gateway");
         registry.register("shard_writes", "Writes to each disk", self.writes.count.clone());
         let help = "Total duration of the writes to each disk";

@@ -12,6 +12,7 @@ mod backup_keys;
 mod bootstrap;
 mod checkpoints;
 mod endorser;
+mod endorser_health;
 mod indexed_ledger;
 mod provider;
 mod raft_admin;

@@ -50,6 +50,14 @@ pub fn of_command(command: &AnyCommand, expected_revision: Option<u32>) -> Optio
             "command": name, "grant": it.grant, "reason": it.reason,
             "valid_until_ms": it.valid_until.map(|it| it.as_millis()), "max_uses": it.max_uses,
         }),
+        // Packages disclose signatures, so these two leave out the parties and the reviewer's text.
+        AnyCommand::CreateCase(it) => json!({
+            "command": name, "case": it.case, "org_unit": it.org_unit, "officers": it.officers,
+            "classification": it.classification,
+        }),
+        AnyCommand::CreateReview(it) => json!({
+            "command": name, "evidence": it.evidence, "tags": it.tags,
+        }),
         _ => all_fields(command),
     };
     if let Some(revision) = expected_revision {

@@ -24,11 +24,12 @@ mod seed;
 mod small_disk;
 mod test_network;
 mod tls_stream;
+mod witness;
 
 pub use self::{
     authority::*, cli::*, client_config::*, cluster_status::*, code_blocks::*, content::*,
     daemon::*, daemon_config::*, deadline::*, dev_cluster::*, digests::*, faults::*,
     ledger_group::*, metrics_page::*, node_bucket::*, node_cluster::*, port::*, preallocated::*,
     process::*, programs::*, s3_server::*, scratch::*, seed::*, small_disk::*, test_network::*,
-    tls_stream::*,
+    tls_stream::*, witness::*,
 };

@@ -7,7 +7,7 @@ use std::{
 };
 
 use custos_tests::{
-    Cli, Content, Member, NodeCluster, Process, Scratch, SeededRandom, SmallDisk,
+    Cli, Content, Member, NodeCluster, Process, Scratch, SeededRandom, SmallDisk, TestWitness,
     flip_payload_bits, free_address, http_get, program, put_args, text, tool_dir, wait_until,
 };
 use serde_json::{Value, json};
@@ -126,6 +126,8 @@ fn each_alert_fires_because_of_its_cause_and_ends_with_it() {
     prometheus.expect_calm();
 
     recovery_of_a_key(&prometheus, &cluster, &scratch);
+    faults_of_outsiders(&prometheus, &mut cluster, &scratch);
+    faults_of_stations(&prometheus, &cluster, &scratch);
     faults_of_disks_and_certificates(&prometheus, &cluster, &scratch, &disks);
     prometheus.expect_calm();
     faults_of_processes(&prometheus, &mut cluster, &id);
@@ -157,6 +159,44 @@ fn recovery_of_a_key(prometheus: &Prometheus, cluster: &NodeCluster, scratch: &S
     Cli::new(config, scratch.path()).run_json(&recover);
     prometheus.expect(&["KeyRecovery"]);
     developer.run_json(&words("key revoke --holder ann --reason objection"));
+}
+
+fn faults_of_outsiders(prometheus: &Prometheus, cluster: &mut NodeCluster, scratch: &Scratch) {
+    let (cli, file) = (cluster.cli(0), cluster.config(Member::Ledger).file());
+    let [mut misled, mut silent] =
+        ["misled", "silent"].map(|it| TestWitness::start(scratch, it, &cli));
+    silent.stop();
+    let plain = fs::read_to_string(&file).expect("exists");
+    let outsiders = TestWitness::configuration(&[&misled, &silent]);
+    let authority = format!("time_stamp_url = \"http://{}/\"", free_address());
+    fs::write(&file, format!("{plain}{outsiders}{authority}")).expect("written");
+    cluster.daemon(Member::Ledger).restart();
+    misled.remember_another_log();
+    prometheus.expect(&["WitnessSplit", "WitnessSilent", "TimeStampSilent"]);
+    fs::write(&file, plain).expect("written");
+    cluster.daemon(Member::Ledger).restart();
+    cluster.wait_until_whole();
+}
+
+/// One station stops after its first report, and a file has waited at another for decades.
+fn faults_of_stations(prometheus: &Prometheus, cluster: &NodeCluster, scratch: &Scratch) {
+    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    let report = |name: &str, interval_seconds, since: Option<i64>| {
+        let path = scratch.path().join(format!("{name}.toml"));
+        cluster.client(name, "station", Member::Gateway(0)).write(&path);
+        let config = custos_client::ClientConfig::load(&path).expect("a configuration");
+        let mut report = custos_core::station::StationReport::default();
+        report.interval_seconds = interval_seconds;
+        report.oldest_waiting_since = since.map(custos_core::Timestamp::from_millis);
+        let send = async || custos_client::Client::connect(&config)?.report_station(&report).await;
+        wait_until("an accepted report", LIMIT, || runtime.block_on(send()).is_ok());
+    };
+    report("dock-1", 1, None);
+    report("dock-2", 3600, Some(0));
+    prometheus.expect(&["StationSilent", "StationBehind"]);
+    for name in ["dock-1", "dock-2"] {
+        report(name, 3600, None);
+    }
 }
 
 fn faults_of_disks_and_certificates(

@@ -14,7 +14,7 @@ Examples:
 The exit code is 0 even if there are errors; use `jq -e .healthy` to test for them.
 
 JSON, one object: origin, epoch, clock (see `custos cluster clock show --help`), healthy,
-fully_redundant, repair (see `custos repair status --help`),
+fully_redundant, repair (see `custos repair status --help`), recommended_settings,
 health_issues (severity: error or notice, kind, node, disk, message), placement_groups
 (erasure_profile, failure_domain, count), damaged_shards, ledger_members (see
 `custos ledger ls --help`), ledger_unreachable, nodes (see `custos node ls --help`).";

@@ -4,7 +4,7 @@ use custos_client::ClientError;
 use custos_core::{
     ClusterStatus, ErasureProfile, FailureDomain,
     continuity::Length,
-    health::{HealthIssue, Severity},
+    health::{ClusterAlarm, HealthIssue, Severity},
     records::{ClockState, ClusterMode, ConfirmClock, Record, SigningContext},
     text,
 };
@@ -47,9 +47,12 @@ async fn status(session: &Session<'_>) -> Result<()> {
     // Last, so that its figures are current.
     let mut response = session.client.call(GetClusterStatusRequest {}).await?;
     let shared = std::mem::take(&mut response.shared_file_systems);
+    let recommended = std::mem::take(&mut response.recommended_settings);
+    let alarms = Vec::<ClusterAlarm>::from_proto(std::mem::take(&mut response.alarms));
+    let alarms = alarms.map_err(ClientError::from)?.into_iter().map(HealthIssue::from);
     let status = ClusterStatus::from_proto(response).map_err(ClientError::from)?;
     let mut health_issues = HealthIssue::all_of(&status);
-    health_issues.extend(unsigned.into_iter().chain(of_keys));
+    health_issues.extend(unsigned.into_iter().chain(of_keys).chain(alarms));
     health_issues.extend(shared.iter().map(|it| HealthIssue::of_shared_file_system(&it.disks)));
     let object = json!({
         "origin": status.origin,
@@ -67,8 +70,9 @@ async fn status(session: &Session<'_>) -> Result<()> {
         "nodes": status.nodes,
         "keys": status.keys,
         "quotas": status.quotas,
+        "recommended_settings": recommended,
     });
-    session.console.print(&object, lines(&status, &health_issues))
+    session.console.print(&object, lines(&status, &health_issues, &recommended))
 }
 
 fn issue(severity: Severity, kind: &'static str, message: String) -> HealthIssue {
@@ -205,7 +209,11 @@ async fn confirm_clock(session: &Session<'_>, reason: String) -> Result<()> {
     session.console.print(&json!({"log_index": entry}), [format!("{state}; custody entry {entry}")])
 }
 
-fn lines(status: &ClusterStatus, health_issues: &[HealthIssue]) -> Vec<String> {
+fn lines(
+    status: &ClusterStatus,
+    health_issues: &[HealthIssue],
+    recommended: &[String],
+) -> Vec<String> {
     let messages = |severity: Severity| {
         let issues = health_issues.iter().filter(move |issue| issue.severity == severity);
         issues.map(|issue| format!("  {}", printable::line(&issue.message))).collect::<Vec<_>>()
@@ -218,7 +226,15 @@ fn lines(status: &ClusterStatus, health_issues: &[HealthIssue]) -> Vec<String> {
         lines.extend(notices);
     }
     lines.push(String::new());
-    lines.extend(table::fields(&summary(status)));
+    let mut fields = summary(status);
+    if !recommended.is_empty() {
+        let advice = format!(
+            "turn on {}\nwith `custos policy enable --recommended`",
+            recommended.join(", ")
+        );
+        fields.push(("recommended", advice));
+    }
+    lines.extend(table::fields(&fields));
     for rows in
         [ledger_rows(&status.ledger_members), node_rows(status), disk_rows(status, status.disks())]
     {

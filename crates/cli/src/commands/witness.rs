@@ -54,6 +54,7 @@ pub(super) async fn run(args: &WitnessArgs, console: &Console) -> Result<()> {
         )
         .route("/add-key-sets", post(add_key_sets))
         .route("/checkpoint", get(checkpoint))
+        .route("/split", get(split))
         .with_state(Service { witness: Arc::new(witness.into()), warnings });
     let warn = async {
         while let Some(warning) = received.recv().await {
@@ -101,4 +102,10 @@ async fn add_key_sets(State(service): State<Service>, list: String) -> Response 
 
 async fn checkpoint(State(service): State<Service>) -> Response {
     service.call(|it| it.checkpoint().map(str::to_owned).ok_or(NotCosigned::UnknownLog)).await
+}
+
+/// Lets an honest leader learn of a second version that somebody else has shown to this witness.
+async fn split(State(service): State<Service>) -> Response {
+    let line = |size: &u64| format!("split {size}\n");
+    service.call(move |it| Ok(it.splits()?.first().map(line).unwrap_or_default())).await
 }

@@ -302,7 +302,10 @@ fn routes(state: &Arc<Mutex<State>>) -> Router {
     routes.command::<v1::ConfirmClockRequest>();
     routes.add(|state, _: v1::GetPolicyRequest| {
         let policy = state.find(RecordKind::Policy, RecordsPolicy::ID)?;
-        Ok(v1::GetPolicyResponse { policy: v1::RecordsPolicy::from_revision(policy) })
+        Ok(v1::GetPolicyResponse {
+            policy: v1::RecordsPolicy::from_revision(policy),
+            settings: Vec::new(),
+        })
     });
     routes.add(|_, request: v1::CheckRecordingRequest| {
         let report = v1::RecordingReport {

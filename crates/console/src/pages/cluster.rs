@@ -2,7 +2,8 @@ use askama::Template;
 use axum::response::Response;
 use custos_core::{
     ClusterStatus, DiskState, DiskStatus, NodeStatus,
-    health::{HealthIssue, Severity},
+    health::{ClusterAlarmKind, HealthIssue, Severity},
+    records::Setting,
 };
 
 use super::Visit;
@@ -21,6 +22,7 @@ struct ClusterScreen {
     page: Page,
     status: ClusterStatus,
     issues: Vec<HealthIssue>,
+    recommended: Vec<Setting>,
     plots: Vec<Plot>,
 }
 
@@ -47,6 +49,11 @@ impl Plot {
 }
 
 impl ClusterScreen {
+    /// The message of an issue is English, but the kind of an alarm has a name in both languages.
+    fn alarm_name(&self, issue: &HealthIssue) -> Option<String> {
+        ClusterAlarmKind::from_name(issue.kind).map(|it| self.page.name(it))
+    }
+
     fn severity(issue: &HealthIssue) -> &'static str {
         if issue.severity == Severity::Error { "error" } else { "notice" }
     }
@@ -72,6 +79,9 @@ pub(crate) async fn show(Visit { console, page, .. }: Visit) -> Result<Response,
     let (status, shared) = console.gateway.cluster_status_with_shared_disks().await?;
     let mut issues = HealthIssue::all_of(&status);
     issues.extend(shared.iter().map(|disks| HealthIssue::of_shared_file_system(disks)));
+    issues.extend(console.gateway.alarms().await?.into_iter().map(HealthIssue::from));
+    issues.sort_by_key(|it| it.severity);
+    let recommended = console.gateway.recommended_settings().await?;
     let titles = [
         page.t("Uploads to this gateway", "本网关上传"),
         page.t("Playback from this gateway", "本网关回放"),
@@ -79,5 +89,5 @@ pub(crate) async fn show(Visit { console, page, .. }: Visit) -> Result<Response,
     ];
     let plots = titles.into_iter().zip(console.throughput.series());
     let plots = plots.map(|(title, rates)| Plot::new(title, &rates)).collect();
-    Ok(render(&ClusterScreen { page, issues, status, plots }))
+    Ok(render(&ClusterScreen { page, issues, recommended, status, plots }))
 }

@@ -6,7 +6,9 @@ use custos_core::{
     records::{ListPage, Record, RecordList, Revision},
     search::{Search, SearchFilter},
     statistics::{Figure, ListCounted, StatisticsFilter},
+    tasks::WorkList,
 };
+use custos_ledger::tasks::ListTasks;
 use futures::future::try_join_all;
 
 use super::{
@@ -76,6 +78,10 @@ struct Task {
 }
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+    if let Some(name) = WorkList::from_name(&visit.query.text("list")) {
+        let lists = Vec::from_iter(work_list(&visit, name, true).await?);
+        return Ok(render(&TasksScreen { page: visit.page, lists, items: Vec::new() }));
+    }
     let only: Option<RecordList> = visit.query.parse("list")?;
     let shown = LISTS.iter().filter(|(list, _)| only.is_none_or(|it| it == *list));
     let mut lists =
@@ -84,6 +90,8 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     let mut items = Vec::new();
     if only.is_none() {
         lists.extend(incomplete_cases(&visit).await?);
+        let others = WorkList::ALL.iter().map(|it| work_list(&visit, *it, false));
+        lists.extend(try_join_all(others).await?.into_iter().flatten());
         let filter =
             SearchFilter { findings: FindingKind::ALL.to_vec(), ..SearchFilter::default() };
         match visit
@@ -129,21 +137,65 @@ async fn incomplete_cases(visit: &Visit) -> Result<Option<TaskList>, Failure> {
     }))
 }
 
+/// Returns the size and the start of a page.
+fn window(visit: &Visit, is_alone: bool) -> (u32, Option<String>) {
+    match is_alone {
+        true => (PAGE_ITEMS, visit.query.optional("after")),
+        false => (OVERVIEW_ITEMS, None),
+    }
+}
+
+fn more_url(visit: &Visit, name: &str, next: &str, is_alone: bool) -> String {
+    match is_alone {
+        true => visit.query.with("after", next),
+        false => format!("?list={name}"),
+    }
+}
+
+async fn work_list(
+    visit: &Visit,
+    name: WorkList,
+    is_alone: bool,
+) -> Result<Option<TaskList>, Failure> {
+    let (page, (limit, after)) = (&visit.page, window(visit, is_alone));
+    let query = ListTasks { after, limit: limit as usize, ..ListTasks::new(name, page.now) };
+    let found = match visit.console.gateway.tasks(&visit.actor, query).await.map_err(Failure::from)
+    {
+        Err(failure) if !is_alone && failure.is(RejectionCode::IndexRebuilding) => return Ok(None),
+        found => found?,
+    };
+    let tasks = found.tasks.into_iter().map(|it| {
+        let mut details: Vec<_> = it.causes.iter().map(|cause| page.name(cause)).collect();
+        let (title, detail) = match it.kind == "evidence" && !it.detail.is_empty() {
+            true => (it.detail, None),
+            false => (it.id, Some(it.detail).filter(|it| !it.is_empty())),
+        };
+        details.extend(detail.into_iter().chain(it.case.clone()));
+        let of_evidence = it.evidence.map(|id| format!("/evidence/{id}"));
+        Task {
+            title,
+            url: of_evidence.or(it.case.as_deref().map(case_url)),
+            detail: details.join(" · "),
+            person: it.person.unwrap_or_default(),
+            time: it.time,
+            is_overdue: it.overdue,
+        }
+    });
+    let [title, time_title] = [name.title(), name.time_title()].map(|it| page.t(it[0], it[1]));
+    let more = found.next.map(|next| more_url(visit, name.name(), &next, is_alone));
+    let list = TaskList { title, time_title, tasks: tasks.collect(), more };
+    Ok(Some(list).filter(|it| !it.tasks.is_empty() || it.more.is_some()))
+}
+
 async fn read(
     visit: &Visit,
     name: RecordList,
     texts: &[&'static str; 4],
     is_alone: bool,
 ) -> Result<TaskList, Failure> {
-    let (limit, after) = match is_alone {
-        true => (PAGE_ITEMS, visit.query.optional("after")),
-        false => (OVERVIEW_ITEMS, None),
-    };
+    let (limit, after) = window(visit, is_alone);
     let page = visit.read(ListPage { after, ..list(name, limit) }).await?;
-    let more = page.next.map(|next| match is_alone {
-        true => visit.query.with("after", &next),
-        false => format!("?list={name}"),
-    });
+    let more = page.next.map(|next| more_url(visit, name.name(), &next, is_alone));
     let tasks = try_join_all(page.items.into_iter().map(|it| task(visit, name, it))).await?;
     let [title, time_title] = [0, 2].map(|at| visit.page.t(texts[at], texts[at + 1]));
     Ok(TaskList { title, time_title, tasks, more })

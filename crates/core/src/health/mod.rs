@@ -1,5 +1,6 @@
 //! Finds what is wrong in the status of a cluster, for the command line and the console.
 
+mod alarms;
 mod clock;
 mod keys;
 mod ledger;
@@ -7,7 +8,10 @@ mod ledger;
 use serde::Serialize;
 
 use self::Severity::{Error, Notice};
-pub use self::ledger::entries_behind;
+pub use self::{
+    alarms::{ClusterAlarm, ClusterAlarmKind},
+    ledger::entries_behind,
+};
 use crate::{
     ClusterStatus, DiskId, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus, QuotaUse, text,
 };

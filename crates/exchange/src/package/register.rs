@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
     Blake3Hash, EvidenceId, Sha256Hash, Timestamp,
-    records::{CreateMediaCopy, Record},
+    records::{Attribution, CreateMediaCopy, Record},
+    reference::fold,
 };
 use custos_verify::report::Report;
 use serde::Serialize;
@@ -25,18 +26,25 @@ pub struct Registered {
     pub checked_by: String,
     /// Its items.
     pub evidence: BTreeSet<EvidenceId>,
+    /// The check that the medium has failed since then.
+    pub failed: Option<Attribution>,
 }
 
 /// The packages that some copies belong to.
 #[derive(Default)]
-pub struct Register(BTreeMap<(Sha256Hash, String), Registered>);
+pub struct Register {
+    packages: BTreeMap<(Sha256Hash, String), Registered>,
+    /// The evidence with a copy that counts.
+    evidence: BTreeSet<EvidenceId>,
+}
 
 impl Register {
-    /// Adds a record if it is a copy in a package.
-    pub fn add(&mut self, record: Record) {
+    /// Adds a record if it is a copy in a package. Add them in the order of their registration.
+    pub fn add(&mut self, record: Record, failed: Option<Attribution>) {
         let Record::MediaCopy(copy) = record else { return };
         let Some(package) = copy.package else { return };
-        let key = (package, copy.medium.clone());
+        self.evidence.extend(failed.is_none().then_some(copy.evidence));
+        let key = (package, fold(&copy.medium));
         let mut found = Registered {
             package,
             medium: copy.medium,
@@ -44,26 +52,24 @@ impl Register {
             checked_at: copy.created.at,
             checked_by: copy.created.actor,
             evidence: BTreeSet::from([copy.evidence]),
+            failed,
         };
-        if let Some(mut other) = self.0.remove(&key) {
-            if other.checked_at > found.checked_at {
-                std::mem::swap(&mut found, &mut other);
-            }
+        if let Some(mut other) = self.packages.remove(&key) {
             found.evidence.append(&mut other.evidence);
         }
-        self.0.insert(key, found);
+        self.packages.insert(key, found);
     }
 
     /// Returns the packages, the one with the oldest check first.
     pub fn into_packages(self) -> Vec<Registered> {
-        let mut packages = Vec::from_iter(self.0.into_values());
+        let mut packages = Vec::from_iter(self.packages.into_values());
         packages.sort_by_key(|it| it.checked_at);
         packages
     }
 
-    /// Returns the evidence that is in any package.
+    /// Returns the evidence that is in a package on a medium that has not failed.
     pub fn into_evidence(self) -> BTreeSet<EvidenceId> {
-        self.0.into_values().flat_map(|it| it.evidence).collect()
+        self.evidence
     }
 }
 

@@ -59,7 +59,15 @@ impl ClusterService for Api {
         let (status, shared) = self.gateway.cluster_status_with_shared_disks().await?;
         let shared_file_systems =
             shared.into_iter().map(|disks| SharedFileSystem { disks }).collect();
-        Ok(Response::new(GetClusterStatusResponse { shared_file_systems, ..status.to_proto() }))
+        let alarms = self.gateway.alarms().await?.to_proto();
+        let recommended = self.gateway.recommended_settings().await?;
+        let recommended_settings = recommended.iter().map(ToString::to_string).collect();
+        Ok(Response::new(GetClusterStatusResponse {
+            shared_file_systems,
+            alarms,
+            recommended_settings,
+            ..status.to_proto()
+        }))
     }
 
     async fn create_placement_groups(

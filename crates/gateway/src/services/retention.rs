@@ -10,8 +10,9 @@ use custos_wire::v1::{
     GetHoldResponse, GetPolicyRequest, GetPolicyResponse, GetRetentionStatusRequest,
     GetRetentionStatusResponse, ListDispositionsRequest, ListDispositionsResponse,
     ListHoldsRequest, ListHoldsResponse, ReleaseHoldRequest, ReleaseHoldResponse,
-    ReportInvalidPolicyRequest, ReportInvalidPolicyResponse, UpdatePolicyRequest,
-    UpdatePolicyResponse, retention_service_server::RetentionService,
+    ReportInvalidPolicyRequest, ReportInvalidPolicyResponse, ReviewHoldRequest, ReviewHoldResponse,
+    UpdatePolicyRequest, UpdatePolicyResponse, UpdatePolicySettingsRequest,
+    UpdatePolicySettingsResponse, retention_service_server::RetentionService,
 };
 use custos_wire::{ProtoField, Resource, v1};
 use tonic::{Request, Response};
@@ -24,13 +25,21 @@ impl RetentionService for Api {
         let reader = actor_of(&request)?;
         let policy = self.gateway.record(&reader, RecordKind::Policy, RecordsPolicy::ID).await?;
         let policy = v1::RecordsPolicy::from_revision(&policy);
-        Ok(Response::new(GetPolicyResponse { policy }))
+        let settings = self.gateway.settings().await?.unwrap_or_default().to_proto();
+        Ok(Response::new(GetPolicyResponse { policy, settings }))
     }
 
     async fn update_policy(
         &self,
         request: Request<UpdatePolicyRequest>,
     ) -> Reply<UpdatePolicyResponse> {
+        self.execute(request).await
+    }
+
+    async fn update_policy_settings(
+        &self,
+        request: Request<UpdatePolicySettingsRequest>,
+    ) -> Reply<UpdatePolicySettingsResponse> {
         self.execute(request).await
     }
 
@@ -68,6 +77,10 @@ impl RetentionService for Api {
 
     async fn list_holds(&self, request: Request<ListHoldsRequest>) -> Reply<ListHoldsResponse> {
         self.list(request).await
+    }
+
+    async fn review_hold(&self, request: Request<ReviewHoldRequest>) -> Reply<ReviewHoldResponse> {
+        self.execute(request).await
     }
 
     async fn release_hold(

@@ -4,8 +4,7 @@
 use custos_core::{
     Rejection, RejectionCode, Role, Rule,
     records::{
-        AnyCommand, ClockState, ClusterMode, GrantScope, SigningContext, SigningQuery,
-        rules::Signature,
+        AnyCommand, ClockState, ClusterMode, GrantScope, Setting, SigningContext, SigningQuery,
     },
 };
 use custos_verify::approval::{self, Approval};
@@ -20,6 +19,7 @@ use crate::{
     },
     maintenance::{MaintenanceCommand, PROTOCOL_2},
     repair::RepairCommand,
+    retention::settings,
     stored::{clock::Clock, cluster, signatures, uploads},
     tokens::{CreateLink, TokenCommand},
 };
@@ -50,9 +50,11 @@ impl Command {
             Self::AbortUpload { evidence_id, .. } => Some(statement::abort_upload(*evidence_id)),
             Self::Maintenance(command) => match **command {
                 MaintenanceCommand::ReportProcess(_)
+                | MaintenanceCommand::ReportStation(_)
                 | MaintenanceCommand::RewrapKeys(_)
                 | MaintenanceCommand::ChargeUpload(_)
                 | MaintenanceCommand::PublishProvider(_)
+                | MaintenanceCommand::ReportEndorsers(_)
                 | MaintenanceCommand::RecordCertificate(_) => None,
             },
             Self::Token(
@@ -101,6 +103,12 @@ impl Command {
         }
     }
 
+    /// Returns whether the policy decides that it must be signed. Protocol 1 has no such signatures.
+    #[must_use]
+    pub fn is_signed_by_policy(&self) -> bool {
+        self.records().is_some_and(|it| it.rules().signature.depends_on_policy())
+    }
+
     fn records(&self) -> Option<&AnyCommand> {
         match self {
             Self::Records { command, .. } => Some(command),
@@ -112,9 +120,7 @@ impl Command {
     /// or to change the directory. The release of a hold is only requested by it.
     fn accepts_browser(&self) -> bool {
         matches!(self, Self::RecordView(_) | Self::Token(TokenCommand::CreateLink(_)))
-            || self
-                .records()
-                .is_some_and(|it| it.rules().signature == Signature::CertificateOrBrowser)
+            || self.records().is_some_and(|it| it.rules().signature.accepts_browser())
     }
 }
 
@@ -132,12 +138,19 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     let invalid = |reason: String| {
         Rejection::new(RejectionCode::SignatureInvalid, Rule::I8, "signature", reason)
     };
-    let Some(statement) = command.statement() else {
+    let is_too_new = command.is_signed_by_policy() && cluster::protocol(kv) < PROTOCOL_2;
+    let Some(statement) = command.statement().filter(|_| !is_too_new) else {
         let unexpected = signature.as_ref().map(|_| invalid("is not expected".to_owned()));
         return unexpected.map_or(Ok(()), Err);
     };
     let is_development = cluster::mode(kv) == ClusterMode::Development;
     let Some(signature) = signature else {
+        match command.records() {
+            // Only their handler knows whether they lower the classification.
+            Some(AnyCommand::ClassifyCase(_) | AnyCommand::ClassifyEvidence(_)) => return Ok(()),
+            _ if command.is_signed_by_policy() => return check_policy(kv, envelope),
+            _ => {}
+        }
         // Their handlers check that the grace period has ended, or that the upload has expired.
         let is_due = actor.role == Role::System
             && (matches!(command.records(), Some(AnyCommand::ExecuteDisposition(_)))
@@ -188,6 +201,16 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
         return Err(invalid("was used before".to_owned()));
     }
     Ok(())
+}
+
+/// Rejects an unsigned command if the policy requires signatures, also in development mode.
+pub(crate) fn check_policy(kv: &impl KvRead, envelope: &Envelope) -> Result<(), Rejection> {
+    if envelope.signature.is_some() || !settings::is_on(kv, Setting::RequireSignatures) {
+        return Ok(());
+    }
+    let reason = "is required by the setting require_signatures of the policy; clients of version \
+                  0.1.0 do not sign this command";
+    reject(RejectionCode::SignatureRequired, Rule::I8, "signature", reason)
 }
 
 /// Returns the other statement that the state of the ledger makes equal to that of the command.

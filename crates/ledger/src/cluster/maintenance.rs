@@ -5,7 +5,7 @@ use custos_core::{
     keys::{KeyStatus, ProcessReport},
 };
 
-use crate::{Command, sign_on::Provider};
+use crate::{Command, alarms::EndorserFaults, sign_on::Provider};
 
 /// The versions of the protocols between servers that this build supports (ADR 31).
 pub const PROTOCOLS: std::ops::RangeInclusive<u32> = 1..=PROTOCOL_NEWEST;
@@ -31,6 +31,10 @@ pub enum MaintenanceCommand {
     PublishProvider(Provider),
     /// Enters a certificate in the custody log, unless it is there.
     RecordCertificate(UsedCertificate),
+    /// The actor is the station. Needs protocol 2.
+    ReportStation(custos_core::station::StationReport),
+    /// The leader has asked the witnesses and the time-stamp authority. Needs protocol 2.
+    ReportEndorsers(EndorserFaults),
 }
 
 impl From<MaintenanceCommand> for Command {

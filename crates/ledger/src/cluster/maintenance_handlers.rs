@@ -46,6 +46,10 @@ pub(crate) fn execute(
         quotas::charge_upload(kv, &envelope.actor, now, it.evidence_id)?;
         return Ok(Outcome::Maintained);
     }
+    if let MaintenanceCommand::ReportStation(report) = command {
+        crate::filing::stations::report(kv, &envelope.actor, now, report)?;
+        return Ok(Outcome::Maintained);
+    }
     check_operator(&envelope.actor)?;
     match command {
         MaintenanceCommand::ReportProcess(report) => report_process(kv, envelope, now, report)?,
@@ -53,6 +57,7 @@ pub(crate) fn execute(
             sign_on_handlers::publish(kv, envelope, now, it)?
         }
         MaintenanceCommand::RecordCertificate(it) => record_certificate(kv, envelope, now, it)?,
+        MaintenanceCommand::ReportEndorsers(it) => super::alarms::report(kv, envelope, now, it)?,
         _ => rewrap(kv, envelope, now),
     }
     Ok(Outcome::Maintained)

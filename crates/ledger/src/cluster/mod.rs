@@ -3,6 +3,7 @@
 //!
 //! Start at `operation.rs`, which all these commands share, then read `disks.rs` and `moves.rs`.
 
+pub mod alarms;
 pub(crate) mod damage;
 pub(crate) mod disks;
 pub(crate) mod founding;

@@ -1,15 +1,19 @@
 //! Classification of evidence and cases (rule R19). Anyone with the permission can raise it at
-//! once. Lowering it needs the approval of a second person.
+//! once. Lowering it needs the approval of a second person, and the policy can demand the signatures
+//! of both.
 
 use custos_core::{
     ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    records::{Attribution, Classification},
+    records::{AnyCommand, Attribution, Classification, Record, RecordKind, Revision, Setting},
 };
 
 use crate::{
-    KvRead,
-    access::permissions::Permission,
+    Command, KvRead,
+    access::{approvals, keys, permissions::Permission},
     apply::{checks::reject, context::CommandContext},
+    custody,
+    retention::settings,
+    stored::revisions,
 };
 
 /// The fields of a record that hold its classification.
@@ -40,8 +44,9 @@ pub(crate) fn classify(
     let is_lower = to < *classification;
     let mut requested_by = None;
     if is_lower {
-        let (Some(requested), Some(by)) = (*requested_classification, &*classification_request)
-        else {
+        approvals::check_policy(kv, context.envelope)?;
+        let request = classification_request.as_ref().filter(|it| counts(kv, context, it));
+        let (Some(requested), Some(by)) = (*requested_classification, request) else {
             *requested_classification = Some(to);
             *classification_request = Some(context.attribution(reason));
             return Ok(parameters
@@ -65,6 +70,29 @@ pub(crate) fn classify(
         .with(ParameterKey::Classification, to)
         .with_all(ParameterKey::RequestedBy, requested_by)
         .with(ParameterKey::Reason, reason))
+}
+
+/// Returns whether a request can be approved. It can be from before the policy required signatures,
+/// or a thief can have signed it. A new request then replaces it.
+fn counts(kv: &impl KvRead, context: &CommandContext<'_>, request: &Attribution) -> bool {
+    if !settings::is_on(kv, Setting::RequireSignatures) {
+        return true;
+    }
+    let Command::Records { command, .. } = &context.envelope.command else { return false };
+    let (kind, id) = match &**command {
+        AnyCommand::ClassifyCase(it) => (RecordKind::Case, it.case.clone()),
+        AnyCommand::ClassifyEvidence(it) => (RecordKind::Evidence, it.evidence.to_string()),
+        _ => return false,
+    };
+    let has_request = |it: &&Revision| match &it.record {
+        Record::Case(it) => it.classification_request.as_ref() == Some(request),
+        Record::Evidence(it) => it.classification_request.as_ref() == Some(request),
+        _ => false,
+    };
+    let history = revisions::history(kv, kind, &id, 0, usize::MAX);
+    let first = history.iter().rev().take_while(has_request).last();
+    first.and_then(|it| custody::private_at(kv, it.log_index)).is_some_and(|it| it.is_signed())
+        && !keys::is_withdrawn(kv, request)
 }
 
 /// Rejects a classification above the actor's own clearance.

@@ -4,6 +4,8 @@
 //! Start at `uploads.rs`, then read `seal.rs` and `views.rs`. `retention/` destroys evidence.
 
 pub(crate) mod classify;
+pub(crate) mod copies;
+pub mod details;
 pub(crate) mod duplicates;
 pub mod holdings;
 pub mod inspections;
@@ -12,6 +14,7 @@ pub(crate) mod node_signatures;
 pub(crate) mod queries;
 pub(crate) mod quotas;
 pub(crate) mod read_back;
+pub(crate) mod recording;
 pub(crate) mod recover;
 pub(crate) mod seal;
 pub(crate) mod uploads;

@@ -62,6 +62,13 @@ impl Findings {
     }
 }
 
+/// Returns whether a gateway has read evidence back and found a wrong chunk.
+pub fn has_failed_read_back(kv: &impl KvRead, id: EvidenceId) -> bool {
+    // The first two entries open and seal the upload.
+    let mut later = custody_log::indexes_of(kv, id, LogIndex(0), ENTRIES_MAX).into_iter().skip(2);
+    later.any(|index| matches!(custody::leaf_at(kv, index).subject, Subject::ReadBack(0)))
+}
+
 fn gateway_in(kv: &impl KvRead, index: LogIndex) -> Option<String> {
     let mut parameters = custody::entry_at(kv, index)?.parameters.0.into_iter();
     parameters.find_map(|(key, value)| (key == ParameterKey::Gateway).then_some(value))

@@ -42,7 +42,7 @@ pub enum Event {
     Evidence(EvidenceId),
     /// Evidence was destroyed.
     Destroyed(EvidenceId),
-    /// Evidence was reviewed. The feeds of readers do not report this.
+    /// Evidence was reviewed, or has failed its read-back. The feeds of readers do not report this.
     Reviewed(EvidenceId),
     /// A case was opened or has changed.
     Case(String),
@@ -66,6 +66,9 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
         match (leaf.action, leaf.evidence_id) {
             (A::Destroyed, Some(id)) => Event::Destroyed(id),
             (A::Reviewed, Some(id)) => Event::Reviewed(id),
+            (A::ReadBack, Some(id)) if matches!(leaf.subject, crate::Subject::ReadBack(0)) => {
+                Event::Reviewed(id)
+            }
             (
                 A::Sealed
                 | A::Assigned

@@ -127,9 +127,9 @@ pub(crate) fn metadata_revision(kv: &impl KvRead, record: &EvidenceRecord) -> Re
 }
 
 /// A position in a list, with its record if that belongs to the list.
-struct Candidate {
-    position: String,
-    record: Option<Revision>,
+pub(crate) struct Candidate<T = Revision> {
+    pub(crate) position: String,
+    pub(crate) record: Option<T>,
 }
 
 fn list(
@@ -299,6 +299,6 @@ fn parse_position(text: &str) -> Result<Vec<u8>, Rejection> {
     HEX.decode(text.as_bytes()).or_else(|_| invalid_position())
 }
 
-fn invalid_position<T>() -> Result<T, Rejection> {
+pub(crate) fn invalid_position<T>() -> Result<T, Rejection> {
     reject(RejectionCode::InvalidValue, Rule::I10, "page_token", "is not the end of a page")
 }

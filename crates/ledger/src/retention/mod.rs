@@ -11,3 +11,4 @@ pub(crate) mod holds;
 pub(crate) mod policy;
 pub(crate) mod queries;
 pub(crate) mod retention_status;
+pub(crate) mod settings;

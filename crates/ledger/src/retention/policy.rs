@@ -97,15 +97,33 @@ fn update(
     UpdatePolicy { policy }: &UpdatePolicy,
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
+    check_replacement(kv, context, policy)?;
+    save(kv, context, policy, Parameters::default())
+}
+
+pub(super) fn check_replacement(
+    kv: &impl KvRead,
+    context: &RecordsContext<'_>,
+    policy: &RecordsPolicy,
+) -> Result<(), Rejection> {
     if context.expected_revision.is_none() {
         let reason = "is required, because the policy is replaced as a whole";
         return reject(RejectionCode::FieldRequired, Rule::I6, "etag", reason);
     }
     check(policy, context.policy.min_retention_days)?;
-    check_zone(policy, cluster::protocol(kv))?;
+    check_zone(policy, cluster::protocol(kv))
+}
+
+/// Saves the next revision.
+pub(super) fn save(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    policy: &RecordsPolicy,
+    parameters: Parameters,
+) -> Result<Outcome, Rejection> {
     let current = revisions::load(kv, RecordKind::Policy, RecordsPolicy::ID);
     let revision = current.map_or(0, |it| it.version) + 1;
-    let parameters = Parameters::default().with(ParameterKey::Revision, revision);
+    let parameters = parameters.with(ParameterKey::Revision, revision);
     context.save(kv, parameters, Record::Policy(policy.clone()))
 }
 

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fs};
 
-use custos_core::records::rules::{Approval, Signature};
+use custos_core::records::rules::Approval;
 use custos_ledger::{Command, Envelope};
 use custos_wire::statement;
 use prost::encoding::{WireType, decode_key, decode_varint};
@@ -117,7 +117,7 @@ fn i8_the_manual_lists_what_each_command_signs() {
         let members = signed.as_object().expect("an object").keys().filter(|it| *it != "command");
         let members = members.map(|it| format!("`{it}`")).collect::<Vec<_>>().join(", ");
         let mark = |is_so| if is_so { "yes" } else { "–" };
-        let console = mark(rules.signature == Signature::CertificateOrBrowser);
+        let console = mark(rules.signature.accepts_browser());
         let second = mark(rules.approval == Approval::SecondAdministrator);
         table += &format!("| `{method}` | `{name}`: {members} | {console} | {second} |\n");
     }

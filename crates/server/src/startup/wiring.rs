@@ -201,6 +201,7 @@ impl Wiring<'_> {
             let gateway = self.gateway(config, ring, access, peers, metrics, roles).await;
             roles.tasks.spawn(gateway.clone().run_disposition_controller());
             roles.tasks.spawn(gateway.clone().run_repair_controller());
+            roles.tasks.spawn(gateway.clone().count_alarms());
             roles.gateway = Some(gateway.clone());
             services = services.add_gateway(gateway).await;
         }
@@ -317,9 +318,8 @@ impl Wiring<'_> {
         service.sign_with(checkpoints.clone());
         roles.tasks.spawn(checkpoints.clone().maintain_keys());
         roles.tasks.spawn(checkpoints.clone().follow_provider());
-        if let Some(outsiders) = &config.checkpoints {
-            roles.tasks.spawn(outsiders.endorser().run(checkpoints.clone()));
-        }
+        let outsiders = config.checkpoints.clone().unwrap_or_default();
+        roles.tasks.spawn(outsiders.endorser().run(checkpoints.clone()));
         let ledger =
             IndexedLedger::start(checkpoints, data_dir.join(SEARCH_DIR), &mut roles.tasks).await;
         roles.search = Some(ledger.clone());

@@ -26,7 +26,7 @@ proto_enum!(RaftRole => v1::RaftRole { Leader, Follower, Candidate, Learner, Sto
 proto_message!(ClusterStatus => v1::GetClusterStatusResponse {
     origin, epoch, nodes, placement_groups, damaged_shards, ledger_members, ledger_unreachable,
     quotas, protocol,
-} required { clock, repair, keys } header { shared_file_systems });
+} required { clock, repair, keys } header { shared_file_systems, alarms, recommended_settings });
 proto_message!(QuotaUse => v1::QuotaUse { record, bytes, bytes_max });
 proto_message!(KeyStatus => v1::KeyStatus {
     keks, rewrapped_keys, rotation_percent, processes, backup_days,

@@ -124,11 +124,40 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} cannot use its changed certificate files."
+        - alert: CustosStationSilent
+          expr: max by (namespace, station) (custos_station_silent) == 1
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: "Station {{ $labels.station }} has stopped reporting."
+        - alert: CustosStationBehind
+          expr: max by (namespace, station) (custos_station_behind) == 1
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: "Footage has waited too long at station {{ $labels.station }}."
         - alert: CustosKeyRecovery
           expr: max by (namespace) (custos_key_recoveries_pending) > 0
           labels: {severity: critical}
           annotations:
             summary: "The recovery key has registered the key of an administrator, which becomes valid within 72 hours."
+        - alert: CustosWitnessSplit
+          expr: max by (namespace) (custos_alarms{kind="witness-split"}) > 0
+          labels: {severity: critical}
+          annotations:
+            summary: "A witness has seen another version of the custody log."
+        - alert: CustosWitnessSilent
+          expr: max by (namespace) (custos_alarms{kind="witness-silent"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "A witness does not cosign new checkpoints."
+        - alert: CustosTimeStampSilent
+          expr: max by (namespace) (custos_alarms{kind="time-stamp-silent"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "New checkpoints get no time-stamp."
         - alert: CustosBackupOverdue
           expr: |
             count by (namespace) (up{job="custos"}) unless on (namespace) (

@@ -9,7 +9,10 @@ use custos_core::{
 
 use super::{RecordLsArgs, help, named};
 use crate::args::when;
-use crate::{args::put::CorrectionArgs, descriptor::CLEARABLE};
+use crate::{
+    args::{details::SceneArgs, put::CorrectionArgs},
+    descriptor::CLEARABLE,
+};
 
 const EVIDENCE_HELP: &str = help!(
     "custos evidence update 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --location Market --reason typo",
@@ -97,8 +100,10 @@ pub(crate) struct EvidenceUpdateArgs {
     pub(crate) descriptor: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) fields: CorrectionArgs,
+    #[command(flatten)]
+    pub(crate) scene: SceneArgs,
     /// Field to remove; can be repeated
-    #[arg(long, value_name = "FIELD", value_parser = CLEARABLE)]
+    #[arg(long, value_name = "FIELD", value_parser = [&CLEARABLE[..], &["others_present", "position"]].concat())]
     pub(crate) clear: Vec<String>,
     /// Reason, recorded in the custody log
     #[arg(long, value_name = "TEXT")]
@@ -176,6 +181,7 @@ pub(crate) enum RetentionCommand {
 const COPY_HELP: &str = help!(
     "custos media-copy add 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --file /mnt/disc/clip.mp4 \\",
     "    --medium \"disc 2026-014\" --location \"archive room, shelf 3\" --reason \"important\"",
+    "custos media-copy fail --medium \"disc 2026-014\" --reason \"the drive cannot read it\"",
     "custos media-copy ls 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20",
 );
 
@@ -197,6 +203,16 @@ pub(crate) enum MediaCopyCommand {
         #[arg(long, value_name = "TEXT")]
         location: String,
         /// Reason, recorded in the custody log
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+    /// Record that a medium is unreadable or lost, so that its copies and packages no longer count
+    #[command(after_help = COPY_HELP)]
+    Fail {
+        /// Medium, as `custos media-copy ls` shows it
+        #[arg(long, value_name = "TEXT")]
+        medium: String,
+        /// What the check found, recorded in the custody log
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },

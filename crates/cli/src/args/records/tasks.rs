@@ -1,5 +1,7 @@
+use std::sync::LazyLock;
+
 use clap::{Args, Subcommand};
-use custos_core::records::RecordList;
+use custos_core::{records::RecordList, tasks::WorkList};
 
 use super::named;
 
@@ -14,13 +16,14 @@ Each list is in order of urgency. Empty lists are not shown.
 JSON, one line per record: list, and the record: version, changed_at, changed_by,
 log_index, kind, id and the other fields of its kind. For the list `findings`, newest
 first: list, kind, evidence, previous, duration_ms, first_number, last_number, text.
-The list `incomplete-cases` also has missing.";
+The list `incomplete-cases` also has missing. The lists from `undescribed` on have: list, kind,
+id, evidence, case, org_unit, causes, detail, person, time, overdue.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(crate) struct TasksArgs {
     /// Only this list
-    #[arg(long, value_name = "NAME", value_parser = named(DAILY, TaskList::name))]
+    #[arg(long, value_name = "NAME", value_parser = named(ALL.as_slice(), TaskList::name))]
     pub(crate) list: Option<TaskList>,
     /// Only records of this unit and the units below it
     #[arg(long = "unit", value_name = "UNIT")]
@@ -33,7 +36,7 @@ pub(crate) struct TasksArgs {
 impl TasksArgs {
     /// Returns the selected lists in the order in which they are shown.
     pub(crate) fn lists(&self) -> Vec<TaskList> {
-        self.list.map_or_else(|| DAILY.to_vec(), |list| vec![list])
+        self.list.map_or_else(|| ALL.clone(), |list| vec![list])
     }
 }
 
@@ -42,6 +45,7 @@ pub(crate) enum TaskList {
     Records(RecordList),
     IncompleteCases,
     Findings,
+    Tasks(WorkList),
 }
 
 impl TaskList {
@@ -50,12 +54,18 @@ impl TaskList {
             Self::Records(list) => list.name(),
             Self::IncompleteCases => "incomplete-cases",
             Self::Findings => "findings",
+            Self::Tasks(list) => list.name(),
         }
     }
 }
 
-/// Lists of pending tasks, overdue ones first.
-const DAILY: &[TaskList] = &[
+/// All lists, in the order in which they are shown.
+static ALL: LazyLock<Vec<TaskList>> = LazyLock::new(|| {
+    OF_RECORDS.iter().copied().chain(WorkList::ALL.iter().copied().map(TaskList::Tasks)).collect()
+});
+
+/// Overdue ones come first.
+const OF_RECORDS: &[TaskList] = &[
     TaskList::Records(RecordList::ArchiveOverdue),
     TaskList::Records(RecordList::ArchiveDue),
     TaskList::Records(RecordList::FindingsOpen),
@@ -80,7 +90,7 @@ findings.
 
 JSON, one object: recording, segments, captured_from, captured_until, findings
 (kind, evidence, previous, duration_ms, first_number, last_number, text),
-truncated.";
+truncated, ends (start_known, end_known), notice_marked_later.";
 
 /// The commands of `custos recording`.
 #[derive(Debug, Subcommand)]

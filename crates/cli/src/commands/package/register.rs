@@ -1,25 +1,26 @@
 //! The commands of the register of packages (rules R12, R20).
 
 use custos_client::ClientError;
-use custos_core::search::SearchFilter;
+use custos_core::{ErrorKind, search::SearchFilter};
 use custos_exchange::package::register::{self, Register, Registered};
-use custos_verify::package::Trusted;
-use custos_wire::v1::ListMediaCopiesRequest;
+use custos_verify::{
+    key_set::{KeySet, Trust},
+    package::Trusted,
+};
 use futures::{TryStreamExt, stream};
 
 use crate::{
     args::{PackageCommand, RegisterArgs},
-    commands::{Session, find, session::page_size, verify},
+    commands::{Session, copies, find, session::page_size, verify},
     error::{CliError, Result},
-    table::{Row, left, right},
+    table::{OrDash, Row, left, right},
 };
 
 /// Reads the copies that the caller may read.
 async fn read(session: &Session<'_>) -> Result<Register> {
-    let request = ListMediaCopiesRequest { page_size: page_size(None), ..Default::default() };
-    let (mut pages, mut register) = (session.client.list(request), Register::default());
+    let (mut pages, mut register) = (copies::list(session, None).await?, Register::default());
     while let Some(page) = pages.try_next().await? {
-        page.into_iter().for_each(|it| register.add(it.record));
+        page.into_iter().for_each(|it| register.add(it.revision.record, it.failed));
     }
     Ok(register)
 }
@@ -37,6 +38,7 @@ fn row(it: &Registered) -> Row {
         right("ITEMS", it.evidence.len()),
         left("LAST CHECKED", it.checked_at),
         left("BY", &it.checked_by),
+        left("FAILED", it.failed.as_ref().map(|it| it.at).or_dash()),
     ]
 }
 
@@ -54,15 +56,26 @@ pub(in crate::commands) async fn run(session: &Session<'_>, command: PackageComm
 
 async fn register(session: &Session<'_>, args: RegisterArgs) -> Result<()> {
     let RegisterArgs { package: path, keys, medium, location, reason } = args;
-    let trusted = Trusted { keys: verify::keys(&keys)?, witnesses: Vec::new(), authorities: None };
-    let report = verify::check(&path, trusted, session.console, |_, _| Ok(())).await?;
+    let keys = verify::keys(&keys)?;
+    let trusted = Trusted { keys: keys.clone(), witnesses: Vec::new(), authorities: None };
+    let report = match verify::check(&path, trusted, session.console, |_, _| Ok(())).await {
+        Ok(report) => report,
+        Err(error)
+            if error.kind() == ErrorKind::Integrity && is_of_cluster(session, keys).await =>
+        {
+            // Readers of other items on the medium see the reason, so it names no file.
+            let found = "a package does not verify";
+            return Err(copies::report_failed_check(session, &medium, None, found, error).await);
+        }
+        Err(error) => return Err(error.with_advice(copies::UNREADABLE)),
+    };
     session.console.set_consequence("the package may be registered in part; repeat the command");
     let (mut register, mut failure) = (Register::default(), None);
     for copy in register::copies(&report, &medium, &location, &reason) {
         let evidence = copy.evidence;
         // An item that was destroyed meanwhile must not prevent the check of the others.
         match session.client.execute(copy).await {
-            Ok((_, saved)) => saved.into_iter().for_each(|it| register.add(it.record)),
+            Ok((_, saved)) => saved.into_iter().for_each(|it| register.add(it.record, None)),
             Err(error) if error.kind().is_retryable() => return Err(error.into()),
             Err(error) => {
                 failure = failure.or(Some(CliError::from(error).about_evidence(evidence)))
@@ -76,6 +89,12 @@ async fn register(session: &Session<'_>, args: RegisterArgs) -> Result<()> {
     }
     print(session, packages, "").await?;
     failure.map_or(Ok(()), Err)
+}
+
+/// With the keys of another cluster, a package on a good medium does not verify either.
+async fn is_of_cluster(session: &Session<'_>, keys: KeySet) -> bool {
+    let Ok(signed) = session.client.signed_checkpoint().await else { return false };
+    Trust::new(keys).follow(&signed.key_sets).is_ok_and(|it| it.keys == signed.keys)
 }
 
 async fn missing(session: &Session<'_>) -> Result<()> {

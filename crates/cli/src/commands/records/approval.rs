@@ -208,19 +208,26 @@ async fn differences(session: &Session<'_>, change: &Record) -> Option<String> {
     let Record::Change(change) = change else { return None };
     let request: Value = change.request.parse().ok()?;
     let kind = request["command"].as_str()?.strip_prefix("update_")?;
-    let (new, client) = (&request[kind], &session.client);
-    let current = match (kind, new["id"].as_str()) {
+    let kind = kind.trim_end_matches("_settings");
+    let client = &session.client;
+    let current = match (kind, request[kind]["id"].as_str()) {
         ("org_unit", Some(id)) => client.get::<GetOrgUnitRequest>(id).await,
         ("person", Some(id)) => client.get::<GetPersonRequest>(id).await,
         ("station", Some(id)) => client.get::<GetStationRequest>(id).await,
         _ => client.policy().await,
     };
     let old = serde_json::to_value(current.ok()?.record).ok()?;
-    let changed = new.as_object()?.iter().filter(|(name, value)| old[*name] != **value);
-    Some(table::joined(
-        changed.map(|(name, value)| format!("{name}: {} → {value}", old[name])),
-        "\n",
-    ))
+    let mut lines = changed_fields(&old, &request[kind]);
+    if let Some(new) = request.get("settings") {
+        let old = serde_json::to_value(client.policy_settings().await.ok()?).ok()?;
+        lines.extend(changed_fields(&old, new));
+    }
+    Some(lines.join("\n"))
+}
+
+fn changed_fields(old: &Value, new: &Value) -> Vec<String> {
+    let changed = new.as_object().into_iter().flatten().filter(|(name, it)| old[*name] != **it);
+    changed.map(|(name, value)| format!("{name}: {} → {value}", old[name])).collect()
 }
 
 async fn confirm(session: &Session<'_>, found: &[Revision]) -> Result<()> {

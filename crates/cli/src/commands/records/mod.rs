@@ -2,6 +2,7 @@
 
 mod approval;
 mod case;
+mod dispatch;
 mod evidence;
 mod grant;
 mod kek;
@@ -9,6 +10,7 @@ mod policy;
 mod register;
 mod retention;
 mod review;
+mod station_health;
 mod tasks;
 
 use custos_client::ClientError;
@@ -37,12 +39,13 @@ pub(super) async fn run(session: &Session<'_>, command: RecordsCommands) -> Resu
         RecordsCommands::Approve(args) => approval::approve(session, args).await,
         RecordsCommands::Case(command) => case::run(session, command).await,
         RecordsCommands::Evidence(command) => evidence::run(session, command).await,
+        RecordsCommands::Dispatch(command) => dispatch::run(session, command).await,
         RecordsCommands::Volume(command) => review::volume(session, command).await,
         RecordsCommands::Sample(command) => review::sample(session, command).await,
         RecordsCommands::Review(command) => review::review(session, command).await,
         RecordsCommands::Finding(command) => review::finding(session, command).await,
         RecordsCommands::Note(command) => evidence::note(session, command).await,
-        RecordsCommands::MediaCopy(command) => evidence::media_copy(session, command).await,
+        RecordsCommands::MediaCopy(command) => super::copies::run(session, command).await,
         RecordsCommands::Retention(command) => retention::run(session, command).await,
         RecordsCommands::Hold(command) => retention::hold(session, command).await,
         RecordsCommands::Dispose(command) => retention::dispose(session, command).await,
@@ -55,7 +58,10 @@ pub(super) async fn run(session: &Session<'_>, command: RecordsCommands) -> Resu
 
 impl Session<'_> {
     /// Executes a command and prints the changed record.
-    async fn execute(&self, command: impl PublicCommand + Clone + Into<AnyCommand>) -> Result<()> {
+    pub(super) async fn execute(
+        &self,
+        command: impl PublicCommand + Clone + Into<AnyCommand>,
+    ) -> Result<()> {
         let execution = self.client.execute(command.clone());
         self.print_executed(self.submit_suggesting(command.into(), execution).await?)
     }

@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use custos_client::{Client, ClientError, Pages};
 use custos_core::{
     EvidenceSummary, RejectionCode,
@@ -5,6 +7,7 @@ use custos_core::{
     records::{RecordList, Revision},
     search::SearchFilter,
     statistics::{Figure, StatisticsFilter},
+    tasks::{Task, WorkList},
 };
 use custos_wire::v1::{
     ArchiveFilter, ListCasesRequest, ListDispositionsRequest, ListEvidenceRequest,
@@ -17,10 +20,10 @@ use super::Session;
 use crate::{
     args::{TaskList, TasksArgs},
     commands::{find, session::page_size, stats::CountedObject},
-    error::Result,
+    error::{CliError, Result},
     output::{Console, OutputFormat},
     records,
-    table::{self, Row},
+    table::{self, OrDash, Row, left},
 };
 
 /// Records of each list that `tasks` shows if it shows all lists.
@@ -49,12 +52,27 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
         limit: usize::try_from(limit).unwrap_or(usize::MAX),
         has_printed: false,
     };
+    let is_upgraded = client.policy_settings().await?.is_some();
     for list in args.lists() {
         let org_unit = args.org_unit.clone();
         match list {
             TaskList::Records(records) => {
                 let items = printer.read(pages_of(client, records, org_unit, page_size)).await?;
                 printer.print(list, heading(records), &items, |it| records::row(&it.record))?;
+            }
+            TaskList::Tasks(tasks) if is_upgraded => {
+                let mut listed = BTreeSet::new();
+                let pages = client.tasks(tasks, org_unit, page_size).map_ok(move |mut page| {
+                    page.retain(|it| listed.insert(it.identity()));
+                    page
+                });
+                let items = unless_skipped(console, args, list, printer.read(pages.boxed()).await)?;
+                printer.print(list, tasks.title()[0], &items, |it| task_row(tasks, it))?;
+            }
+            TaskList::Tasks(_) if args.list.is_none() => {}
+            TaskList::Tasks(tasks) => {
+                let reason = format!("{tasks} is available when all servers are upgraded");
+                return Err(CliError::Argument { argument: "--list", reason });
             }
             TaskList::Findings => {
                 let filter = SearchFilter {
@@ -84,6 +102,18 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
         console.progress().note("no tasks");
     }
     Ok(())
+}
+
+fn task_row(list: WorkList, task: &Task) -> Row {
+    vec![
+        left(task.kind.to_uppercase(), &task.id),
+        left("UNIT", task.org_unit.as_ref().or_dash()),
+        left("CASE", task.case.as_ref().or_dash()),
+        left("PERSON", task.person.as_ref().or_dash()),
+        left(list.time_title()[0].to_uppercase(), task.time.or_dash()),
+        left("CAUSE", table::joined(&task.causes, ", ")),
+        left("DETAIL", &task.detail),
+    ]
 }
 
 /// The other lists need neither the index nor the permission to read statistics.

@@ -1,0 +1,195 @@
+//! Named settings of the policy. A [`RecordsPolicy`](super::RecordsPolicy) is replaced as a whole,
+//! but a setting changes only when a request names it. So a client that does not know a setting
+//! cannot turn it off (ADR 48).
+
+use std::{collections::BTreeMap, fmt, ops::RangeInclusive};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Rejection, RejectionCode, Rule, named::named_enum};
+
+macro_rules! settings {
+    ($($name:ident = $text:literal, $rule:ident, $values:expr, $summary:literal;)+) => {
+        named_enum!(
+            /// A setting of the policy.
+            #[non_exhaustive]
+            Setting { $(#[doc = $summary] $name = $text),+ }
+        );
+
+        impl Setting {
+            /// Says in one sentence what it does.
+            #[must_use]
+            pub fn summary(self) -> &'static str {
+                match self { $(Self::$name => $summary),+ }
+            }
+
+            fn rule(self) -> Rule {
+                match self { $(Self::$name => Rule::$rule),+ }
+            }
+
+            fn values(self) -> Values {
+                match self { $(Self::$name => $values),+ }
+            }
+        }
+    };
+}
+
+settings! {
+    RequireCompleteCaseFiles = "require_complete_case_files", R9, Values::Safeguard,
+        "Archiving needs real recordings without open gaps, and a new decision needs a new legal review.";
+    RequireSignatures = "require_signatures", I8, Values::Safeguard,
+        "Lowering a classification, and other commands that weaken protection, must be signed.";
+    RequireVerifiedPackage = "require_verified_package", R20, Values::Safeguard,
+        "An original leaves only if it is in a verified package on a medium that has not failed.";
+    MediaCheckDays = "media_check_days", R12, Values::Number { default: 365, range: 1..=3660 },
+        "A medium with copies is due for its next check after this many days.";
+}
+
+enum Values {
+    /// A switch that rejects requests which an earlier release accepts. It is off by default, and
+    /// the status recommends it.
+    Safeguard,
+    Number {
+        default: u32,
+        range: RangeInclusive<u32>,
+    },
+}
+
+impl Setting {
+    /// Returns whether it is turned on or off, and has no number.
+    #[must_use]
+    pub fn is_switch(self) -> bool {
+        matches!(self.default_value(), SettingValue::Switch(_))
+    }
+
+    fn default_value(self) -> SettingValue {
+        match self.values() {
+            Values::Safeguard => SettingValue::Switch(false),
+            Values::Number { default, .. } => SettingValue::Number(default),
+        }
+    }
+
+    fn check(self, value: SettingValue) -> Result<(), Rejection> {
+        let expected = match (self.values(), value) {
+            (Values::Safeguard, SettingValue::Switch(_)) => return Ok(()),
+            (Values::Safeguard, _) => "true or false".to_owned(),
+            (Values::Number { range, .. }, SettingValue::Number(it)) if range.contains(&it) => {
+                return Ok(());
+            }
+            (Values::Number { range, .. }, _) => format!("{} to {}", range.start(), range.end()),
+        };
+        let (field, reason) =
+            (format!("settings.{self}"), format!("is {value}; must be {expected}"));
+        Err(Rejection::new(RejectionCode::PolicyNotAllowed, self.rule(), field, reason))
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged, expecting = "expected true, false or a whole number from 0")]
+pub enum SettingValue {
+    Switch(bool),
+    Number(u32),
+}
+
+impl From<bool> for SettingValue {
+    fn from(is_on: bool) -> Self {
+        Self::Switch(is_on)
+    }
+}
+
+impl From<u32> for SettingValue {
+    fn from(number: u32) -> Self {
+        Self::Number(number)
+    }
+}
+
+impl fmt::Display for SettingValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Switch(it) => it.fmt(f),
+            Self::Number(it) => it.fmt(f),
+        }
+    }
+}
+
+/// The values of some settings, by name. A newer server can have names that [`Setting`] lacks.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct PolicySettings(BTreeMap<String, SettingValue>);
+
+impl PolicySettings {
+    /// Returns the default of every setting.
+    #[must_use]
+    pub fn standard() -> Self {
+        Setting::ALL.iter().map(|it| (it, it.default_value())).collect()
+    }
+
+    /// Returns the values that turn on all safeguards.
+    #[must_use]
+    pub fn recommended() -> Self {
+        Self::default().missing_safeguards().into_iter().map(|it| (it, true.into())).collect()
+    }
+
+    /// Returns the recommended switches that are off.
+    #[must_use]
+    pub fn missing_safeguards(&self) -> Vec<Setting> {
+        let all = Setting::ALL.iter().copied();
+        all.filter(|it| matches!(it.values(), Values::Safeguard) && !self.is_on(*it)).collect()
+    }
+
+    #[must_use]
+    pub fn with(mut self, setting: Setting, value: impl Into<SettingValue>) -> Self {
+        self.0.insert(setting.to_string(), value.into());
+        self
+    }
+
+    /// Replaces the values that `changes` names.
+    #[must_use]
+    pub fn changed_by(&self, changes: &Self) -> Self {
+        self.iter().chain(changes.iter()).collect()
+    }
+
+    #[must_use]
+    pub fn is_on(&self, setting: Setting) -> bool {
+        self.number(setting) > 0
+    }
+
+    /// Returns the value or the default. A switch is 0 or 1.
+    #[must_use]
+    pub fn number(&self, setting: Setting) -> u32 {
+        match self.0.get(setting.name()).copied().unwrap_or(setting.default_value()) {
+            SettingValue::Switch(it) => it.into(),
+            SettingValue::Number(it) => it,
+        }
+    }
+
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the values in order of their names.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, SettingValue)> {
+        self.0.iter().map(|(name, value)| (name.as_str(), *value))
+    }
+
+    /// # Errors
+    /// The first unknown name or invalid value.
+    pub fn check(&self) -> Result<(), Rejection> {
+        self.iter().try_for_each(|(name, value)| match name.parse::<Setting>() {
+            Ok(setting) => setting.check(value),
+            Err(unknown) => {
+                let reason = format!("has the unknown name {:?}", unknown.given);
+                Err(Rejection::new(RejectionCode::PolicyNotAllowed, Rule::R10, "settings", reason))
+            }
+        })
+    }
+}
+
+impl<N: ToString> FromIterator<(N, SettingValue)> for PolicySettings {
+    /// The last value of a name counts.
+    fn from_iter<I: IntoIterator<Item = (N, SettingValue)>>(values: I) -> Self {
+        let mut all = BTreeMap::new();
+        all.extend(values.into_iter().map(|(name, value)| (name.to_string(), value)));
+        Self(all)
+    }
+}

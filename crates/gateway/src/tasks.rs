@@ -1,0 +1,83 @@
+//! Work lists. For a list of evidence, the search index can find the candidates, so that the ledger
+//! does not read all evidence.
+
+use custos_core::{
+    Actor,
+    limits::PAGE_ITEMS_MAX,
+    search::{RefinedSearch, Refinement, Search, SortKey},
+    tasks::WorkList,
+};
+use custos_ledger::{
+    maintenance::PROTOCOL_2,
+    tasks::{ListTasks, TaskPage},
+};
+use custos_wire::ProtoField;
+
+use crate::{Gateway, GatewayError};
+
+/// Most pages without a task that are skipped for one request.
+const EMPTY_PAGES_MAX: usize = 10;
+
+/// Returns the search for the candidates of a list, if it has one.
+fn search_for(query: &ListTasks) -> Option<RefinedSearch> {
+    let mut search = Search { oldest_first: true, limit: query.limit, ..Search::default() };
+    let mut refinement = Refinement::default();
+    search.filter.org_unit.clone_from(&query.org_unit);
+    match query.list {
+        WorkList::Undescribed => refinement.undescribed = true,
+        // Most of the results have a copy.
+        WorkList::HeldWithoutCopy => {
+            (search.filter.held, search.limit) = (Some(true), PAGE_ITEMS_MAX)
+        }
+        _ => return None,
+    }
+    Some(RefinedSearch { search, refinement })
+}
+
+impl Gateway {
+    /// Returns a page of a work list. The lists are empty until all servers are upgraded.
+    ///
+    /// # Errors
+    /// The reader may read no records, the search index is being rebuilt, or the ledger does not
+    /// respond.
+    pub async fn tasks(
+        &self,
+        reader: &Actor,
+        mut query: ListTasks,
+    ) -> Result<TaskPage, GatewayError> {
+        if self.protocol().await? < PROTOCOL_2 {
+            return Ok(TaskPage::default());
+        }
+        for _ in 0..EMPTY_PAGES_MAX {
+            let page = match search_for(&query) {
+                Some(search) => self.found_tasks(reader, search, query.clone()).await?,
+                None => self.read_as(reader, query.clone()).await?,
+            };
+            if !page.tasks.is_empty() || page.next.is_none() {
+                return Ok(page);
+            }
+            query.after = page.next;
+        }
+        Ok(TaskPage { tasks: Vec::new(), next: query.after })
+    }
+
+    async fn found_tasks(
+        &self,
+        reader: &Actor,
+        mut refined: RefinedSearch,
+        mut query: ListTasks,
+    ) -> Result<TaskPage, GatewayError> {
+        refined.search.after =
+            ProtoField::from_proto(query.after.take()).map_err(|it| it.in_field("page_token"))?;
+        let found = self.read_as(reader, refined).await?;
+        let keys = found
+            .results
+            .iter()
+            .map(|it| SortKey { captured_at: it.captured_at, evidence: it.evidence.evidence_id });
+        let keys: Vec<_> = keys.collect();
+        query.found = keys.iter().map(|it| it.evidence).collect();
+        let TaskPage { tasks, next } = self.read_as(reader, query).await?;
+        let last = next.and_then(|id| keys.into_iter().find(|it| it.evidence.to_string() == id));
+        Ok(TaskPage { tasks, next: last.or(found.next).map(|it| it.to_string()) })
+    }
+}

@@ -1,0 +1,51 @@
+//! The named settings of the policy (ADR 48). Each change of them is a revision of the policy.
+
+use custos_core::{
+    ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    records::{PolicySettings, Setting, UpdatePolicySettings},
+};
+
+use super::policy;
+use crate::{
+    Kv, KvRead, Outcome,
+    apply::{
+        checks::reject,
+        dispatch::{RecordsContext, handlers},
+    },
+    stored::settings,
+};
+
+handlers! {
+    UpdatePolicySettings => update,
+}
+
+/// Requests the value of every setting. Needs protocol 2.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetSettings;
+
+pub(crate) fn current(kv: &impl KvRead) -> PolicySettings {
+    PolicySettings::standard().changed_by(&settings::load(kv))
+}
+
+pub(crate) fn is_on(kv: &impl KvRead, setting: Setting) -> bool {
+    settings::load(kv).is_on(setting)
+}
+
+fn update(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    UpdatePolicySettings { settings: changes, policy }: &UpdatePolicySettings,
+) -> Result<Outcome, Rejection> {
+    context.check_permission(kv, None)?;
+    if changes.is_empty() {
+        return reject(RejectionCode::FieldRequired, Rule::R10, "settings", "is empty");
+    }
+    changes.check()?;
+    policy.iter().try_for_each(|it| policy::check_replacement(kv, context, it))?;
+    let named = changes.iter().map(|(name, value)| format!("{name}={value}"));
+    let parameters = Parameters::default().with_all(ParameterKey::Rule, named);
+    let outcome =
+        policy::save(kv, context, policy.as_ref().unwrap_or(&context.policy), parameters)?;
+    settings::save(kv, &settings::load(kv).changed_by(changes));
+    Ok(outcome)
+}
