@@ -30,6 +30,10 @@ EPOCH = datetime(1970, 1, 1)
 SEALED, CLUSTER_CHANGED, NOTED, COPIED, TAKEN_OUT, READ_BACK = 3, 7, 19, 32, 33, 53  # actions
 CHANGES = {18: "case", 20: "description", 22: "classification"}  # actions, and what they change
 TIME, RECORDER_SIGNATURE, RECORDER_KEY, CLIP_LAYOUT = 61, 78, 79, 81  # parameters
+INVENTORY, EVIDENCE, EXCLUDED_COUNT, MISSING = 52, 20, 26, 77  # the action of an inventory, and its parameters
+ABSENT = {"withheld": "This is NOT the whole case. Items outside the exporter's clearance or grant",
+          "reassigned": "Items that were moved from this case to another one",
+          "destroyed": "Items of this case that were destroyed, or are being destroyed"}
 LEDGER_KEY, WITNESS_KEY = 1, 4  # key types
 
 class Invalid(Exception):
@@ -875,7 +879,7 @@ def check_clip(bag, name, item, copy):
 
 def check_item(bag, evidence, content_names, checkpoint, report):
     seal, last, count, withheld, notes, indexes = None, None, 0, 0, {}, sha256(b"\x08")
-    resealed, changes, read_back = False, {}, None
+    resealed, changes, read_back, is_listed = False, {}, None, False
     with bag.open(f"data/{evidence}/history.txt") as file:
         lines = file.lines()
         require(next(lines, "") == "custos history v1", "not a history")
@@ -888,6 +892,10 @@ def check_item(bag, evidence, content_names, checkpoint, report):
                     require(entry.index > last.index, "the indexes do not ascend")
                     indexes.update(last.index.to_bytes(8, "big"))
                 previous, last, withheld = last, entry, withheld + (entry.body is None)
+                if entry.action == INVENTORY:
+                    require(entry.body, "the private part of the inventory of the case was removed")
+                    require((report.inventory or entry).index == entry.index, "this is another package's inventory")
+                    report.inventory, is_listed = entry, True
                 action = entry.action if entry.evidence == evidence else None
                 if seal and action in CHANGES:
                     changes.setdefault(action, []).append(entry.index)
@@ -907,6 +915,8 @@ def check_item(bag, evidence, content_names, checkpoint, report):
         require(history.get(1, int) == count - 1 and history.get(2, bytes) == indexes.digest(),
                 "the entries are not those that the last entry lists")
         item, copied_at = check_seal(seal, read_back, content, count, withheld), show_entry_time(last)
+    if is_listed:
+        report.copies[evidence] = last.index, copied_at
     for name, digest in notes.items():
         with bag.open(name) as file:
             require(file.digest() == digest, "the note is not the one that its entry has added")
@@ -923,6 +933,28 @@ def check_item(bag, evidence, content_names, checkpoint, report):
     report.details += [f"  copied: entry {last.index}, at {copied_at}",
                        f"  read back by another gateway: {item['read_back_chunks']} chunk(s)",
                        f"  history: {count} entries, {withheld} private parts withheld, {len(notes)} notes (not shown)"]
+
+def check_inventory(entry: Entry, report: SimpleNamespace) -> None:
+    """Checks that the package has each item that the inventory of its case lists."""
+    def values(key: int, start: str = "") -> list[str]:
+        texts = (value.decode(errors="replace") for value in parameters(entry, key))
+        return [text[len(start):] for text in texts if text.startswith(start)]
+
+    kind, _, case = entry.body.get(2, bytes).decode(errors="replace").partition("/")
+    require(kind == "case", "it names no case")
+    included, (last, time) = values(EVIDENCE), max(report.copies.values())
+    for evidence in included:
+        require(evidence in report.copies, escape(f"it lists evidence {evidence}, which was removed or replaced"))
+    report.case = {"id": case, "index": entry.index, "last_index": last, "included": included}
+    lines = ["", f"Case {case!r}", f"  in this package: {len(included)}"]
+    for reason, caution in ABSENT.items():
+        count, named = parse_number([*values(EXCLUDED_COUNT, f"{reason} "), ""][0]), values(MISSING, f"{reason} ")
+        report.case[reason] = {"count": count, "named": named}
+        lines += [f"  {reason}: {count}", *(f"    {evidence}" for evidence in named)]
+        report.warnings += [f"{caution}: {count}."] if count else []
+    report.details[:0] = lines
+    report.proven.append(f"The numbers of the case cover all evidence that it had up to entry {last}, at {time}. "
+                         "No item was removed from the package.")
 
 def check_earlier(bag, checkpoint, witnesses, authorities, report):
     """Checks the earlier checkpoints, and that the witnesses and time-stamps cover all items."""
@@ -971,9 +1003,13 @@ def check_package(path, trusted, witnesses, authorities, report):
                       "Each history is unchanged and whole up to its copy."]
     for evidence in sorted(contents):
         check_item(bag, evidence, contents[evidence], checkpoint, report)
+    if report.inventory:
+        with within(f"entry {report.inventory.index}, the inventory of the case"):
+            check_inventory(report.inventory, report)
     check_earlier(bag, checkpoint, witnesses, authorities, report)
     require(not bag.unread, f"{min(bag.unread, default='')}: it belongs to no clip and no entry with a private part")
     report.unproven += ["Anything after the copy entry that ends each history.",
+                        "That all that was recorded was uploaded and filed under this case." if report.case else
                         "That the package has all evidence of a case. Whole items can have been removed.",
                         f"The cover sheet and the like ({', '.join(FOR_PEOPLE)}), and file extensions."]
     return checkpoint
@@ -1012,7 +1048,8 @@ def check_receipt(path, trusted, witnesses, authorities, report):
     return checkpoint
 
 def examine(path, keys_text, witnesses, tsa_ca):
-    report = SimpleNamespace(trust=[], items=[], details=[], proven=[], unproven=[], warnings=[], undecided=[])
+    report = SimpleNamespace(trust=[], items=[], details=[], proven=[], unproven=[], warnings=[], undecided=[],
+                             inventory=None, copies={}, case=None)
     authorities = None
     with within("key file"):
         data = as_written(keys_text.encode() if isinstance(keys_text, str) else keys_text)
@@ -1037,7 +1074,7 @@ def examine(path, keys_text, witnesses, tsa_ca):
     report.unproven += ["That the content shows the truth, or what happened to it before it was sealed.",
                         "That the claims of the uploader are true, or that the clock of the ledger was right.",
                         "That the keys were still in use and secret when they signed. Use a recent key file."]
-    return {"origin": checkpoint.origin, "size": checkpoint.size, "items": report.items}, report
+    return {"origin": checkpoint.origin, "size": checkpoint.size, "items": report.items, "case": report.case}, report
 
 def verify(path, keys_text, witnesses=(), tsa_ca=None):
     """Returns what --json prints, or raises Invalid. `keys_text` is the text of the key file, `tsa_ca` a path."""

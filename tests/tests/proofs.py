@@ -383,6 +383,12 @@ def witness_detects_a_split():
         # 409 means that the witness has just seen a newer checkpoint.
         return statuses == (403, 422, 422) and Path(f"witness/split-{size}").exists()
     until("the witness", is_caught)
+    # The ledger has not sent the second version, and still learns of it.
+    until("the alarm", lambda: '"kind":"witness-split"' in custos("--json", "cluster", "status").stdout)
+    assert "two signed versions" in audit("--witness", f"{trusted[1]}@{WITNESS}", code=5).stderr
+    for proof in Path("witness").glob("split-*"):
+        proof.unlink()
+    until("the end of the alarm", lambda: "witness-split" not in custos("--json", "cluster", "status").stdout)
 
 
 def audit(*options, code=0):
@@ -397,6 +403,23 @@ def audits():
     custos("import", "units", "units.csv")
     again = json.loads(audit("--sample", "5").stdout)
     assert (again["new_entries"], again["listed"], again["sampled"]) == (260, 1, 1), again
+
+
+def audits_with_witnesses(key: str) -> None:
+    until("the witness", lambda: int(http_call(f"{LOG}/cosigned-checkpoint")[1].splitlines()[1]) > 256)
+    for witness in key, f"{key}@{WITNESS}":
+        assert json.loads(audit("--witness", witness).stdout)["witnesses"][0]["entries"] > 256
+    # Further witnesses have seen an early checkpoint, another version of it, and a longer log.
+    keys, (origin, size, root) = Path("keys").read_text(), Path("package/data/checkpoint.txt").read_text().splitlines()[:3]
+    for seen, code, message in (int(size), 0, ""), (int(size) + 1, 5, "another version"), (99999, 5, "shows only"):
+        options = "--name", "other", "--keys", "keys", "--data", f"witness-{seen}", "--listen", "127.0.0.1:0"
+        running["other"] = subprocess.Popen([cluster["custos"], "--json", "witness", "run", *options], stdout=subprocess.PIPE)
+        other, text = json.loads(running["other"].stdout.readline()), f"{origin}\n{seen}\n{root}\n"
+        signed = f"old 0\n\n{text}\n" + "".join(signature(it, keys, text) for it in members)
+        assert http_call(f"{other['url']}/add-checkpoint", signed)[0] == 200
+        assert message in audit("--witness", f"{other['key']}@{other['url']}", code=code).stderr
+        stop("other")
+    assert "has not signed" in audit("--witness", other["key"], code=5).stderr
 
 
 def emptied_member():
@@ -491,6 +514,7 @@ packages(item, trusted)
 forgeries(item, trusted)
 witness_detects_a_split()
 audits()
+audits_with_witnesses(trusted[1])
 package_register(item)
 clips()
 stop(second_gateway)

@@ -3,14 +3,17 @@
 use async_trait::async_trait;
 use custos_client::{Client, ClientError, StreamOptions};
 use custos_core::{
-    ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
-    records::{AnyCommand, DoubtfulTimes, ExportRecords, GrantScope, RecordKind, Revision},
+    CustodyEntry, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
+    records::{
+        AnyCommand, CreateExport, DoubtfulTimes, ExportRecords, GrantScope, Record, RecordKind,
+        Revision,
+    },
     statistics::{GetStatistics, Statistics},
 };
 use custos_exchange::{
     bulk_export::{self, Pages},
     import,
-    package::{self, ClipDownload, Download},
+    package::{self, CaseStatus, ClipDownload, Download},
 };
 use custos_ledger::{
     preview::{Preview, PreviewImport},
@@ -30,6 +33,33 @@ pub(crate) struct Remote<'a>(pub(crate) &'a Client);
 #[async_trait]
 impl package::Source for Remote<'_> {
     type Error = ClientError;
+
+    async fn create_export(&self, command: CreateExport) -> Result<Option<CustodyEntry>> {
+        let (LogIndex(start_index), _) = match self.0.execute(command).await {
+            Err(error) if error.needs_upgrade() => return Ok(None),
+            result => result?,
+        };
+        let request = v1::ListEntriesRequest { start_index, page_size: 1, ..Default::default() };
+        Ok(ProtoField::from_proto(self.0.call(request).await?.entries.pop())?)
+    }
+
+    async fn case_status(&self, case: &str) -> CaseStatus {
+        let report = tokio::try_join!(self.0.case_report(case), self.0.case_recordings(case));
+        let filter = Some(v1::SearchFilter { case: Some(case.to_owned()), ..Default::default() });
+        let search = v1::SearchEvidenceRequest { filter, oldest_first: true, ..Default::default() };
+        let found = self.0.search(search).try_concat().await;
+        let open = v1::ListFindingsRequest { open: true, ..Default::default() };
+        let open = self.0.list(open).try_concat().await;
+        let finding = |it: Revision| match it.record {
+            Record::Finding(it) => Some(it),
+            _ => None,
+        };
+        CaseStatus {
+            report: report.ok(),
+            automatic: found.ok().map(|all| all.into_iter().flat_map(|it| it.0.findings).collect()),
+            reviewed: open.ok().map(|all| all.into_iter().filter_map(finding).collect()),
+        }
+    }
 
     async fn evidence_of_case(&self, case: &str) -> Result<Vec<EvidenceId>> {
         let request = v1::ListEvidenceRequest { case: Some(case.to_owned()), ..Default::default() };

@@ -1,7 +1,20 @@
 //! Verifies the whole custody log from its public tiles, and recomputes which evidence must be
-//! present (invariants I4, I5). It needs no certificate.
+//! present (invariants I4, I5). That needs no certificate. [`Audit::check_destructions`] and
+//! [`Cosigned`] add the checks that need an auditor or a witness.
 
-use std::{collections::HashMap, path::Path, pin::pin};
+mod destructions;
+mod facts;
+mod records;
+#[cfg(test)]
+mod tests;
+mod trail;
+mod witnesses;
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    path::Path,
+    pin::pin,
+};
 
 use bytes::{Buf, BufMut, Bytes};
 use custos_core::EvidenceId;
@@ -17,9 +30,16 @@ use custos_verify::{
 };
 use futures::{StreamExt, stream};
 
+use self::trail::Trail;
+pub use self::{
+    destructions::{Check, Destruction},
+    witnesses::Cosigned,
+};
 use crate::ClientError;
 
-const MAGIC: &[u8] = b"custos audit v1\n";
+const MAGIC: &[u8] = b"custos audit v2\n";
+/// Starts a state without a trail.
+const MAGIC_V1: &[u8] = b"custos audit v1\n";
 /// Largest tile of entries: 256 of at most 64 KiB.
 const TILE_BYTES_MAX: usize = 17 << 20;
 /// Tiles that are requested at a time.
@@ -33,6 +53,11 @@ pub struct Audit {
     destroyed: u64,
     /// For each item, the end of its retention, and whether its destruction is authorized.
     present: HashMap<[u8; 16], (i64, bool)>,
+    trail: Trail,
+    /// The authorizations of the destructions that have passed all checks.
+    passed: BTreeSet<u64>,
+    /// The state is of version 1, so the next update reads all entries again.
+    lacks_trail: bool,
 }
 
 fn unreachable(WebError { url, reason }: WebError) -> ClientError {
@@ -77,8 +102,13 @@ impl Audit {
         let (checkpoint, _) =
             trust.accept(&note).map_err(|it| Invalid(format!("checkpoint: {it}")))?;
 
-        let (start, end) = (self.entries(), checkpoint.size);
-        let tiles = (start / TILE_WIDTH..end.div_ceil(TILE_WIDTH)).filter(|_| start < end);
+        let (start, end, earlier_root) = (self.entries(), checkpoint.size, self.tree.root());
+        if self.lacks_trail {
+            self = Self::default();
+        }
+        let first = self.entries();
+        let mut is_continued = first == start;
+        let tiles = (first / TILE_WIDTH..end.div_ceil(TILE_WIDTH)).filter(|_| first < end);
         let tiles = tiles.map(|index| Tile {
             level: None,
             index,
@@ -93,15 +123,16 @@ impl Audit {
             let leaves = tiles::entries(&bundle, tile.width)
                 .map_err(|it| Invalid(format!("{tile}: {it}")))?;
             for (leaf, index) in leaves.into_iter().zip(tile.index * TILE_WIDTH..) {
-                if index >= start {
+                if index >= first {
                     let checked =
                         self.push(leaf).map_err(|it| Invalid(format!("entry {index}: {it}")));
                     broken = broken.and(checked);
+                    is_continued |= self.entries() == start && self.tree.root() == earlier_root;
                 }
             }
             progress(self.entries(), end);
         }
-        if (self.entries(), self.tree.root()) != (end, checkpoint.root) {
+        if !is_continued || (self.entries(), self.tree.root()) != (end, checkpoint.root) {
             let reason = match trust.keys.restored.filter(|it| it.from.size < start) {
                 Some(it) => format!(
                     "the ledger was restored from a backup of {} entries, but {start} were \
@@ -124,10 +155,12 @@ impl Audit {
         let position = self.tree.size();
         self.tree.push(leaf_hash(bytes));
         let broken = |reason: &str| Err(Invalid(reason.to_owned()));
-        let Leaf { index, time_ms, action, evidence_id, sealed, .. } = Leaf::parse(bytes)?;
+        let leaf = Leaf::parse(bytes)?;
+        let Leaf { index, time_ms, action, evidence_id, sealed, .. } = leaf;
         if index != position || time_ms < std::mem::replace(&mut self.last_time_ms, time_ms) {
             return broken("has a wrong index, or is dated before the previous entry");
         }
+        self.trail.push(&leaf).or_else(broken)?;
         let Some(id) = evidence_id else { return Ok(()) };
         match (action, self.present.get(&id).copied(), sealed) {
             (action::SEALED, None, Some(sealed)) => {
@@ -167,16 +200,26 @@ impl Audit {
 
     fn decode(bytes: &[u8]) -> Option<Self> {
         let (body, hash) = bytes.split_last_chunk::<32>()?;
-        let mut body = body.strip_prefix(MAGIC).filter(|_| blake3::hash(body) == *hash)?;
+        let lacks_trail = body.starts_with(MAGIC_V1);
+        let magic = if lacks_trail { MAGIC_V1 } else { MAGIC };
+        let mut body = body.strip_prefix(magic).filter(|_| blake3::hash(body) == *hash)?;
         let size = body.try_get_u64().ok()?;
         let (last_time_ms, destroyed) = (body.try_get_i64().ok()?, body.try_get_u64().ok()?);
         let peaks = body.split_off(..size.count_ones() as usize * 32)?.as_chunks().0.to_vec();
+        let (mut trail, mut passed) = Default::default();
+        if !lacks_trail {
+            trail = Trail::decode(&mut body).ok()?;
+            passed = (0..body.try_get_u64().ok()?)
+                .map(|_| body.try_get_u64().ok())
+                .collect::<Option<_>>()?;
+        }
         let item = |item: &[u8; 25]| {
             let (id, mut rest) = item.split_first_chunk().expect("16 of 25 bytes");
             (*id, (rest.get_i64(), rest.get_u8() == 1))
         };
         let present = body.as_chunks().0.iter().map(item).collect();
-        Some(Self { tree: GrowingTree::resume(size, peaks)?, last_time_ms, destroyed, present })
+        let tree = GrowingTree::resume(size, peaks)?;
+        Some(Self { tree, last_time_ms, destroyed, present, trail, passed, lacks_trail })
     }
 
     /// Replaces a state file atomically.
@@ -184,11 +227,16 @@ impl Audit {
     /// # Errors
     /// It cannot be written.
     pub fn save(&self, path: &Path) -> Result<(), ClientError> {
-        let mut bytes = MAGIC.to_vec();
+        let mut bytes = if self.lacks_trail { MAGIC_V1 } else { MAGIC }.to_vec();
         bytes.put_u64(self.entries());
         bytes.put_i64(self.last_time_ms);
         bytes.put_u64(self.destroyed);
         bytes.put_slice(self.tree.peaks().as_flattened());
+        if !self.lacks_trail {
+            self.trail.encode(&mut bytes);
+            bytes.put_u64(self.passed.len() as u64);
+            self.passed.iter().for_each(|index| bytes.put_u64(*index));
+        }
         for (id, (until, is_authorized)) in &self.present {
             bytes.put_slice(id);
             bytes.put_i64(*until);
@@ -198,65 +246,5 @@ impl Audit {
         bytes.put_slice(hash.as_bytes());
         write_atomically(path, &bytes, Readers::Everyone)
             .map_err(|source| ClientError::File { path: path.to_owned(), source })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use custos_core::{CustodyAction, LogIndex, Timestamp};
-    use custos_ledger::{CustodyLeaf, SealedSubject, Subject};
-
-    use super::*;
-
-    /// Audits entries about one item, which is retained until time 100.
-    fn audit(entries: &[(CustodyAction, i64)]) -> Result<Audit, Invalid> {
-        let mut audit = Audit::default();
-        for (&(action, time), index) in entries.iter().zip(0..) {
-            let retain_until = Timestamp::from_millis(100);
-            let sealed = SealedSubject {
-                size: 1,
-                content_commitment: [0; 32],
-                retain_until,
-                sampling: None,
-                durable_shards: 6,
-                needed_shards: 4,
-            };
-            let leaf = CustodyLeaf {
-                index: LogIndex(index),
-                time: Timestamp::from_millis(time),
-                action,
-                evidence_id: Some(EvidenceId::from_bytes([7; 16])),
-                record: None,
-                subject: if action == CustodyAction::Sealed {
-                    Subject::Sealed(sealed)
-                } else {
-                    Subject::None
-                },
-                private_commitment: [0; 32],
-            };
-            audit.push(&leaf.encode())?;
-            // An audit continues from its file.
-            let folder = tempfile::tempdir().expect("a directory");
-            audit.save(&folder.path().join("state")).expect("saved");
-            audit = Audit::load(&folder.path().join("state")).expect("loaded");
-        }
-        Ok(audit)
-    }
-
-    #[test]
-    fn i5_only_a_disposition_after_the_retention_destroys_evidence() {
-        use CustodyAction::{Destroyed, DispositionExecuted as Executed, Sealed, Viewed};
-        let counts = |entries| audit(entries).map(|it| (it.present().len(), it.destroyed()));
-        assert_eq!(counts(&[(Sealed, 1), (Executed, 100)]), Ok((1, 0)));
-        assert_eq!(counts(&[(Sealed, 1), (Executed, 100), (Destroyed, 100)]), Ok((0, 1)));
-        for (entries, reason) in [
-            (&[(Sealed, 1), (Executed, 99)], "before the end of the retention"),
-            (&[(Sealed, 1), (Destroyed, 200)], "without a disposition"),
-            (&[(Sealed, 1), (Sealed, 2)], "a second time"),
-            (&[(Sealed, 2), (Viewed, 1)], "dated before"),
-        ] {
-            let error = audit(entries).expect_err(reason);
-            assert!(error.0.contains(reason), "{error}");
-        }
     }
 }

@@ -32,6 +32,16 @@ fn last_key_set(text: &str) -> Result<KeySet, ClientError> {
     Ok(key_set::parse_list(list)?.pop().expect("a list is not empty").0)
 }
 
+impl ClientError {
+    /// Returns whether the request needs a newer server, or the end of an upgrade.
+    #[must_use]
+    pub fn needs_upgrade(&self) -> bool {
+        let Self::Server(error) = self else { return false };
+        error.message == tonic::Code::Unimplemented.description()
+            || (error.rule, self.field()) == (Some(custos_core::Rule::I6), Some("cluster"))
+    }
+}
+
 impl Client {
     /// Returns a signed checkpoint with all entries so far.
     ///
@@ -80,8 +90,11 @@ impl Client {
         let request = v1::GetReceiptRequest { evidence: evidence.to_string(), read_back: true };
         let statement = statement::read_back(evidence, blake3);
         let mut attempts = 1..READ_BACK_CONNECTIONS_MAX;
+        let mut config = config.clone();
         loop {
-            let client = Self::connect(config)?;
+            // The first gateway of a list has usually received the upload.
+            config = config.rotated(1);
+            let client = Self::connect(&config)?;
             match client.call_signed(request.clone(), &statement).await {
                 Err(ClientError::Server(error))
                     if error.code == Some(RejectionCode::SameGateway)

@@ -1,7 +1,12 @@
 //! Signed checkpoints, receipts and tiles. The gateway only passes them on: it cannot sign.
 
-use custos_core::{Actor, Checkpoint, ErrorKind, EvidenceId};
-use custos_ledger::proofs::{GetReceipt, GetSignedCheckpoint, ListTileItems, SignedCheckpoint};
+use custos_core::{
+    Actor, Checkpoint, ErrorKind, EvidenceId, LogIndex, Rejection, RejectionCode, Rule,
+};
+use custos_ledger::{
+    maintenance::PROTOCOL_2,
+    proofs::{GetEndorsements, GetReceipt, GetSignedCheckpoint, ListTileItems, SignedCheckpoint},
+};
 use custos_verify::{
     note::{self, Note},
     tiles::{TILE_WIDTH, Tile},
@@ -42,6 +47,26 @@ impl Gateway {
             return Ok(Signed { checkpoint: Checkpoint { origin, size, root }, note, key_sets });
         }
         Err(keys_have_changed())
+    }
+
+    /// Returns the newest checkpoint that witnesses have cosigned. If there is none, the result can
+    /// be one with a time-stamp.
+    ///
+    /// # Errors
+    /// No quorum of the ledger signs.
+    pub async fn cosigned_checkpoint(&self) -> Result<Option<String>, GatewayError> {
+        let size = self.signed_checkpoint(u64::MAX).await?.checkpoint.size;
+        let mut found = self.read(GetEndorsements { entry: LogIndex(0), size }).await?.endorsements;
+        Ok(found.pop().map(|it| it.signed_note))
+    }
+
+    /// Rejects inventories and disclosures while a ledger member may not know them.
+    pub(crate) async fn check_proofs_upgraded(&self) -> Result<(), GatewayError> {
+        if self.protocol().await? >= PROTOCOL_2 {
+            return Ok(());
+        }
+        let reason = "has servers that are not upgraded";
+        Err(Rejection::new(RejectionCode::InvalidState, Rule::I6, "cluster", reason).into())
     }
 
     pub(crate) async fn signed_receipt(

@@ -8,8 +8,8 @@ use std::{
     path::Path,
 };
 
+use aws_lc_rs::digest::{Context, SHA256};
 use data_encoding::HEXLOWER;
-use sha2::{Digest, Sha256};
 
 use crate::{Invalid, Result, copied, ensure, merkle::Hash, text, within};
 
@@ -110,15 +110,15 @@ pub struct Hashes {
 /// # Errors
 /// It cannot be read.
 pub fn hash_file(mut file: impl Read, mut progress: impl FnMut(u64)) -> Result<Hashes> {
-    let (mut blake3, mut sha256) = (blake3::Hasher::new(), Sha256::new());
+    let (mut blake3, mut sha256) = (blake3::Hasher::new(), Context::new(&SHA256));
     let mut buffer = vec![0; 128 << 10];
     while let len @ 1.. = file.read(&mut buffer).map_err(Invalid::new)? {
         blake3.update(&buffer[..len]);
         sha256.update(&buffer[..len]);
         progress(len as u64);
     }
-    let (size, sha256) = (blake3.count(), sha256.finalize().into());
-    Ok(Hashes { size, blake3: blake3.finalize().into(), sha256 })
+    let sha256 = sha256.finish().as_ref().try_into().expect("SHA-256 has 32 bytes");
+    Ok(Hashes { size: blake3.count(), blake3: blake3.finalize().into(), sha256 })
 }
 
 /// Formats the manifest of these files, which must be sorted by path.

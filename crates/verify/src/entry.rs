@@ -30,10 +30,17 @@ pub mod action {
     pub const NOTED: u64 = 19;
     pub const UPDATED: u64 = 20;
     pub const CLASSIFIED: u64 = 22;
+    pub const RETENTION_EXTENDED: u64 = 23;
+    pub const HOLD_PLACED: u64 = 25;
+    pub const HOLD_RELEASED: u64 = 27;
     pub const COPIED: u64 = 32;
     pub const TAKEN_OUT: u64 = 33;
+    pub const DISPOSITION_PROPOSED: u64 = 34;
+    pub const DISPOSITION_APPROVED: u64 = 35;
+    pub const DISPOSITION_CANCELLED: u64 = 36;
     pub const DISPOSITION_EXECUTED: u64 = 37;
     pub const DESTROYED: u64 = 38;
+    pub const RECORDS_EXPORTED: u64 = 52;
     pub const READ_BACK: u64 = 53;
 }
 
@@ -169,7 +176,7 @@ impl Private {
 /// Returns the commitment to a private part, given as its salt followed by its body.
 #[must_use]
 pub fn private_commitment(salt_and_body: &[u8]) -> Hash {
-    Sha256::new().chain_update([2]).chain_update(salt_and_body).finalize().into()
+    crate::merkle::sha256(&[&[2], salt_and_body])
 }
 
 /// An entry that is proven to be in a checkpoint.

@@ -20,7 +20,7 @@ pub(crate) fn verify(
     bag: &mut Bag<'_>,
     id: &str,
     checkpoint: &Checkpoint,
-    visit: &mut dyn FnMut(&str, &Entry),
+    visit: &mut dyn FnMut(&str, &Entry) -> Result<()>,
 ) -> Result<(Item, Option<String>)> {
     let path = format!("data/{id}/history.txt");
     bag.take(&path)?;
@@ -66,7 +66,7 @@ pub(crate) fn verify(
                 }
                 _ => {}
             }
-            visit(id, &entry);
+            visit(id, &entry)?;
         }
 
         let is_copy = |leaf: &Leaf| matches!(leaf.action, action::COPIED | action::TAKEN_OUT);

@@ -6,8 +6,9 @@
 //! 1. [`note`] and [`key_set`]: why a checkpoint is trusted.
 //! 2. [`merkle`] and [`entry`]: why an entry belongs to that checkpoint.
 //! 3. [`receipt`], then [`package`] and `history.rs` with [`clip`]: why content and history belong to entries.
-//! 4. [`time_stamp`]: why a checkpoint existed at a certain time.
-//! 5. [`report`]: what is told to the user.
+//! 4. [`inventory`]: why no item of a case is missing.
+//! 5. [`time_stamp`]: why a checkpoint existed at a certain time.
+//! 6. [`report`]: what is told to the user.
 //!
 //! All input is hostile. Nothing here may panic on it, and each length has a limit.
 
@@ -17,6 +18,7 @@ pub mod clip;
 mod copied;
 pub mod entry;
 mod history;
+pub mod inventory;
 pub mod jws;
 pub mod key_set;
 pub mod merkle;

@@ -10,11 +10,12 @@ use crate::{
     clip, ensure,
     entry::Entry,
     history,
+    inventory::Collector,
     key_set::{KeySet, Trust},
     merkle,
     note::{Checkpoint, KeyType, NOTE_BYTES_MAX, Note, VerifierKey},
     receipt,
-    report::{Item, Report, Stamp},
+    report::{Item, Report, Stamp, Verified},
     text,
     time_stamp::{Authorities, NotVerified, TIME_STAMP_BYTES_MAX, TimeStamp},
     within,
@@ -66,13 +67,27 @@ pub fn examine(
     progress: &mut dyn FnMut(u64),
     visit: &mut dyn FnMut(&str, &Entry),
 ) -> std::result::Result<Report, NotVerified> {
+    inspect(files, trusted, progress, visit).map(|it| it.report)
+}
+
+/// Works as [`examine`] does, and also returns what the package proves about a case.
+///
+/// # Errors
+/// Those of [`examine`].
+pub fn inspect(
+    files: &dyn Files,
+    trusted: &Trusted,
+    progress: &mut dyn FnMut(u64),
+    visit: &mut dyn FnMut(&str, &Entry),
+) -> std::result::Result<Verified, NotVerified> {
     let mut bag = Bag::open(files, progress)?;
     let key_sets = bag.read_text(KEY_SETS, KEY_SETS_BYTES_MAX)?;
     let trust = within(KEY_SETS, || Trust::new(trusted.keys.clone()).follow(&key_sets))?;
     let note = bag.read_text(CHECKPOINT, NOTE_BYTES_MAX)?;
     let (checkpoint, signatures) = within(CHECKPOINT, || trust.accept(&note))?;
 
-    let mut items = Vec::new();
+    let (mut items, mut inventory) = (Vec::new(), Collector::default());
+    let visit = &mut |id: &str, entry: &Entry| inventory.add(id, entry).map(|()| visit(id, entry));
     for (id, path) in content_files(&bag)? {
         let (mut item, layout) = history::verify(&mut bag, &id, &checkpoint, visit)?;
         let found = bag.take(&path)?;
@@ -82,6 +97,7 @@ pub fn examine(
         }
         items.push(item);
     }
+    let case = inventory.finish(&items)?;
     let mut undecided = None;
     for size in earlier_sizes(&bag)? {
         undecided = undecided.or(check_earlier(&mut bag, size, &checkpoint, trusted, &mut items)?);
@@ -95,7 +111,8 @@ pub fn examine(
     if let Some(reason) = undecided {
         return Err(NotVerified::Undecided(reason));
     }
-    Ok(Report { checkpoint, signatures, trust, package: Some(bag.manifest), items })
+    let report = Report { checkpoint, signatures, trust, package: Some(bag.manifest), items };
+    Ok(Verified { report, case })
 }
 
 /// Returns whether a content file can have this extension.

@@ -1,12 +1,13 @@
 //! What a verification has proven, and what it has not.
 
-use std::fmt;
+use std::{fmt, ops::Deref};
 
 use data_encoding::HEXLOWER;
 
 use crate::{
     clip::Layout,
     entry::{Content, Private},
+    inventory::Inventory,
     key_set::Trust,
     merkle::Hash,
     note::{Checkpoint, VerifierKey},
@@ -29,6 +30,44 @@ pub struct Report {
     pub package: Option<Hash>,
     /// The evidence.
     pub items: Vec<Item>,
+}
+
+/// A [`Report`], and what its package proves about a case.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Verified {
+    /// The log and the items.
+    pub report: Report,
+    /// `None` unless it is the package of a case.
+    pub case: Option<Inventory>,
+}
+
+impl Deref for Verified {
+    type Target = Report;
+
+    fn deref(&self) -> &Report {
+        &self.report
+    }
+}
+
+impl From<Report> for Verified {
+    fn from(report: Report) -> Self {
+        Self { report, case: None }
+    }
+}
+
+impl Verified {
+    /// Returns what is not proven about any item, or about the case.
+    #[must_use]
+    pub fn not_proven(&self) -> Vec<String> {
+        match self.case {
+            None => self.report.not_proven(),
+            Some(_) => self.report.limits(
+                "What happened after this copy, or that everything that was recorded was uploaded \
+                 and filed under this case.",
+            ),
+        }
+    }
 }
 
 /// Sealed evidence.
@@ -281,6 +320,12 @@ impl Report {
     /// Returns what is not proven about any item.
     #[must_use]
     pub fn not_proven(&self) -> Vec<String> {
+        self.limits(
+            "What happened after this copy, or that the package has all evidence of a case.",
+        )
+    }
+
+    fn limits(&self, completeness: &str) -> Vec<String> {
         let mut lines = Vec::new();
         if self.trust.relies_on_one_key {
             lines.push(
@@ -300,7 +345,7 @@ impl Report {
         let general: &[&str] = match self.items.iter().any(|item| item.history.is_some()) {
             true => &[
                 "That the content and its description are true, or unchanged before the upload.",
-                "What happened after this copy, or that the package has all evidence of a case.",
+                completeness,
                 "The cover sheet, the certification and the other files for people. Compare them \
                  with this result.",
             ],

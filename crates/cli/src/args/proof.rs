@@ -18,6 +18,10 @@ you may not read are withheld. With a grant for a clip (`custos grant apply --cl
 package has only that clip, with the proof that it is a part of the sealed whole.
 Register the medium with `custos package register`.
 
+With --case, the package proves that it lists all evidence of the case. It counts what is
+withheld (outside your clearance or the grant), reassigned or destroyed, and its cover sheet
+shows gaps and open findings. All copies are checked before the first one is recorded.
+
 JSON: as for `custos verify`.";
 
 const VERIFY_HELP: &str = "\
@@ -31,7 +35,8 @@ the package. The exit code is 0 if the package verifies, and 5 if it does not. I
 
 JSON: origin, size, signatures, keys_sha256, proven, not_proven, items (evidence_id, size,
 blake3, sha256, seal_index, sealed_at, entries, withheld, time_stamp, durable_shards,
-read_back_chunks, clip, cautions, proven, not_proven).";
+read_back_chunks, clip, cautions, proven, not_proven), case (null, or id, index, last_index,
+included; withheld, reassigned and destroyed, each with count and named).";
 
 const RECEIPT_HELP: &str = "\
 Examples:
@@ -55,10 +60,11 @@ Examples:
 
 `register` verifies the package as it is read from the medium, and registers a copy of each
 item (rules R12, R20). Repeat it with the same --medium to record a later check or a new
-location. Clips are not copies, so they are not registered.
+location. Clips are not copies, so they are not registered. If the package does not verify,
+the failure is recorded, and the copies on that medium no longer count.
 
 JSON of `register` and `ls`: package (SHA-256 of tagmanifest-sha256.txt), medium, location,
-checked_at, checked_by, evidence. `missing` prints what `custos find` does.";
+checked_at, checked_by, evidence, failed. `missing` prints what `custos find` does.";
 
 const AUDIT_HELP: &str = "\
 Examples:
@@ -66,14 +72,20 @@ Examples:
   custos log audit http://log.example:7470 --keys custos.keys --state audit.state --sample 20
 
 Downloads the new entries, checks that they continue those of the last run and match the
-signed checkpoint, and that evidence was destroyed only by a disposition after its
-retention. This needs no certificate. The exit code is 5 if anything is wrong.
+signed checkpoint, and that evidence was destroyed only by a disposition with two approvals,
+after the retention in its seal. This needs no certificate.
 
---sample needs the certificate of an auditor. It compares the store's list of evidence with
-the log, and reads one random part of N random items. These reads are recorded as views.
+--sample needs the certificate of an auditor. It checks who has approved each destruction,
+the holds and the extended retention. It also compares the store's list of evidence with the
+log, and reads one random part of N random items. These reads are recorded as views.
 
-JSON: origin, entries, new_entries, accepted, destroyed, present; with --sample also listed,
-not_readable, sampled.";
+What the audit cannot see is counted as unchecked. The exit code is 5 if anything is wrong,
+and 3 if --strict is given and an item is unchecked.
+
+JSON: origin, entries, new_entries, accepted, destroyed, present, unchecked, refused,
+witnesses (name, entries); approvals, holds and retention (passed, unchecked, broken);
+destructions (evidence_id, disposition, index; result and reason of each check). With
+--sample also listed, not_readable, sampled.";
 
 const WITNESS_HELP: &str = "\
 Examples:
@@ -110,7 +122,7 @@ pub(crate) struct ExportArgs {
     /// Evidence IDs
     #[arg(value_name = "ID", required_unless_present = "case")]
     pub(crate) evidence: Vec<EvidenceId>,
-    /// All evidence of this case that you may read
+    /// All evidence of this case that you may copy, with the proof that the list is complete
     #[arg(long, value_name = "ID")]
     pub(crate) case: Option<String>,
     /// New directory, or file that ends with .tar
@@ -156,7 +168,7 @@ pub(crate) enum PackageCommand {
         #[arg(value_name = "ID")]
         evidence: Option<EvidenceId>,
     },
-    /// List evidence under a hold that is in no registered package
+    /// List evidence under a hold that is in no package on a good medium
     #[command(after_help = PACKAGE_HELP)]
     Missing,
 }
@@ -219,9 +231,18 @@ pub(crate) struct AuditArgs {
     /// Continue from this file, and update it. Without one, a rewritten log is not detected
     #[arg(long, value_name = "FILE")]
     pub(crate) state: Option<PathBuf>,
-    /// Compare with the store's list, and verify a part of so many items
+    /// As an auditor: check destructions in full, compare with the store, and read from N items
     #[arg(long, value_name = "N")]
     pub(crate) sample: Option<usize>,
+    /// Check that this witness has seen the same log; with a URL, ask the witness itself. Can be repeated
+    #[arg(long = "witness", value_name = "KEY[@URL]", value_parser = witness_at)]
+    pub(crate) witnesses: Vec<(VerifierKey, Option<String>)>,
+    /// List every destruction and refused item, instead of the first 20 that need attention
+    #[arg(long)]
+    pub(crate) all: bool,
+    /// Fail if an item is unchecked
+    #[arg(long)]
+    pub(crate) strict: bool,
 }
 
 /// The commands of `custos witness`.
@@ -269,6 +290,17 @@ pub(crate) enum RecoveryCommand {
 fn witness_key(text: &str) -> Result<VerifierKey, String> {
     let key = text.parse().ok().filter(|it: &VerifierKey| it.key_type == KeyType::Witness);
     key.ok_or("must be the key that the witness prints: NAME+ID+KEY".to_owned())
+}
+
+fn witness_at(text: &str) -> Result<(VerifierKey, Option<String>), String> {
+    // Only the name of a key, which ends at the first `+`, can have an `@`.
+    match text.match_indices('@').find(|(at, _)| text[..*at].contains('+')) {
+        Some((at, _)) => {
+            let address = url(&text[at + 1..]).map_err(|it| format!("the URL {it}"))?;
+            Ok((witness_key(&text[..at])?, Some(address)))
+        }
+        None => Ok((witness_key(text)?, None)),
+    }
 }
 
 fn key_name(text: &str) -> Result<String, &'static str> {

@@ -1,16 +1,22 @@
 //! Audits the custody log, and compares it with the store (invariant I5).
 
+mod summary;
+
 use std::{collections::HashSet, pin::pin};
 
-use custos_client::{Audit, Client, ClientError, StreamOptions};
-use custos_core::{ErrorKind, EvidenceId, text::grouped};
+use custos_client::{Audit, Client, ClientError, StreamOptions, audit::Cosigned};
+use custos_core::{ErrorKind, EvidenceId};
 use custos_verify::{Invalid, key_set::KeySet, receipt};
 use custos_wire::v1::ListEvidenceRequest;
 use futures::TryStreamExt;
-use serde_json::json;
 
+use self::summary::Summary;
 use super::{Session, verify};
-use crate::{args::AuditArgs, error::Result, output::Console, table};
+use crate::{
+    args::AuditArgs,
+    error::{CliError, Result},
+    output::Console,
+};
 
 /// Bytes that are read of a sampled item.
 const SAMPLE_BYTES: u64 = 1 << 20;
@@ -23,14 +29,25 @@ pub(super) async fn run<'a>(
     let keys = verify::keys(&args.keys)?;
     let session = args.sample.map(|_| connect()).transpose()?;
     let earlier = args.state.as_deref().map(Audit::load).transpose()?.unwrap_or_default();
+    let mut witnesses = Vec::new();
+    for (key, url) in &args.witnesses {
+        let cosigned = Cosigned::fetch(key, url.as_deref(), &args.url).await;
+        witnesses.push(cosigned.map_err(about_witness(&key.name))?);
+    }
     let (start, mut bar) = (earlier.entries(), None);
-    let progress = |_, all: u64| {
-        let tiles = usize::try_from(all.div_ceil(256) - start / 256).unwrap_or(usize::MAX);
+    let progress = |done: u64, all: u64| {
+        let tiles = usize::try_from((all - done).div_ceil(256) + 1).unwrap_or(usize::MAX);
         bar.get_or_insert_with(|| console.progress().count("tiles", tiles)).advance();
     };
-    let (audit, checkpoint) = earlier.update(&args.url, &keys, progress).await?;
+    let (mut audit, checkpoint) = earlier.update(&args.url, &keys, progress).await?;
     drop(bar);
+    for it in &witnesses {
+        it.compare(&args.url, &checkpoint).await.map_err(about_witness(&it.witness))?;
+    }
+    let destructions =
+        audit.check_destructions(&checkpoint, session.as_ref().map(|it| &it.client)).await;
     args.state.as_deref().map_or(Ok(()), |path| audit.save(path))?;
+    let (destructions, mut refused) = (destructions?, None);
 
     let (present, destroyed) = (audit.present().len() as u64, audit.destroyed());
     let mut counts = vec![
@@ -41,7 +58,8 @@ pub(super) async fn run<'a>(
         ("present", present),
     ];
     if let Some((session, count)) = session.zip(args.sample) {
-        let mut listed = compare(&session.client, &audit).await?;
+        let (mut listed, unseen) = compare(&session.client, &audit).await?;
+        refused = Some(unseen);
         counts.extend([
             ("listed", listed.len() as u64),
             ("not_readable", present - listed.len() as u64),
@@ -54,23 +72,25 @@ pub(super) async fn run<'a>(
         }
         counts.push(("sampled", listed.len() as u64));
     }
-    let mut object = json!({ "origin": checkpoint.origin });
-    let mut fields = vec![("log", checkpoint.origin.clone())];
-    let names: Vec<_> = counts.iter().map(|(name, _)| name.replace('_', " ")).collect();
-    for ((name, count), shown) in counts.iter().zip(&names) {
-        object[name] = (*count).into();
-        fields.push((shown, grouped(*count)));
+    let summary = Summary { checkpoint, counts, destructions, witnesses, refused };
+    summary.print(console, args.all)?;
+    match (summary.fault(), summary.unchecked()) {
+        (Some(fault), _) => Err(Invalid(fault).into()),
+        (None, count @ 1..) if args.strict => Err(CliError::Unchecked { count }),
+        (None, _) => Ok(()),
     }
-    fields.push((
-        "result",
-        "the log is signed and consistent, and breaks no checked rule".to_owned(),
-    ));
-    console.print(&object, table::fields(&fields))
 }
 
-/// Checks that the store has exactly the evidence that the log requires. Returns the items that the
-/// caller may read.
-async fn compare(client: &Client, audit: &Audit) -> Result<Vec<EvidenceId>> {
+fn about_witness(name: &str) -> impl FnOnce(ClientError) -> CliError {
+    move |error| CliError::About {
+        subject: format!("witness {name}"),
+        source: Box::new(error.into()),
+    }
+}
+
+/// Checks that the store has exactly the evidence that the log requires. Returns the items that it
+/// lists, and those that it refuses to show. A refusal does not prove that an item still exists.
+async fn compare(client: &Client, audit: &Audit) -> Result<(Vec<EvidenceId>, Vec<EvidenceId>)> {
     let (mut missing, mut listed): (HashSet<_>, _) = (audit.present().collect(), Vec::new());
     let mut pages = pin!(client.list_evidence(ListEvidenceRequest::default()));
     while let Some(page) = pages.try_next().await? {
@@ -82,23 +102,31 @@ async fn compare(client: &Client, audit: &Audit) -> Result<Vec<EvidenceId>> {
             listed.push(id);
         }
     }
+    let mut refused = Vec::new();
     for id in missing {
-        let is_explained = match client.evidence(id).await.map_err(|it| (it.kind(), it)) {
-            Err((ErrorKind::PermissionDenied, _)) => true,
-            Err((ErrorKind::NotFound | ErrorKind::FailedPrecondition, _)) => {
-                match client.destruction_record(id).await {
-                    Ok(record) => record.destruction_index.0 >= audit.entries(),
-                    Err(error) => error.kind() == ErrorKind::PermissionDenied,
-                }
-            }
-            Err((_, error)) => return Err(error.into()),
-            Ok(_) => false,
+        let is_absent = |it: &ClientError| {
+            matches!(it.kind(), ErrorKind::NotFound | ErrorKind::FailedPrecondition)
         };
-        if !is_explained {
-            return Err(Invalid(format!("the log has {id}, but the store does not list it")).into());
+        let is_destroyed_since = match client.evidence(id).await {
+            Err(error) if is_absent(&error) => {
+                let record = client.destruction_record(id).await;
+                record.map(|it| it.destruction_index.0 >= audit.entries())
+            }
+            found => found.map(|_| false),
+        };
+        match is_destroyed_since {
+            Ok(true) => {}
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => refused.push(id),
+            Err(error) if !is_absent(&error) => return Err(error.into()),
+            _ => {
+                return Err(
+                    Invalid(format!("the log has {id}, but the store does not list it")).into()
+                );
+            }
         }
     }
-    Ok(listed)
+    refused.sort();
+    Ok((listed, refused))
 }
 
 /// Reads a random part of evidence, and verifies it against the hash that the log commits to.

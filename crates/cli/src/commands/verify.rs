@@ -10,12 +10,13 @@ use custos_verify::{
     Invalid,
     bag::{Directory, Files},
     entry::Entry,
+    inventory::Inventory,
     key_set::KeySet,
     names,
     note::NOTE_BYTES_MAX,
     package::{self, Trusted},
     receipt,
-    report::{Item, Report},
+    report::{Item, Verified},
     text::format_time,
     time_stamp::{Authorities, NotVerified},
 };
@@ -75,7 +76,7 @@ pub(super) async fn check(
     trusted: Trusted,
     console: &Console,
     mut visit: impl FnMut(&str, &Entry) -> Result<()>,
-) -> Result<Report> {
+) -> Result<Verified> {
     let found = path.metadata();
     let found = found.map_err(|source| ClientError::File { path: path.to_owned(), source })?;
     if !found.is_dir() && !found.is_file() {
@@ -96,7 +97,7 @@ pub(super) async fn check(
         let send = |event| drop(sender.blocking_send(event));
         let mut visit =
             |id: &str, entry: &Entry| send(Event::Entry(id.to_owned(), entry.clone().into()));
-        package::examine(&*files, &trusted, &mut |bytes| send(Event::Hashed(bytes)), &mut visit)
+        package::inspect(&*files, &trusted, &mut |bytes| send(Event::Hashed(bytes)), &mut visit)
     });
     let mut hashed = 0;
     while let Some(event) = events.recv().await {
@@ -150,6 +151,7 @@ pub(super) async fn receipt<'a>(
         bytes = text::tidy(&text::decode(&bytes).map_err(not_text)?).into_bytes();
     }
     let report = receipt::verify(&bytes, &keys).map_err(|error| not_verified(&path, error))?;
+    let report = Verified::from(report);
     if needs_read_back {
         report.items[0].require_read_back().map_err(|error| not_verified(&path, error))?;
     }
@@ -242,8 +244,34 @@ fn item_lines(item: &Item) -> Vec<String> {
     [vec![String::new(), format!("evidence {}", item.evidence_id)], table::fields(&fields)].concat()
 }
 
+fn case_object(case: &Inventory) -> Value {
+    let mut object = json!({
+        "id": case.case,
+        "index": case.index,
+        "last_index": case.last_index,
+        "included": case.included,
+    });
+    for (reason, it) in case.absent() {
+        object[reason] = json!({ "count": it.count, "named": it.named });
+    }
+    object
+}
+
+fn case_lines(case: &Inventory) -> Vec<String> {
+    let mut fields = vec![("in this package", case.included.len().to_string())];
+    for (reason, it) in case.absent() {
+        fields.push((reason, [vec![it.count.to_string()], it.named.clone()].concat().join("\n")));
+    }
+    if let lines @ [_, ..] = &case.cautions()[..] {
+        fields.push(("CAUTION", lines.join("\n")));
+    }
+    fields.push(("proven", case.proven()));
+    let fields = table::fields(&fields).into_iter().map(|line| format!("  {line}"));
+    [String::new(), format!("case {}", case.case)].into_iter().chain(fields).collect()
+}
+
 /// Prints what is proven, and what is not.
-pub(super) fn print(console: &Console, path: &Path, report: &Report) -> Result<()> {
+pub(super) fn print(console: &Console, path: &Path, report: &Verified) -> Result<()> {
     let object = json!({
         "origin": report.checkpoint.origin,
         "size": report.checkpoint.size,
@@ -251,9 +279,11 @@ pub(super) fn print(console: &Console, path: &Path, report: &Report) -> Result<(
         "keys_sha256": HEXLOWER.encode(&report.trust.key_file),
         "proven": report.proven(),
         "not_proven": report.not_proven(),
+        "case": report.case.as_ref().map(case_object),
         "items": report.items.iter().map(item_object).collect::<Vec<_>>(),
     });
     let mut lines = vec![format!("{} verifies.", path.display()), report.proven()];
+    lines.extend(report.case.iter().flat_map(case_lines));
     lines.extend(report.items.iter().flat_map(item_lines));
     lines.extend([String::new(), "Not proven:".to_owned()]);
     lines.extend(report.not_proven().iter().map(|line| format!("  - {line}")));

@@ -1,5 +1,5 @@
 //! The files of a package that people read (rule R22). They are made of verified data only,
-//! except for the marks of doubtful times.
+//! except for the marks of doubtful times, and the gaps and findings of a case.
 
 use std::{collections::BTreeMap, io};
 
@@ -9,11 +9,12 @@ use custos_verify::{
     bag::{self, Files},
     entry::{Entry, Private, action},
     names,
-    report::{Caution, Item, Report},
+    report::{Caution, Item, Report, Verified},
     text::format_time,
 };
 use data_encoding::HEXLOWER;
 
+use super::case_sheet::{CaseSheet, CaseStatus};
 use crate::printable;
 
 /// Most entries of one history on the cover sheet.
@@ -36,10 +37,18 @@ const CHINESE: &str = "\
     stage=环节 location=地点 note=说明 file-name=文件名 media-type=媒体类型 recording=录制编号 sequence=分段序号 \
     notice-at-ms=告知时刻 device-ahead-ms=设备时钟偏差 station-at=采集站时间 classification=密级 source=来源 \
     document=文书 signed-by=签名人 landmark=现场标志 recipient=收件人 consent=事先同意 screenshot=截图 \
-    routine=日常监管 recorder-signature=记录仪签名";
+    routine=日常监管 recorder-signature=记录仪签名 records-exported=生成案件证据清单 \
+    withheld=未予提供 reassigned=已改归他案 destroyed=已销毁 initiation=立案 investigation=调查取证 \
+    review=审核决定 service=送达执行 archiving=归档 \
+    gap=中断 overlap=重叠 repeated-number=编号重复 missing-number=编号缺失 \
+    clock-jump=时钟跳变 out-of-order=顺序错乱 late-upload=逾期上传 clock-offset=时钟偏差 \
+    no-capture-time=无拍摄时间 no-number=无编号 no-notice=未告知 equal-content=内容雷同 \
+    two-places=同时出现在两地 media-mismatch=文件与描述不符 damaged-media=文件损坏 missing-start=缺少开头 \
+    missing-end=缺少结尾 no-recording=非音像内容 invalid-signature=签名无效 missing-signature=缺少签名 \
+    failed-read-back=回读失败";
 
 /// Returns a name in both languages.
-fn label(name: &str) -> String {
+pub(super) fn label(name: &str) -> String {
     let chinese = CHINESE.split(' ').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='));
     format!("{} {}", chinese.unwrap_or_default(), name.replace('-', " "))
 }
@@ -48,6 +57,11 @@ fn label(name: &str) -> String {
 pub fn details(Entry { leaf, private }: &Entry) -> String {
     let record = leaf.record.iter().chain(private.iter().flat_map(|it| &it.record)).cloned();
     let values = private.iter().flat_map(|it| &it.parameters);
+    // The items of an inventory are shown once, with the case.
+    let is_item = |name: &str| {
+        leaf.action == action::RECORDS_EXPORTED && matches!(name, "evidence" | "missing")
+    };
+    let values = values.filter(|(name, _)| !is_item(name));
     // A correction shows its new descriptor. That of the upload is shown with the item.
     let is_correction = names::action(leaf.action) == "evidence-updated";
     let values =
@@ -179,6 +193,7 @@ struct Summary<'a> {
     exported_by: &'a str,
     keys_sha256: String,
     root: String,
+    case: Option<CaseSheet<'a>>,
     sheets: Vec<Sheet<'a>>,
 }
 
@@ -196,13 +211,16 @@ struct Certification<'a> {
 
 /// Returns names and contents of the files. `payload` is the bytes and the number of the others.
 pub(super) fn files(
-    report: &Report,
+    Verified { report, case, .. }: &Verified,
     histories: &Histories,
+    status: &CaseStatus,
     (bytes, count): (u64, u64),
 ) -> [(&'static str, String); 4] {
     let (last_index, exported_at) = &histories.newest;
     let copy = histories.rows.values().flatten().find(|row| row.index == *last_index);
+    let ids = Vec::from_iter(report.items.iter().map(|it| it.evidence_id.as_str()));
     let package = &Summary {
+        case: case.as_ref().map(|it| CaseSheet::new(it, status, &ids)),
         report,
         exported_at,
         has_doubtful: histories.has_doubtful,

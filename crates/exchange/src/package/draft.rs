@@ -13,14 +13,14 @@ use custos_verify::{
     key_set::KeySet,
     merkle::Hash,
     package::{self, Trusted},
-    report::Report,
+    report::Verified,
 };
 use futures::{Stream, TryStreamExt, stream};
 use sha2::{Digest, Sha256};
 use tokio::{sync::watch, task::spawn_blocking};
 
 use super::{
-    PackageError, Progress,
+    CaseStatus, PackageError, Progress,
     cover::{self, Histories},
 };
 
@@ -91,23 +91,26 @@ impl<'a> Draft<'a> {
         mut self,
         keys: KeySet,
         doubtful: DoubtfulTimes,
+        status: &CaseStatus,
         progress: &mut impl FnMut(Progress),
-    ) -> Result<Report, PackageError<E>> {
+    ) -> Result<Verified, PackageError<E>> {
         self.write(bag::DECLARATION.0, bag::DECLARATION.1.as_bytes()).await?;
         self.write(bag::MANIFEST, manifest(&self.payload).as_bytes()).await?;
 
         let files = WithBlankCover::new(self.sink.read_back(), self.tags.clone());
         let size = bytes(&self.payload) + bytes(&self.tags) + files.tag_manifest.len() as u64;
         progress(Progress::Verifying { size });
-        let (report, histories) = check(files, keys, Histories::new(doubtful), progress).await?;
+        let (mut report, histories) =
+            check(files, keys, Histories::new(doubtful), progress).await?;
         progress(Progress::Done);
 
         let payload = (bytes(&self.payload), self.payload.len() as u64);
-        for (name, text) in cover::files(&report, &histories, payload) {
+        for (name, text) in cover::files(&report, &histories, status, payload) {
             self.write(name, text.as_bytes()).await?;
         }
         self.write(bag::TAG_MANIFEST, manifest(&self.tags).as_bytes()).await?;
-        Ok(Report { package: Some(self.tags[bag::TAG_MANIFEST].0), ..report })
+        report.report.package = Some(self.tags[bag::TAG_MANIFEST].0);
+        Ok(report)
     }
 }
 
@@ -124,13 +127,13 @@ async fn check<E>(
     keys: KeySet,
     mut histories: Histories,
     progress: &mut impl FnMut(Progress),
-) -> Result<(Report, Histories), PackageError<E>> {
+) -> Result<(Verified, Histories), PackageError<E>> {
     let (sender, mut hashed) = watch::channel(0);
     let verifying = spawn_blocking(move || {
         let trusted = Trusted { keys, witnesses: Vec::new(), authorities: None };
         let mut advance = |bytes| sender.send_modify(|hashed| *hashed += bytes);
         let report =
-            package::verify(&files, &trusted, &mut advance, &mut |id, it| histories.add(id, it))?;
+            package::inspect(&files, &trusted, &mut advance, &mut |id, it| histories.add(id, it))?;
         histories.read_notes(&files);
         Ok((report, histories))
     });

@@ -3,6 +3,7 @@
 //! [`write()`] copies from a [`Source`] to a [`Sink`], verifies the result, and adds the cover sheet.
 
 pub mod archive;
+mod case_sheet;
 mod cover;
 mod draft;
 pub mod register;
@@ -16,6 +17,7 @@ use custos_verify::{Invalid, package::ITEMS_MAX};
 use tokio::task::JoinError;
 
 pub use self::{
+    case_sheet::CaseStatus,
     cover::details,
     draft::Sink,
     source::{ClipDownload, Download, Source},
@@ -27,7 +29,7 @@ pub use self::{
 pub struct Request {
     /// Single items.
     pub evidence: Vec<EvidenceId>,
-    /// Adds all evidence of this case that the person may read.
+    /// Adds all evidence of this case that the person may copy, with the inventory of the case.
     pub case: Option<String>,
     /// The grant that allows the copies. If it is for a clip, the package has only that of its item.
     pub grant: Option<String>,

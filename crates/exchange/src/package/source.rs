@@ -3,17 +3,29 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use custos_core::{
-    EvidenceId, EvidenceSummary, LogIndex,
-    records::{DoubtfulTimes, Revision},
+    CustodyEntry, EvidenceId, EvidenceSummary, LogIndex,
+    records::{CreateExport, DoubtfulTimes, Revision},
 };
 use custos_ledger::proofs::EndorsementProof;
 use futures::stream::BoxStream;
+
+use super::CaseStatus;
 
 /// The evidence of a cluster, as the person who exports may read it.
 #[async_trait]
 pub trait Source: Sync {
     /// Why a call failed.
     type Error: Send;
+
+    /// Executes the command, and returns the entry of its result. Returns `None` if the cluster
+    /// cannot execute it yet, as during an upgrade.
+    async fn create_export(
+        &self,
+        command: CreateExport,
+    ) -> Result<Option<CustodyEntry>, Self::Error>;
+
+    /// Returns the gaps and the open findings of a case.
+    async fn case_status(&self, case: &str) -> CaseStatus;
 
     /// Lists the evidence of a case.
     async fn evidence_of_case(&self, case: &str) -> Result<Vec<EvidenceId>, Self::Error>;

@@ -2,19 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use custos_core::{EvidenceId, LogIndex, records::Record};
-use custos_ledger::proofs::EndorsementProof;
+use custos_core::{
+    EvidenceId, LogIndex, ParameterKey,
+    records::{CreateExport, Record},
+};
+use custos_ledger::proofs::{EndorsementProof, case_purpose};
 use custos_verify::{
     clip,
     entry::{Entry, action},
     key_set::{self, Trust},
     note::{Checkpoint, Note},
     package::{self, ITEMS_MAX},
-    report::Report,
+    report::Verified,
     text,
 };
 
-use super::{ClipDownload, Download, PackageError, Progress, Request, Sink, Source, draft::Draft};
+use super::{
+    CaseStatus, ClipDownload, Download, PackageError, Progress, Request, Sink, Source, draft::Draft,
+};
 
 type Result<T, S> = std::result::Result<T, PackageError<<S as Source>::Error>>;
 
@@ -25,21 +30,35 @@ pub async fn write<S: Source>(
     request: &Request,
     sink: &mut dyn Sink,
     progress: impl FnMut(Progress),
-) -> Result<Report, S> {
+) -> Result<Verified, S> {
     let about = |id| move |error| PackageError::Item(id, Box::new(error));
     let mut writer =
         Writer { source, request, draft: Draft::new(sink), earlier: BTreeMap::new(), progress };
+    // What can be known to fail must fail before the first copy, which the log records for ever.
+    let mut signed = source.signed_checkpoint().await.map_err(PackageError::Source)?;
+    let status = match &request.case {
+        Some(case) => source.case_status(case).await,
+        None => CaseStatus::default(),
+    };
     let (mut copies, clip) = (Vec::new(), granted_clip(source, request).await);
-    for id in select(source, request).await? {
-        let copied = match &clip {
-            Some((grant, evidence)) if *evidence == id => writer.copy_clip(id, grant).await,
-            _ => writer.copy(id).await,
+    let selected = select(source, request).await?;
+    for (&id, purpose) in &selected {
+        let opened = match &clip {
+            Some((grant, evidence)) if *evidence == id => {
+                writer.open_clip(id, grant, purpose.as_deref()).await
+            }
+            _ => writer.open(id, purpose.as_deref()).await,
         };
-        copies.push((id, copied.map_err(about(id))?));
+        let (path, file) = opened.map_err(about(id))?;
+        copies.push((id, file.log_index));
+        // Directly after the last copy is recorded, at which the ledger has checked the inventory.
+        if copies.len() == selected.len() {
+            signed = source.signed_checkpoint().await.map_err(PackageError::Source)?;
+        }
+        writer.download(id, &path, file).await.map_err(about(id))?;
     }
 
-    // After the copies, so that the checkpoint has their entries.
-    let (note, key_sets) = source.signed_checkpoint().await.map_err(PackageError::Source)?;
+    let (note, key_sets) = signed;
     let (keys, _) = key_set::parse_list(&key_sets)?.pop().expect("a list is not empty");
     let (checkpoint, _) = Trust::new(keys.clone()).accept(&note)?;
     writer.draft.write(package::CHECKPOINT, note.as_bytes()).await?;
@@ -49,19 +68,48 @@ pub async fn write<S: Source>(
     }
     writer.add_earlier_checkpoints().await?;
     let doubtful = source.doubtful_times().await.map_err(PackageError::Source)?;
-    writer.draft.finish(keys, doubtful, &mut writer.progress).await
+    writer.draft.finish(keys, doubtful, &status, &mut writer.progress).await
 }
 
-async fn select<S: Source>(source: &S, request: &Request) -> Result<BTreeSet<EvidenceId>, S> {
-    let mut ids: BTreeSet<_> = request.evidence.iter().copied().collect();
-    if let Some(case) = &request.case {
-        let listed = source.evidence_of_case(case).await.map_err(PackageError::Source)?;
-        if listed.is_empty() {
-            return Err(PackageError::EmptyCase(case.clone()));
-        }
-        ids.extend(listed);
+/// The items of a package, each with the purpose of its copy.
+type Selection = BTreeMap<EvidenceId, Option<String>>;
+
+async fn select<S: Source>(source: &S, request: &Request) -> Result<Selection, S> {
+    let Request { evidence, case, grant, purpose } = request.clone();
+    let limited = |items: Selection| match items.len() {
+        ..=ITEMS_MAX => Ok(items),
+        count => Err(PackageError::TooManyItems(count)),
+    };
+    let plain = |id| (id, request.purpose.clone());
+    let mut items = limited(evidence.into_iter().map(plain).collect())?;
+    // A single copy needs no check in advance.
+    if case.is_none() && items.len() == 1 {
+        return Ok(items);
     }
-    if ids.len() > ITEMS_MAX { Err(PackageError::TooManyItems(ids.len())) } else { Ok(ids) }
+    let command = CreateExport { case, evidence: items.keys().copied().collect(), grant, purpose };
+    match (&request.case, source.create_export(command).await.map_err(PackageError::Source)?) {
+        (None, _) => {}
+        (Some(_), Some(inventory)) => {
+            let purpose = case_purpose(inventory.index, request.purpose.as_deref());
+            let listed = inventory.parameters.0.iter().filter(|it| it.0 == ParameterKey::Evidence);
+            items.extend(
+                listed.filter_map(|(_, id)| Some((id.parse().ok()?, Some(purpose.clone())))),
+            );
+        }
+        (Some(case), None) => {
+            let listed = source.evidence_of_case(case).await.map_err(PackageError::Source)?;
+            if listed.is_empty() {
+                return Err(PackageError::EmptyCase(case.clone()));
+            }
+            items.extend(listed.into_iter().map(plain));
+        }
+    }
+    limited(items)
+}
+
+fn content_path(id: EvidenceId, stem: &str, extension: &str) -> String {
+    let extension = if package::is_extension(extension) { extension } else { "bin" };
+    format!("data/{id}/{stem}.{extension}")
 }
 
 /// Returns the grant and its evidence if it is for a clip. If the grant cannot be read, the copy
@@ -81,45 +129,50 @@ struct Writer<'a, S, P> {
     progress: P,
 }
 
-impl<S: Source, P: FnMut(Progress)> Writer<'_, S, P> {
-    /// Copies evidence, and returns the entry that records the copy.
-    async fn copy(&mut self, id: EvidenceId) -> Result<LogIndex, S> {
+impl<'a, S: Source, P: FnMut(Progress)> Writer<'a, S, P> {
+    /// Starts the copy of evidence, and returns it with its path.
+    async fn open(
+        &mut self,
+        id: EvidenceId,
+        purpose: Option<&str>,
+    ) -> Result<(String, Download<'a, S::Error>), S> {
         // The holder of a grant may be unable to read the record.
         let name = self.source.evidence(id).await.ok().and_then(|it| it.descriptor.file_name);
         let extension = name.and_then(|it| Some(it.rsplit_once('.')?.1.to_ascii_lowercase()));
-        let Request { grant, purpose, .. } = self.request;
-        let file = self.source.copy(id, grant.as_deref(), purpose.as_deref()).await;
+        let file = self.source.copy(id, self.request.grant.as_deref(), purpose).await;
         let file = file.map_err(PackageError::Source)?;
-        self.download(id, "content", &extension.unwrap_or_default(), file).await
+        Ok((content_path(id, "content", &extension.unwrap_or_default()), file))
     }
 
-    /// Copies a clip, and returns the entry that records the copy.
-    async fn copy_clip(&mut self, id: EvidenceId, grant: &str) -> Result<LogIndex, S> {
-        let copy = self.source.copy_clip(id, grant, self.request.purpose.as_deref()).await;
+    /// Starts the copy of a clip, and returns it with its path.
+    async fn open_clip(
+        &mut self,
+        id: EvidenceId,
+        grant: &str,
+        purpose: Option<&str>,
+    ) -> Result<(String, Download<'a, S::Error>), S> {
+        let copy = self.source.copy_clip(id, grant, purpose).await;
         let ClipDownload { file, extension, layout, proof } = copy.map_err(PackageError::Source)?;
         self.draft.write(&format!("data/{id}/{}", clip::LAYOUT), layout.as_bytes()).await?;
         self.draft.write(&format!("data/{id}/{}", clip::PROOF), &proof).await?;
-        self.download(id, "clip", &extension, file).await
+        Ok((content_path(id, "clip", &extension), file))
     }
 
     async fn download(
         &mut self,
         id: EvidenceId,
-        stem: &str,
-        extension: &str,
+        path: &str,
         file: Download<'_, S::Error>,
-    ) -> Result<LogIndex, S> {
+    ) -> Result<(), S> {
         let Self { draft, progress, .. } = self;
-        let extension = if package::is_extension(extension) { extension } else { "bin" };
-        let path = format!("data/{id}/{stem}.{extension}");
         progress(Progress::Copying { evidence: id, size: file.size });
-        let written = draft.stream(&path, file.bytes, |_, offset| {
+        let written = draft.stream(path, file.bytes, |_, offset| {
             progress(Progress::At(offset));
             Ok(())
         });
         written.await?;
         progress(Progress::Done);
-        Ok(file.log_index)
+        Ok(())
     }
 
     async fn add_history(

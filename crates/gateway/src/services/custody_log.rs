@@ -4,12 +4,13 @@ use custos_core::{
 };
 use custos_ledger::{
     ListEntries, ProveConsistency, ProveInclusion,
-    proofs::{GetEndorsements, GetHistory},
+    proofs::{DiscloseEntries, GetEndorsements, GetHistory},
 };
 use custos_remote::actor_of;
 use custos_wire::{
     ProtoField, WireError,
     v1::{
+        CreateExportRequest, CreateExportResponse, DiscloseEntriesRequest, DiscloseEntriesResponse,
         GetCheckpointRequest, GetCheckpointResponse, GetConsistencyProofRequest,
         GetConsistencyProofResponse, GetEndorsementsRequest, GetEndorsementsResponse,
         GetHistoryRequest, GetHistoryResponse, GetInclusionProofRequest, GetInclusionProofResponse,
@@ -64,6 +65,25 @@ impl CustodyLogService for Api {
         let GetEndorsementsRequest { log_index, log_size } = request.into_inner();
         let query = GetEndorsements { entry: LogIndex(log_index), size: log_size };
         Ok(Response::new(self.gateway.read(query).await?.to_proto()))
+    }
+
+    async fn create_export(
+        &self,
+        request: Request<CreateExportRequest>,
+    ) -> Reply<CreateExportResponse> {
+        actor_of(&request)?;
+        self.gateway.check_proofs_upgraded().await?;
+        self.execute(request).await
+    }
+
+    async fn disclose_entries(
+        &self,
+        request: Request<DiscloseEntriesRequest>,
+    ) -> Reply<DiscloseEntriesResponse> {
+        let reader = actor_of(&request)?;
+        let query = DiscloseEntries::from_proto(request.into_inner()).map_err(WireError::from)?;
+        self.gateway.check_proofs_upgraded().await?;
+        Ok(Response::new(self.gateway.read_as(&reader, query).await?.to_proto()))
     }
 
     async fn list_entries(

@@ -8,20 +8,20 @@ use std::{
 
 use async_trait::async_trait;
 use custos_core::{
-    Actor, ErasureProfile, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
+    Actor, CustodyEntry, ErasureProfile, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
     records::{
-        AnyCommand, ApproveGrant, Clip, CreateGrant, CreateNote, DoubtfulTimes, GrantScope,
-        ListPage, RecordKind, RecordList, Revision,
+        AnyCommand, ApproveGrant, Clip, CreateExport, CreateGrant, CreateNote, DoubtfulTimes,
+        GrantScope, ListPage, RecordKind, RecordList, Revision,
     },
 };
 use custos_exchange::{
     import::{self, ImportKind, Importer, Mode, Outcome, Records},
-    package::{self, ClipDownload, Download, PackageError, Request, Sink, Source},
+    package::{self, CaseStatus, ClipDownload, Download, PackageError, Request, Sink, Source},
 };
 use custos_gateway::GatewayError;
 use custos_ledger::preview::{Preview, PreviewImport};
 use custos_ledger::{
-    Command, Envelope, ListEvidence, ProveInclusion, ViewRequest,
+    Command, Envelope, ListEntries, ListEvidence, ProveInclusion, ViewRequest,
     proofs::{EndorsementProof, GetEndorsements, GetHistory, Publication},
 };
 use custos_ports::Ledger;
@@ -89,6 +89,7 @@ impl Local {
         mut files: Memory,
     ) -> Result<Memory, PackageError<GatewayError>> {
         let task = tokio::spawn(async move {
+            self.publish(Publication::KeySet, key_set().to_string()).await;
             let written = package::write(&self, &request, &mut files, |_| {}).await?;
             let trusted = Trusted { keys: key_set(), witnesses: Vec::new(), authorities: None };
             let report = verify(&files, &trusted, &mut |_| {}, &mut |_, _| {}).expect("verifies");
@@ -102,6 +103,16 @@ impl Local {
 #[async_trait]
 impl Source for Local {
     type Error = GatewayError;
+
+    async fn create_export(&self, command: CreateExport) -> Result<Option<CustodyEntry>> {
+        let (from, _) = self.execute(command.into(), None).await?;
+        let query = ListEntries { from, limit: 1, evidence_id: None, record: None };
+        Ok(self.rig.gateway.read_as(&self.actor, query).await?.items.pop())
+    }
+
+    async fn case_status(&self, _: &str) -> CaseStatus {
+        CaseStatus::default()
+    }
 
     async fn evidence_of_case(&self, case: &str) -> Result<Vec<EvidenceId>> {
         let query =
@@ -153,7 +164,6 @@ impl Source for Local {
 
     async fn signed_checkpoint(&self) -> Result<(String, String)> {
         // The ledger in memory has no member that signs.
-        self.publish(Publication::KeySet, key_set().to_string()).await;
         let query = ProveInclusion { index: LogIndex(0), size: None };
         let log = self
             .rig

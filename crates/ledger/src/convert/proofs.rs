@@ -5,9 +5,9 @@ use custos_wire::{proto_message, proto_oneof, v1};
 use crate::{
     ProveConsistency, ProveInclusion,
     proofs::{
-        ConfirmReadBack, Endorsement, EndorsementProof, Endorsements, GetEndorsements, GetHistory,
-        GetReceipt, GetSignedCheckpoint, HistoryLines, ListTileItems, ProofQuery, ProofResponse,
-        SignedCheckpoint, SignedReceipt, TileItems,
+        ConfirmReadBack, DiscloseEntries, DisclosedEntries, Endorsement, EndorsementProof,
+        Endorsements, GetEndorsements, GetHistory, GetReceipt, GetSignedCheckpoint, HistoryLines,
+        ListTileItems, ProofQuery, ProofResponse, SignedCheckpoint, SignedReceipt, TileItems,
     },
     proto::{self, internal},
 };
@@ -18,7 +18,7 @@ proto_message!(ProveInclusion => internal::ProveInclusion { index, size });
 proto_message!(ProveConsistency => internal::ProveConsistency { old, size });
 
 proto_oneof!(ProofQuery => internal::proof_query::Query {
-    GetSignedCheckpoint, GetReceipt, GetHistory, GetEndorsements, ListTileItems,
+    GetSignedCheckpoint, GetReceipt, GetHistory, GetEndorsements, ListTileItems, DiscloseEntries,
 });
 proto_message!(GetSignedCheckpoint => internal::GetSignedCheckpoint { min_size });
 proto_message!(GetReceipt => internal::GetReceipt { evidence_id });
@@ -27,7 +27,7 @@ proto_message!(GetEndorsements => internal::GetEndorsements { entry, size });
 proto_message!(ListTileItems => internal::ListTileItems { level, from, count });
 
 proto_oneof!(ProofResponse => internal::proof_response::Response {
-    SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems,
+    SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems, DisclosedEntries,
 });
 proto_message!(SignedCheckpoint => internal::SignedCheckpoint { note, key_sets });
 proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text, writers, read_back });
@@ -35,3 +35,5 @@ proto_message!(HistoryLines => internal::HistoryLines { text, next });
 proto_message!(Endorsements => v1::GetEndorsementsResponse { endorsements });
 proto_message!(EndorsementProof => v1::Endorsement { signed_note, time_stamp, path });
 proto_message!(TileItems => internal::TileItems { count, data });
+proto_message!(DiscloseEntries => v1::DiscloseEntriesRequest { indexes, log_size });
+proto_message!(DisclosedEntries => v1::DiscloseEntriesResponse { text });

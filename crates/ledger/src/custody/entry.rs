@@ -107,6 +107,17 @@ impl PrivatePart {
         self.corrected_time().map_or(content, |it| content.with_corrected_time(it.as_millis()))
     }
 
+    /// Returns the case that the descriptor names.
+    pub(super) fn described_case(&self) -> Option<String> {
+        let body = proto::CustodyPrivateBody::decode(&self.0.body[..]).ok()?;
+        custos_wire::v1::Descriptor::decode(&body.descriptor?[..]).ok()?.case
+    }
+
+    /// Returns whether the actor has signed the command.
+    pub(crate) fn is_signed(&self) -> bool {
+        proto::CustodyPrivateBody::decode(&self.0.body[..]).is_ok_and(|it| it.signature.is_some())
+    }
+
     fn corrected_time(&self) -> Option<Timestamp> {
         let body = proto::CustodyPrivateBody::decode(&self.0.body[..]).ok()?;
         let mut times = body.parameters.iter().filter(|it| it.key() == proto::ParameterKey::Time);

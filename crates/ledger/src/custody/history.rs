@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    EvidenceRecord, LogIndex,
+    CustodyAction, EvidenceRecord, LogIndex,
     records::{RecordKind, RecordsPolicy},
 };
 use custos_verify::entry::{HISTORY_ENTRIES_MAX, HistoryDigest};
@@ -23,12 +23,15 @@ use crate::{
 
 /// Returns the entries before `end` about the evidence, and about the records that apply to it.
 /// Returns `None` if more than [`HISTORY_ENTRIES_MAX`] would have to be read.
+///
+/// The only inventory in a history is the one for which its copy is made.
 pub(crate) fn of(
     kv: &impl KvRead,
     record: &EvidenceRecord,
     end: LogIndex,
+    inventory: Option<LogIndex>,
 ) -> Option<BTreeSet<LogIndex>> {
-    compared(kv, Comparison::current(kv), record, end)
+    compared(kv, Comparison::current(kv), record, end, inventory)
 }
 
 /// Returns the history to which the entry `copy` has committed, possibly under an earlier protocol.
@@ -39,7 +42,9 @@ pub(crate) fn committed(
     subject: &HistorySubject,
 ) -> Option<BTreeSet<LogIndex>> {
     let comparisons = [Comparison::Alike, Comparison::Exact].into_iter();
-    comparisons.filter_map(|it| compared(kv, it, record, copy)).find(|it| commit_to(it) == *subject)
+    let inventory = custody::inventory::of_copy(kv, copy);
+    let mut histories = comparisons.filter_map(|it| compared(kv, it, record, copy, inventory));
+    histories.find(|it| commit_to(it) == *subject)
 }
 
 fn compared(
@@ -47,10 +52,12 @@ fn compared(
     comparison: Comparison,
     record: &EvidenceRecord,
     end: LogIndex,
+    inventory: Option<LogIndex>,
 ) -> Option<BTreeSet<LogIndex>> {
     let (id, start) = (record.evidence_id, LogIndex(0));
     let mut own = custody_log::indexes_of(kv, id, start, HISTORY_ENTRIES_MAX + 1);
     own.retain(|index| *index < end);
+    own.extend(inventory);
     let mut budget = HISTORY_ENTRIES_MAX.checked_sub(own.len())?;
     let mut history = BTreeSet::from_iter(own);
     for path in records(kv, comparison, record, end)? {
@@ -59,7 +66,9 @@ fn compared(
         budget = budget.checked_sub(found.len())?;
         // A grant or a disposition also has entries about its other evidence.
         let is_about_it = |index: &LogIndex| {
-            path.starts_with("relation/") || custody::leaf_at(kv, *index).evidence_id.is_none()
+            let leaf = custody::leaf_at(kv, *index);
+            leaf.action != CustodyAction::RecordsExported
+                && (path.starts_with("relation/") || leaf.evidence_id.is_none())
         };
         history.extend(found.into_iter().filter(is_about_it));
     }

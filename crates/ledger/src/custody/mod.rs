@@ -1,10 +1,12 @@
-//! The custody log: the content of an entry and its commitments, the history of evidence, proofs,
-//! and the publication of signed checkpoints.
+//! The custody log: the content of an entry and its commitments, the history of evidence, the
+//! inventory of a case, proofs, and the publication of signed checkpoints.
 //!
 //! Start at `entry.rs`, then read `log.rs`, which appends and reads entries.
 
+pub(crate) mod destroyed;
 mod entry;
 pub(crate) mod history;
+pub(crate) mod inventory;
 mod leaf;
 mod log;
 pub mod proofs;

@@ -8,6 +8,7 @@ use custos_verify::{
     note::{Checkpoint, VerifierKey},
 };
 
+pub use crate::evidence::read_back::has_failed_read_back;
 use crate::{
     KvRead, LedgerQuery, Query, QueryResponse,
     stored::{
@@ -114,7 +115,7 @@ pub fn checkpoint_at(kv: &impl KvRead, size: u64) -> Option<Checkpoint> {
 macro_rules! proof_queries {
     ($($query:ident => $response:ident,)+) => {
         /// A query for signatures, receipts, histories or tiles.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        #[derive(Debug, Clone, PartialEq, Eq)]
         #[allow(missing_docs, reason = "the structs are documented")]
         pub enum ProofQuery { $($query($query),)+ }
 
@@ -146,6 +147,7 @@ proof_queries! {
     GetHistory => HistoryLines,
     GetEndorsements => Endorsements,
     ListTileItems => TileItems,
+    DiscloseEntries => DisclosedEntries,
 }
 
 /// Requests the newest signed checkpoint.
@@ -230,6 +232,39 @@ pub struct HistoryLines {
     pub text: String,
     /// `from` of the next part.
     pub next: Option<LogIndex>,
+}
+
+/// Starts the purpose of a copy for the package of a case.
+const CASE_PURPOSE: &str = "case inventory #";
+
+/// Returns the purpose of a copy for the package of a case. The actor signs the purpose, so no
+/// gateway can separate the copy from its inventory.
+#[must_use]
+pub fn case_purpose(inventory: LogIndex, purpose: Option<&str>) -> String {
+    let rest = purpose.map(|it| format!(": {it}")).unwrap_or_default();
+    format!("{CASE_PURPOSE}{inventory}{rest}")
+}
+
+pub(crate) fn parse_case_purpose(text: &str) -> Option<(LogIndex, Option<&str>)> {
+    let text = text.strip_prefix(CASE_PURPOSE)?;
+    let (index, rest) = text.split_once(": ").map_or((text, None), |it| (it.0, Some(it.1)));
+    Some((LogIndex(custos_verify::text::number(index).ok()?), rest))
+}
+
+/// Requests up to 256 entries with their private parts and proofs. The reader must be an auditor.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DiscloseEntries {
+    /// The entries.
+    pub indexes: Vec<LogIndex>,
+    /// Size of the checkpoint to which the proofs lead.
+    pub log_size: u64,
+}
+
+/// The first of the requested entries.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DisclosedEntries {
+    /// One line for each, as in a history.
+    pub text: String,
 }
 
 /// Requests the earliest time-stamp and the newest cosignatures that cover an entry.

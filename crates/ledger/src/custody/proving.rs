@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use custos_core::{LogIndex, Rejection, RejectionCode, Rule};
+use custos_core::{LogIndex, Rejection, RejectionCode, Role, Rule};
 use custos_verify::{
     entry::{Content, Entry},
     merkle::{self, Nodes},
@@ -17,13 +17,17 @@ use super::history;
 use crate::{
     KvRead, Subject,
     access::reading::Reader,
-    apply::{checks::reject, context::sealed, no_such_evidence},
+    apply::{
+        checks::{check_count, reject},
+        context::sealed,
+        no_such_evidence,
+    },
     custody,
     evidence::{duplicates, read_back},
     proofs::{
-        Endorsement, EndorsementProof, Endorsements, GetEndorsements, GetHistory, GetReceipt,
-        HistoryLines, ListTileItems, ProofQuery, ProofResponse, SignedCheckpoint, SignedReceipt,
-        TileItems,
+        DiscloseEntries, DisclosedEntries, Endorsement, EndorsementProof, Endorsements,
+        GetEndorsements, GetHistory, GetReceipt, HistoryLines, ListTileItems, ProofQuery,
+        ProofResponse, SignedCheckpoint, SignedReceipt, TileItems,
     },
     query::PAGE_BYTES_MAX,
     stored::{
@@ -51,6 +55,9 @@ pub(crate) fn respond(
             ProofResponse::HistoryLines(history_lines(kv, it, reader.ok_or(required)?)?)
         }
         ProofQuery::GetEndorsements(it) => ProofResponse::Endorsements(endorsements(kv, it)?),
+        ProofQuery::DiscloseEntries(it) => {
+            ProofResponse::DisclosedEntries(disclose(kv, it, reader.ok_or(required)?)?)
+        }
         ProofQuery::ListTileItems(it) => ProofResponse::TileItems(tile_items(kv, it)),
     })
 }
@@ -155,6 +162,32 @@ fn history_lines(
         text += &line(kv, index, size, private.map(|it| it.disclosed()));
     }
     Ok(HistoryLines { text, next: None })
+}
+
+/// Only for auditors, because these entries still describe evidence after its destruction.
+fn disclose(
+    kv: &impl KvRead,
+    DiscloseEntries { indexes, log_size }: &DiscloseEntries,
+    reader: &Reader<'_>,
+) -> Result<DisclosedEntries, Rejection> {
+    const ENTRIES_MAX: usize = 256;
+    if !matches!(reader.actor().role, Role::Auditor | Role::Developer) {
+        let reason = format!("{} is not an auditor", reader.name);
+        return reject(RejectionCode::PermissionDenied, Rule::R23, "actor", reason);
+    }
+    check_count("indexes", indexes.len(), ENTRIES_MAX)?;
+    let mut text = String::new();
+    for &index in indexes {
+        check_size(kv, index, *log_size)?;
+        if text.len() >= PAGE_BYTES_MAX {
+            break;
+        }
+        let mut entry = custody::entry_at(kv, index).expect("the log has no gaps");
+        reader.redact(kv, &mut entry);
+        let private = entry.actor.and_then(|_| custody::private_at(kv, index));
+        text += &line(kv, index, *log_size, private.map(|it| it.disclosed()));
+    }
+    Ok(DisclosedEntries { text })
 }
 
 fn endorsements(

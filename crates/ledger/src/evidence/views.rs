@@ -1,8 +1,8 @@
 //! Access to the content of evidence, with or without a grant (rules R18, R19, R20, R23).
 
 use custos_core::{
-    CustodyAction, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
-    Role, Rule, Timestamp, ViewSession,
+    CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
+    RejectionCode, Role, Rule, Timestamp, ViewSession,
     feed::Feed,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{
@@ -27,11 +27,10 @@ use crate::{
         context::{CommandContext, effective_classification, find_grant, find_person, metadata_of},
         no_such_evidence,
     },
-    custody::{self, NewEntry, history},
+    custody::{self, NewEntry, history, inventory},
     stored::{
         cluster, custody_log, data_key,
         evidence::{self, EvidenceLifecycle},
-        record_index::{self, SecondaryIndex},
         revisions,
     },
     tokens::LinkTarget,
@@ -76,6 +75,10 @@ impl Access {
         request: &ViewRequest,
         parameters: Parameters,
     ) -> Result<LogIndex, Rejection> {
+        let (inventory, purpose) = purpose_of(kv, request);
+        if let Some(index) = inventory {
+            inventory::check_current(kv, context, index, request.evidence_id)?;
+        }
         if let Some(id) = &request.grant {
             count_use(kv, id)?;
         }
@@ -94,7 +97,8 @@ impl Access {
             .with_all(ParameterKey::Range, ranges.map(|it| format!("{}-{}", it.start, it.end - 1)))
             .with_all(ParameterKey::Delivered, delivered)
             .with(ParameterKey::Bytes, self.record.parts.size)
-            .with_all(ParameterKey::Purpose, request.purpose.as_deref());
+            .with_all(ParameterKey::LogIndex, inventory)
+            .with_all(ParameterKey::Purpose, purpose);
         let action = match request.scope {
             GrantScope::View => CustodyAction::Viewed,
             GrantScope::Copy => CustodyAction::Copied,
@@ -104,8 +108,8 @@ impl Access {
         let entry = NewEntry::new(context.envelope, context.now, action, parameters);
         let entry = NewEntry { evidence_id: Some(request.evidence_id), record: grant, ..entry };
         let end = LogIndex(custody_log::size(kv));
-        let history =
-            (request.scope != GrantScope::View).then(|| history::of(kv, &self.record, end));
+        let history = (request.scope != GrantScope::View)
+            .then(|| history::of(kv, &self.record, end, inventory));
         let subject = history.flatten().map(|it| Subject::History(history::commit_to(&it)));
         Ok(custody::append(kv, &entry, |_| subject.unwrap_or(Subject::None)))
     }
@@ -117,7 +121,7 @@ pub(crate) fn record(
     context: &CommandContext<'_>,
     request: &ViewRequest,
 ) -> Result<Outcome, Rejection> {
-    check_line("purpose", request.purpose.as_deref().unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
+    check_line("purpose", purpose_of(kv, request).1.unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
     let mut access = check(kv, &context.principal, context.now, request)?;
     if request.purpose.as_deref() == Some(custos_wire::statement::READ_BACK) {
         check_opener(&access.record.actor, &context.envelope.actor)?;
@@ -131,6 +135,35 @@ pub(crate) fn record(
     }
     let log_index = access.enter(kv, context, request, parameters)?;
     Ok(Outcome::ViewRecorded(Box::new(access.session(kv, log_index))))
+}
+
+/// Returns the inventory for which a copy is made, and the purpose that the person has stated.
+fn purpose_of<'a>(
+    kv: &impl KvRead,
+    request: &'a ViewRequest,
+) -> (Option<LogIndex>, Option<&'a str>) {
+    let named = inventory::named_by(kv, request);
+    named.map_or((None, request.purpose.as_deref()), |(index, rest)| (Some(index), rest))
+}
+
+/// Checks that the actor may copy evidence into a package: all of it, or the clip of the grant.
+pub(crate) fn check_copy(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    evidence_id: EvidenceId,
+    grant: Option<&str>,
+) -> Result<(), Rejection> {
+    let own = grant.and_then(|id| find_grant(kv, id)).filter(|it| it.evidence == [evidence_id]);
+    let part = own.and_then(|it| it.clip?.ranges.first().copied());
+    let request = ViewRequest {
+        evidence_id,
+        start: part.map_or(0, |it| it.start),
+        end: part.map(|it| it.end),
+        purpose: None,
+        scope: GrantScope::Copy,
+        grant: grant.map(str::to_owned),
+    };
+    check(kv, &context.principal, context.now, &request).map(drop)
 }
 
 /// Enters a stream of changes in the custody log.
@@ -237,7 +270,7 @@ pub(crate) fn check_viewer(
     record: &EvidenceRecord,
     metadata: &EvidenceMetadata,
 ) -> Result<(), Rejection> {
-    if has_recorded(principal, record) {
+    if has_recorded(kv, principal, record) {
         return Ok(());
     }
     if is_own(kv, principal, record, metadata) {
@@ -359,11 +392,8 @@ fn check_grant(
         let reason = format!("exceeds the bytes {} of grant {id}", granted.join(", "));
         return reject(RejectionCode::GrantScopeExceeded, Rule::R18, "range", reason);
     }
-    if scope == GrantScope::Original
-        && record_index::all(kv, &SecondaryIndex::CopiesOf(record.evidence_id)).is_empty()
-    {
-        let reason = "the original can only be taken out after a copy was registered";
-        return reject(RejectionCode::CopyRequired, Rule::R20, "grant", reason);
+    if scope == GrantScope::Original {
+        super::copies::check_original_may_leave(kv, record)?;
     }
     Ok(())
 }

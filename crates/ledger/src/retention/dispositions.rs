@@ -22,6 +22,7 @@ use crate::{
         },
         dispatch::{RecordsContext, handlers},
     },
+    custody,
     stored::{
         data_key,
         evidence::{self, DestroyedEvidence, EvidenceLifecycle},
@@ -287,6 +288,7 @@ fn complete_destruction(
     let log_index = context.enter(kv, action, Some(evidence_id), Some(name), parameters, 0);
     let classification = effective_classification(kv, &metadata);
     delete_records(kv, &record, &metadata);
+    custody::destroyed::add(kv, evidence_id);
     let destroyed = DestroyedEvidence {
         actor: record.actor,
         size: record.parts.size,
@@ -314,6 +316,8 @@ fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &Evidence
     let id = record.evidence_id;
     data_key::delete(kv, id);
     crate::stored::inspections::delete(kv, id);
+    crate::stored::filing::delete(kv, id);
+    crate::stored::details::delete(kv, id);
     group_items::remove_sealed(kv, record);
     listing::remove(kv, Listing::All, id);
     crate::stored::duplicates::remove(kv, record);

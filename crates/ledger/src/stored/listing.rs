@@ -4,6 +4,7 @@
 //! - `0x21 ‖ length of case (u16) ‖ case ‖ evidence ID`: the evidence of one case.
 //! - `0x22 ‖ length of recording (u16) ‖ recording ‖ evidence ID`: the segments of one recording.
 //! - `0x23 ‖ length of case (u16) ‖ case ‖ evidence ID`: evidence that was reassigned from a case.
+//! - `0x24 ‖ length of case (u16) ‖ case ‖ evidence ID`: destroyed evidence that has been in a case.
 
 use custos_core::EvidenceId;
 
@@ -17,6 +18,7 @@ pub(crate) enum Listing<'a> {
     Case(&'a str),
     Recording(&'a str),
     FormerCase(&'a str),
+    Destroyed(&'a str),
 }
 
 impl Listing<'_> {
@@ -26,6 +28,7 @@ impl Listing<'_> {
             Self::Case(name) => (prefix::LIST_BY_CASE, name),
             Self::Recording(name) => (prefix::LIST_BY_RECORDING, name),
             Self::FormerCase(name) => (prefix::LIST_BY_FORMER_CASE, name),
+            Self::Destroyed(name) => (prefix::LIST_DESTROYED_BY_CASE, name),
         };
         // No stored name is longer than a u16 can say, so a longer one finds nothing.
         let len = u16::try_from(name.len()).unwrap_or(u16::MAX);

@@ -42,6 +42,9 @@ async fn resource(
     let tile = |it| ("application/octet-stream", "max-age=86400", it);
     let found = match (path.as_str(), Tile::parse(&path)) {
         ("checkpoint", _) => gateway.signed_checkpoint(u64::MAX).await.map(|it| text(it.note)),
+        ("cosigned-checkpoint", _) => {
+            gateway.cosigned_checkpoint().await.map(|it| it.and_then(text))
+        }
         ("key-sets", _) => gateway.signed_checkpoint(0).await.map(|it| text(it.key_sets)),
         (_, Some(wanted)) => gateway.tile(wanted).await.map(|it| it.map(tile)),
         (_, None) => Ok(None),

@@ -7,7 +7,7 @@ mod grow;
 mod prove;
 mod verify;
 
-use sha2::{Digest, Sha256};
+use aws_lc_rs::digest::{SHA256, digest};
 
 pub use grow::GrowingTree;
 pub use prove::{Levels, Nodes, prove_consistency, prove_inclusion, root};
@@ -16,20 +16,25 @@ pub use verify::{MerkleError, verify_consistency, verify_inclusion};
 /// A SHA-256 value.
 pub type Hash = [u8; 32];
 
+/// Uses aws-lc, which takes half the time of `sha2` on processors without SHA instructions.
+pub(crate) fn sha256(parts: &[&[u8]]) -> Hash {
+    digest(&SHA256, &parts.concat()).as_ref().try_into().expect("SHA-256 has 32 bytes")
+}
+
 /// Root of the empty tree: SHA-256 of the empty string.
 #[must_use]
 pub fn empty_root() -> Hash {
-    Sha256::digest([]).into()
+    sha256(&[])
 }
 
 /// Hash of a leaf: SHA-256(0x00 ‖ leaf).
 #[must_use]
 pub fn leaf_hash(leaf: &[u8]) -> Hash {
-    Sha256::new().chain_update([0]).chain_update(leaf).finalize().into()
+    sha256(&[&[0], leaf])
 }
 
 /// Hash of an inner node: SHA-256(0x01 ‖ left ‖ right).
 #[must_use]
 pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
-    Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
+    sha256(&[&[1], left, right])
 }

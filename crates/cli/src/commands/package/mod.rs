@@ -56,6 +56,18 @@ pub(super) async fn export(session: &Session<'_>, args: &ExportArgs) -> Result<(
         None => staging.publish(&args.output)?,
     }
     verify::print(session.console, &args.output, &report)?;
+    match (&args.case, &report.case) {
+        (Some(_), None) => session.console.warn(
+            "the package does not prove that it has the whole case; export it again when the \
+             upgrade of the cluster is complete",
+        ),
+        (_, Some(case)) if case.withheld.count > 0 => session.console.warn(&format!(
+            "items of the case that are withheld: {}; they exceed your clearance or the grant, or \
+             name the case without being assigned to it",
+            case.withheld.count
+        )),
+        _ => {}
+    }
     session.note("checked with the keys in the package; the recipient needs `custos log keys`");
     Ok(())
 }
