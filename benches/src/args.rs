@@ -9,7 +9,7 @@ use crate::{
     endpoint_guard::Ownership,
     figures::Output,
     ledger::Placement,
-    load::{S3Location, Server},
+    load::{Dimension, Load, S3Location, Server},
 };
 
 /// Longest time for one measurement: a minute.
@@ -17,7 +17,7 @@ const SECONDS_MAX: u64 = 60;
 /// Longest time in which operations of a load can start: an hour.
 const LOAD_SECONDS_MAX: u64 = 3600;
 const ROUNDS_MAX: u64 = 60;
-const CLIENTS_MAX: u64 = 256;
+pub(crate) const CLIENTS_MAX: u64 = 256;
 /// Most values of `ledger --clients`.
 const CLIENT_COUNTS_MAX: usize = 8;
 /// Most operations (files, streams, ranges, commits) of one load.
@@ -29,6 +29,10 @@ const DISK_SHARDS_MAX: u64 = 5_000_000;
 const SMALL_SHARD_BYTES_MAX: u64 = 64 << 10;
 const LEDGER_RECORDS_MAX: u64 = 20_000_000;
 const FILE_BYTES_MAX: u64 = 64 << 30;
+/// Largest file of a comparison, which keeps it in memory.
+const COMPARED_BYTES_MAX: u64 = 1 << 30;
+/// Most photos, whose names must fit into one command line.
+const PHOTOS_MAX: u64 = 5000;
 const RANGE_BYTES_MAX: u64 = 64 << 20;
 /// Most temporary bytes of all clients of a load.
 pub(crate) const TEMPORARY_BYTES_MAX: u64 = 64 << 30;
@@ -66,6 +70,16 @@ pub(crate) enum Command {
     /// Operations start on a schedule. Their latencies include the time that they are late. Each
     /// of the three loads has --clients clients.
     Mixed(MixedArgs),
+    /// Start MinIO beside Custos, and compare processor time, throughput and memory
+    ///
+    /// Both get the same erasure profile, TLS and encryption at rest, and the same loads in
+    /// alternating rounds. They run in a network namespace without a way out, which needs the
+    /// programs `unshare` and `ip`, and either root or user namespaces.
+    Minio(MinioArgs),
+    /// Compare a cluster with one that has ten times the clients, storage nodes or stored items
+    Growth(GrowthArgs),
+    /// Measure how much of a long link `custos` fills with an upload, a download, and photos
+    Link(LinkArgs),
     /// Write shards to one disk of the store, and compare with direct writes at the same sync rate
     DiskWrite(DiskWriteArgs),
     /// Fill a disk with small shards, and measure the time to open it after a stop
@@ -250,6 +264,126 @@ pub struct MixedArgs {
     /// Number of searches in the day
     #[arg(long, default_value_t = 1000, value_parser = count(OPERATIONS_MAX))]
     pub(crate) searches: u64,
+}
+
+/// The loads that several systems get in alternating rounds.
+#[derive(Debug, Args)]
+pub struct RoundsArgs {
+    /// Start K+M storage nodes as separate processes, and for Custos also a ledger and a gateway
+    #[arg(long)]
+    pub(crate) processes: bool,
+    /// Erasure profile
+    #[arg(long, value_name = "K+M", default_value = "4+2")]
+    pub(crate) profile: ErasureProfile,
+    /// Directory on the disk to measure
+    #[arg(long, value_name = "DIR", default_value_os_t = std::env::temp_dir())]
+    pub(crate) dir: PathBuf,
+    /// Loads of each round; each has at least as many operations as there are clients
+    #[arg(long, value_name = "LOAD,...", value_delimiter = ',')]
+    #[arg(default_value = "upload,small,playback,ranges")]
+    pub(crate) loads: Vec<Load>,
+    /// Number of rounds after the one that warms up
+    #[arg(long, default_value_t = 5, value_parser = count(ROUNDS_MAX))]
+    pub(crate) rounds: u64,
+    /// Number of clients, each with its own connection
+    #[arg(long, default_value_t = 8, value_parser = count(CLIENTS_MAX))]
+    pub(crate) clients: u64,
+    /// Number of large files in each round
+    #[arg(long, default_value_t = 16, value_parser = count(OPERATIONS_MAX))]
+    pub(crate) files: u64,
+    /// Size of each large file
+    #[arg(long, default_value = "64MiB", value_parser = size::<COMPARED_BYTES_MAX>)]
+    pub(crate) size: u64,
+    /// Number of small files in each round
+    #[arg(long, default_value_t = 240, value_parser = count(OPERATIONS_MAX))]
+    pub(crate) small_files: u64,
+    /// Size of each small file
+    #[arg(long, default_value = "1MiB", value_parser = size::<COMPARED_BYTES_MAX>)]
+    pub(crate) small_size: u64,
+    /// Number of random ranges in each round
+    #[arg(long, default_value_t = 400, value_parser = count(OPERATIONS_MAX))]
+    pub(crate) ranges: u64,
+    /// Size of each random range
+    #[arg(long, default_value = "1MiB", value_parser = size::<RANGE_BYTES_MAX>)]
+    pub(crate) range_bytes: u64,
+}
+
+impl RoundsArgs {
+    /// Returns `None` if one process has all disks.
+    pub(crate) fn storage_nodes(&self) -> Option<usize> {
+        self.processes.then(|| self.profile.total())
+    }
+}
+
+#[derive(Debug, Args)]
+pub struct MinioArgs {
+    /// Program of the MinIO server [default: `minio` in PATH]
+    #[arg(long, value_name = "FILE", value_parser = existing_file)]
+    pub(crate) minio: Option<PathBuf>,
+    /// Build of `custosd`; repeat it to compare builds [default: the one next to this program]
+    #[arg(long, value_name = "FILE", value_parser = existing_file)]
+    pub(crate) custosd: Vec<PathBuf>,
+    /// Let both systems work as on a processor without SHA instructions
+    #[arg(long)]
+    pub(crate) mask_sha: bool,
+    #[command(flatten)]
+    pub(crate) rounds: RoundsArgs,
+}
+
+#[derive(Debug, Args)]
+pub struct GrowthArgs {
+    /// What the larger cluster has more of
+    #[arg(value_name = "WHAT")]
+    pub(crate) of: Dimension,
+    /// How many times as many it has
+    #[arg(long, default_value_t = 10, value_parser = value_parser!(u64).range(2..=10))]
+    pub(crate) factor: u64,
+    /// For `items`: number of items of 4 KiB that the smaller cluster starts with
+    #[arg(long, default_value_t = 5000, value_parser = count(OPERATIONS_MAX / 10))]
+    pub(crate) items: u64,
+    /// For `nodes` and `items`: how long both clusters are measured at rest
+    #[arg(long = "idle-seconds", value_name = "SECONDS", default_value = "30")]
+    #[arg(value_parser = seconds::<LOAD_SECONDS_MAX>)]
+    pub(crate) idle: Duration,
+    /// Build of `custosd` [default: the one next to this program]
+    #[arg(long, value_name = "FILE", value_parser = existing_file)]
+    pub(crate) custosd: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) rounds: RoundsArgs,
+}
+
+#[derive(Debug, Args)]
+pub struct LinkArgs {
+    /// Time of a round trip in milliseconds
+    #[arg(long, value_name = "MS", default_value_t = 100, value_parser = count(1000))]
+    pub(crate) round_trip_ms: u64,
+    /// Rate of each direction in Mbit/s
+    #[arg(long, default_value_t = 200, value_parser = count(2000))]
+    pub(crate) mbit: u64,
+    /// Size of the file that is uploaded and downloaded
+    #[arg(long, default_value = "512MiB", value_parser = size::<FILE_BYTES_MAX>)]
+    pub(crate) size: u64,
+    /// Number of photos, which one command uploads
+    #[arg(long, default_value_t = 150, value_parser = count(PHOTOS_MAX))]
+    pub(crate) photos: u64,
+    /// Size of each photo
+    #[arg(long, default_value = "3MiB", value_parser = size::<FILE_BYTES_MAX>)]
+    pub(crate) photo_size: u64,
+    /// Number of rounds
+    #[arg(long, default_value_t = 1, value_parser = count(ROUNDS_MAX))]
+    pub(crate) rounds: u64,
+    /// Start a ledger, K+M storage nodes and a gateway as separate processes
+    #[arg(long)]
+    pub(crate) processes: bool,
+    /// Erasure profile
+    #[arg(long, value_name = "K+M", default_value = "4+2")]
+    pub(crate) profile: ErasureProfile,
+    /// Directory for temporary files and for the data of the cluster
+    #[arg(long, value_name = "DIR", default_value_os_t = std::env::temp_dir())]
+    pub(crate) dir: PathBuf,
+    /// Build of `custosd`, with `custos` next to it [default: the one next to this program]
+    #[arg(long, value_name = "FILE", value_parser = existing_file)]
+    pub(crate) custosd: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -483,6 +617,12 @@ mod tests {
             "ingest --spawn --custosd src",
             "ingest --compare s3://bucket",
             "ingest --compare-pid 1",
+            "minio --loads upload,delete",
+            "minio --size 2GiB",
+            "minio --minio missing",
+            "growth",
+            "growth nodes --factor 11",
+            "link --mbit 0",
             "mixed --with-limit",
             "mixed --views 0",
             "disk-write --shard-bytes 65MiB",

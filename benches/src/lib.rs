@@ -45,12 +45,20 @@ pub async fn run(cli: Cli) -> Result<()> {
     if cfg!(debug_assertions) && !matches!(cli.command, Command::RawGrpcServer(_)) {
         eprintln!("note: this is a development build; compare only with figures of the same build");
     }
+    custos_kernels::check_mask()?;
+    // `minio` names them itself, after it has set the mask.
+    if !matches!(cli.command, Command::Minio(_) | Command::RawGrpcServer(_)) {
+        eprintln!("kernels: {}", custos_kernels::paths());
+    }
     let output = cli.output();
     match &cli.command {
         Command::Limit(args) => limit::run(args, output).await,
         Command::Ingest(args) => load::ingest(args, output).await,
         Command::Playback(args) => load::playback(args, output).await,
         Command::Mixed(args) => load::mixed(args, output).await,
+        Command::Minio(args) => load::minio(args, output).await,
+        Command::Growth(args) => load::growth(args, output).await,
+        Command::Link(args) => load::link(args, output).await,
         Command::DiskWrite(args) => disk::write(args, output).await,
         Command::DiskOpen(args) => disk::open(args, output).await,
         Command::Ledger(args) => ledger::ledger(args, output).await,

@@ -1,4 +1,4 @@
-use std::{fs, time::Duration};
+use std::{collections::BTreeMap, ffi::OsString, fs, time::Duration};
 
 use anyhow::{Context, Result};
 
@@ -26,6 +26,24 @@ impl ProcessProbe {
     pub(crate) fn cpu(self) -> Result<Duration> {
         let text = self.read("stat")?;
         cpu_of(&text).with_context(|| format!("/proc/{}/stat has an unknown format", self.pid))
+    }
+
+    /// Returns the processor time of each living thread. Unlike [`cpu`](Self::cpu), it is exact
+    /// enough for an idle process.
+    pub(crate) fn cpu_by_thread(self) -> Result<BTreeMap<OsString, Duration>> {
+        self.read("schedstat")?;
+        let threads = fs::read_dir(format!("/proc/{}/task", self.pid))?.flatten();
+        let times = threads.filter_map(|thread| {
+            let text = fs::read_to_string(thread.path().join("schedstat")).ok()?;
+            Some((thread.file_name(), Duration::from_nanos(text.split(' ').next()?.parse().ok()?)))
+        });
+        Ok(times.collect())
+    }
+
+    /// Sets the peak of resident memory to the current amount.
+    pub(crate) fn reset_memory_peak(self) -> Result<()> {
+        let path = format!("/proc/{}/clear_refs", self.pid);
+        fs::write(&path, "5").context(path)
     }
 
     /// Returns the peak of resident memory (`VmHWM`).

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::process_probe::ProcessProbe;
 
-const MIB: f64 = (1 << 20) as f64;
+pub(crate) const MIB: f64 = (1 << 20) as f64;
 const GIB: f64 = (1 << 30) as f64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]

@@ -47,9 +47,9 @@ impl Spawned {
         Ok(ClientConfig::load(&data.join("client.toml"))?)
     }
 
-    /// Starts a ledger, a storage node for each shard of the profile, and a gateway.
-    pub(super) async fn start_processes(&mut self) -> Result<ClientConfig> {
-        let (profile, nodes) = (self.profile.to_string(), self.profile.total());
+    /// Starts a ledger, storage nodes with one disk each, and a gateway.
+    pub(super) async fn start_processes(&mut self, nodes: usize) -> Result<ClientConfig> {
+        let profile = self.profile.to_string();
         self.with_authority(|ca| ca.init())?;
         let settings = json!({ "profile": profile, "expect_nodes": nodes, "development": true });
         let ledger = [self.run("ledger", "ledger", settings).await?];

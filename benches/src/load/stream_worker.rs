@@ -18,7 +18,7 @@ const TURN_BYTES: u64 = 512 << 10;
 
 /// Evidence to download.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Item {
+pub(crate) struct Item {
     pub(super) evidence_id: EvidenceId,
     pub(super) size: u64,
     pub(super) blake3: Blake3Hash,
@@ -71,7 +71,7 @@ impl Part {
     }
 }
 
-async fn stream(client: &Client, item: Item, range: Range<u64>) -> Result<Operation> {
+pub(super) async fn stream(client: &Client, item: Item, range: Range<u64>) -> Result<Operation> {
     let options = StreamOptions {
         start: range.start,
         end: Some(range.end),

@@ -1,7 +1,8 @@
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use custos_client::{Client, ClientConfig};
+use custos_core::ErasureProfile;
 use tempfile::TempDir;
 
 use super::{
@@ -12,7 +13,7 @@ use crate::{args::LoadArgs, content::Content, custosd, endpoint_guard, temp_dir}
 
 /// The cluster to load, and a directory for files to upload.
 pub(super) struct Target {
-    config: ClientConfig,
+    pub(super) config: ClientConfig,
     spawned: Option<Spawned>,
     /// The server processes that are known.
     pub(super) servers: Vec<Server>,
@@ -22,23 +23,34 @@ pub(super) struct Target {
 impl Target {
     /// Reads the configuration of a cluster that may be loaded, or starts a cluster.
     pub(super) async fn prepare(args: &LoadArgs) -> Result<Self> {
-        let dir = temp_dir(&args.dir)?;
-        let (config, servers, spawned) = if args.spawn {
+        if args.spawn {
             let program = args.custosd.clone().map_or_else(custosd::program, Ok)?;
-            let mut cluster = Spawned::new(program, dir.path(), args.profile);
-            let config = if args.processes {
-                cluster.start_processes().await?
-            } else {
-                cluster.start_one_process().await?
-            };
-            (config, cluster.servers()?, Some(cluster))
-        } else {
-            servers::usage(&args.servers).context("--server-pid")?;
-            let config = ClientConfig::load(&ClientConfig::locate(args.config.as_deref()))?;
-            (config, args.servers.clone(), None)
+            let nodes = args.processes.then(|| args.profile.total());
+            return Self::spawn(&program, &args.dir, args.profile, nodes).await;
+        }
+        let dir = temp_dir(&args.dir)?;
+        servers::usage(&args.servers).context("--server-pid")?;
+        let config = ClientConfig::load(&ClientConfig::locate(args.config.as_deref()))?;
+        for endpoint in config.endpoint.split(',') {
+            endpoint_guard::check(endpoint, args.ownership())?;
+        }
+        Ok(Self { config, spawned: None, servers: args.servers.clone(), dir })
+    }
+
+    /// Starts a cluster below `parent` with this many storage nodes, or as one process.
+    pub(super) async fn spawn(
+        program: &Path,
+        parent: &Path,
+        profile: ErasureProfile,
+        nodes: Option<usize>,
+    ) -> Result<Self> {
+        let dir = temp_dir(parent)?;
+        let mut cluster = Spawned::new(program.to_owned(), dir.path(), profile);
+        let config = match nodes {
+            Some(nodes) => cluster.start_processes(nodes).await?,
+            None => cluster.start_one_process().await?,
         };
-        endpoint_guard::check(&config.endpoint, args.ownership())?;
-        Ok(Self { config, spawned, servers, dir })
+        Ok(Self { config, servers: cluster.servers()?, spawned: Some(cluster), dir })
     }
 
     /// Returns a client with its own connection.

@@ -5,13 +5,21 @@ use std::{
     process::{Command, Output},
 };
 
-use custos_tests::{S3Server, Scratch, program};
+use custos_testkit::{short_or_long, skip};
+use custos_tests::{S3Server, Scratch, program, tool_dir};
 use serde_json::Value;
+
+/// One round with little data.
+const ROUND: &str = "--rounds=1 --clients=2 --files=2 --size=2MiB --small-files=3 --ranges=5";
 
 /// Returns a command that loads a temporary cluster in `scratch`.
 fn bench(scratch: &Scratch, args: &str) -> Command {
+    command(scratch, &format!("{args} --spawn --clients=2"))
+}
+
+fn command(scratch: &Scratch, args: &str) -> Command {
     let mut bench = Command::new(program("custos-bench"));
-    bench.args(args.split(' ')).args(["--json", "--spawn", "--profile=2+1", "--clients=2"]);
+    bench.args(args.split(' ')).args(["--json", "--profile=2+1"]);
     bench.arg("--dir").arg(scratch.folder("load")).current_dir(scratch.path());
     bench
 }
@@ -116,9 +124,69 @@ fn i10_a_wrong_comparison_or_report_is_rejected_before_any_load() {
         (wrong_key, "AWS_SECRET_ACCESS_KEY"),
         (bench(&scratch, remote), "--i-own-this-cluster"),
         (bench(&scratch, "ingest --report=missing/report.html"), "--report"),
+        (command(&scratch, "growth clients --clients=26"), "--factor"),
+        (command(&scratch, "growth nodes --files=1000000 --size=1GiB"), "--dir has room"),
     ] {
         let Output { status, stdout, stderr } = run(&scratch, &mut command);
         let stderr = String::from_utf8_lossy(&stderr);
         assert!(!status.success() && stdout.is_empty() && stderr.contains(message), "{stderr}");
+    }
+}
+
+fn list<'a>(report: &'a Value, name: &str) -> &'a [Value] {
+    report[name].as_array().expect(name)
+}
+
+#[test]
+fn minio_gets_the_same_loads_as_custos() {
+    let Some(programs) = tool_dir("CUSTOS_S3_DIR") else { return };
+    if !Command::new("unshare").args(["--net", "true"]).status().is_ok_and(|it| it.success()) {
+        return skip("network namespaces are not available");
+    }
+    let layouts = [("--mask-sha", 1), ("--processes", 3)];
+    for (option, processes) in layouts.into_iter().take(short_or_long(1, 2)) {
+        let scratch = Scratch::new("load-minio");
+        let mut bench = command(&scratch, &format!("minio {option} {ROUND} --minio=minio"));
+        bench.current_dir(&programs);
+        let reports = reports(&scratch, bench);
+        assert_eq!(reports[0]["minio_processes"], processes);
+        let results = list(&reports[1], "results");
+        assert_eq!(column(results, "side"), ["MinIO", "Custos"].repeat(4));
+        for (pair, mib) in results.chunks(2).zip([4, 3, 4, 5]) {
+            for side in pair {
+                assert_eq!(column(list(side, "rounds"), "bytes"), [mib << 20]);
+            }
+            let [minio, custos, ratio] =
+                [&pair[0]["medians"], &pair[1]["medians"], &pair[1]["ratios"]]
+                    .map(|it| it["mib_per_s"].as_f64().expect("a number"));
+            assert!((ratio - custos / minio).abs() < 1e-6, "{pair:?}");
+        }
+    }
+}
+
+#[test]
+fn a_cluster_is_compared_with_a_larger_one() {
+    let cases = [("nodes", [3, 6]), ("clients", [2, 4]), ("items", [5, 10])];
+    for (what, counts) in cases.into_iter().take(short_or_long(1, 3)) {
+        let scratch = Scratch::new("load-growth");
+        let args = format!("growth {what} --factor=2 --items=5 --idle-seconds=1 --loads=ranges");
+        let reports = reports(&scratch, command(&scratch, &format!("{args} {ROUND}")));
+        let sides = counts.map(|count| format!("{count} {what}"));
+        assert_eq!(column(list(&reports[0], "results"), "side"), [&*sides[0], &*sides[1]]);
+        if what == "nodes" {
+            assert_eq!(column(list(&reports[1], "idle"), "processes"), [1, 1, 3, 1, 1, 6]);
+        }
+    }
+}
+
+#[test]
+fn no_transfer_is_faster_than_its_link() {
+    let scratch = Scratch::new("load-link");
+    let args = "link --round-trip-ms=10 --mbit=20 --size=1MiB --photos=3 --photo-size=256KiB";
+    let reports = reports(&scratch, command(&scratch, args));
+    let transfers = list(&reports[0], "transfers");
+    assert_eq!(column(transfers, "bytes"), [1 << 20, 1 << 20, 768 << 10]);
+    for share in column(transfers, "share_of_link") {
+        assert!(share.as_f64().expect("a number") < 1.0, "{transfers:?}");
     }
 }
