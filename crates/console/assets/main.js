@@ -87,7 +87,7 @@ setInterval(keepProven, 15_000);
 if (element('sign-in')) startSignIn(element('sign-in'));
 if (element('PROOF_MISSING')) resume();
 if (element('selection')) startSelection(element('selection'));
-if (element('cluster')) {
+if (element('outdated')) {
   const update = async () => {
     const isCurrent = await refresh({ isBackground: true }).then(() => true, () => false);
     element('outdated').hidden = isCurrent;

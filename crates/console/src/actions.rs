@@ -12,8 +12,9 @@ use custos_core::{
     records::{
         AnyCommand, ApproveGrant, AssignEvidence, AssignVolume, Clip, CloseFinding, CreateFinding,
         CreateGrant, CreateHold, CreateLegalReview, CreateNote, CreateReview, CreateSample,
-        DenyGrant, EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, ReleaseHold,
-        ReplyToFinding, RevokeGrant,
+        DeclineHold, DenyGrant, DismissMatch, EvidenceFilter, ExternalParty, GrantScope,
+        MarkCaseMajor, Record, RecordGrantArrival, ReleaseHold, ReplyToFinding, ReviewHold,
+        RevokeGrant,
     },
     search::{Search, SearchFilter},
     when::Direction,
@@ -87,7 +88,7 @@ pub(crate) async fn perform(
             let request_id = parse_request_id(&form.text("request_id"))?;
             let parts = AnyCommandParts { request_id, expected_revision: None, command };
             let (_, revision) = gateway.execute(&actor, parts).await?;
-            let mut message = revision.as_ref().map(|it| confirmation(&page, &it.record));
+            let mut message = revision.as_ref().map(|it| confirmation(&page, &name, &it.record));
             if let ("hold", Some(message), Some(hold)) = (name.as_str(), &mut message, &revision) {
                 *message += &coverage(&console, &page, &actor, hold.record.id()).await;
             }
@@ -157,7 +158,7 @@ fn command(
             evidence: form.required("evidence")?,
             case: form.text("case"),
             stage: form.required("stage")?,
-            reason: None,
+            reason: form.optional("reason"),
         }
         .into(),
         "hold" => CreateHold {
@@ -172,6 +173,16 @@ fn command(
             review_at: None,
         }
         .into(),
+        "decline-hold" => DeclineHold { evidence: form.required("evidence")?, reason }.into(),
+        "dismiss-match" => DismissMatch { evidence: form.required("evidence")?, reason }.into(),
+        "review-hold" => {
+            ReviewHold { hold: form.text("hold"), review_at: expiry("review_at")?, reason }.into()
+        }
+        "arrival" => {
+            let time = form.time("arrived_at", calendar, minute, Direction::Past)?;
+            let time = time.ok_or_else(|| WireError::invalid("arrived_at", "is required"))?;
+            RecordGrantArrival { grant, arrived_at: time.since }.into()
+        }
         "release" => ReleaseHold { hold: form.text("hold"), reason }.into(),
         "apply" => CreateGrant {
             external_party: form.has("external").then(|| ExternalParty {
@@ -239,8 +250,10 @@ fn command(
 }
 
 /// Says what a command has changed, and what happens next.
-fn confirmation(page: &Page, record: &Record) -> String {
+fn confirmation(page: &Page, action: &str, record: &Record) -> String {
     let text = match record {
+        _ if action == "review-hold" => page.t("The review of hold {} is recorded.", "已记录保全 {} 的复核。"),
+        _ if action == "arrival" => page.t("The deadline of {} runs from its arrival.", "申请 {} 的期限已自收到时起算。"),
         Record::Note(_) => page.t("The note is saved.", "备注已保存。"),
         Record::Hold(it) if it.released.is_some() => {
             page.t("Hold {} is released.", "保全 {} 已解除。")

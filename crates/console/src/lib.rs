@@ -103,6 +103,7 @@ impl Console {
             .route("/statistics", get(pages::statistics::show))
             .route("/statistics/records", get(pages::statistics::records))
             .route("/assessment", get(pages::statistics::assessment))
+            .route("/stations", get(pages::stations::show))
             .route("/cluster", get(pages::cluster::show))
             .route("/actions/{name}", post(actions::perform))
             .route_layer(from_fn_with_state(self.clone(), session::require));

@@ -27,6 +27,11 @@ fn r15_r16_r17_people_review_a_sample_correct_a_fault_and_read_figures_in_the_co
 }
 
 #[test]
+fn people_decide_on_docked_footage_and_look_after_stations_in_the_console() {
+    run("filing");
+}
+
+#[test]
 fn the_console_reads_names_words_codes_and_notes_as_people_type_them() {
     run("typing");
 }
@@ -44,4 +49,14 @@ fn the_console_and_other_players_play_the_documented_formats() {
 #[test]
 fn r3_the_console_marks_doubtful_and_corrected_times() {
     run("clock");
+}
+
+#[test]
+fn r12_the_console_lists_failed_media_and_recommended_settings() {
+    run("tasks");
+}
+
+#[test]
+fn r5_r11_r27_a_custodian_sees_gaps_and_keeps_deadlines_in_the_console() {
+    run("case_files");
 }

@@ -26,6 +26,11 @@ fn i8_neither_a_gateway_nor_one_person_nor_a_stolen_key_weakens_protection() {
 }
 
 #[test]
+fn i8_footage_is_attributed_and_only_signed_lists_file_it() {
+    play("filing");
+}
+
+#[test]
 fn keys_rotate_under_load_and_quotas_and_single_sign_on_work() {
     play("keys");
 }

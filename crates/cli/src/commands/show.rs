@@ -1,6 +1,8 @@
 use custos_core::{
     CustodyAction, Descriptor, EvidenceId, EvidenceKind, EvidenceSummary, SignatureCheck,
     continuity::{Finding, Length},
+    details::DescriptorDetails,
+    filing::{FilingReport, Unattributed},
     media::{FileProperties, Inspection, TimeSource},
     records::Classification,
     search::SearchFilter,
@@ -25,6 +27,8 @@ struct ShownObject {
     #[serde(flatten)]
     evidence: EvidenceObject,
     findings: Option<Vec<Finding>>,
+    details: Option<DescriptorDetails>,
+    notice_marked_later: bool,
     read_back: Option<ReadBack>,
     inspections: Option<Vec<Inspection>>,
 }
@@ -41,7 +45,11 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
     let evidence = session.evidence(evidence_id).await?;
     let filter = SearchFilter { evidence: Some(evidence_id), ..SearchFilter::default() };
     let findings = find::findings(&session.client, &filter, 1).try_concat().await;
-    let mut fields = fields(&evidence);
+    let filing = session.client.filing(evidence_id).await.ok();
+    let mut fields = fields(&evidence, filing.as_ref());
+    fields.extend(filing.iter().flat_map(filing_fields));
+    let details = session.client.details(evidence_id).await.ok();
+    fields.extend(details.iter().flat_map(detail_fields));
     // A server of version 0.1.0 has only the properties in `evidence`.
     let inspections = session.client.inspections(evidence_id).await.ok();
     let mut earlier = inspections.clone().unwrap_or_default();
@@ -70,11 +78,53 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
         };
         ("read-back", text.to_owned())
     }));
-    let object =
-        ShownObject { evidence: evidence.into(), inspections, findings: findings.ok(), read_back };
+    let object = ShownObject {
+        details,
+        notice_marked_later: evidence.is_notice_marked_later(),
+        evidence: evidence.into(),
+        inspections,
+        findings: findings.ok(),
+        read_back,
+    };
     let mut object = json!(object);
+    object["filing"] = json!(filing);
     object["media"] = json!(current.properties);
     session.console.print(&object, table::fields(&fields))
+}
+
+fn filing_fields(FilingReport { filing, rules, .. }: &FilingReport) -> Fields {
+    let rule = |id: &String| match rules.iter().find(|it| it.id == *id) {
+        Some(it) => {
+            let (line, signer) = (&it.line, &it.added.actor);
+            format!("rule {id} of {signer}: case {}, {} to {}", line.case, line.from, line.until)
+        }
+        None => format!("rule {id}"),
+    };
+    let nobody = filing.unattributed.map(|cause| match cause {
+        Unattributed::RecorderUnregistered => "nobody: the recorder was not registered",
+        Unattributed::NotIssued => "nobody: the recorder was not issued at the time of capture",
+        Unattributed::NoTime => "nobody: the time of capture is missing",
+        Unattributed::ClockImplausible => "nobody: the camera's clock is implausible",
+        Unattributed::OtherUploader => "nobody: the uploader did not have the recorder",
+        _ => "nobody",
+    });
+    let person = filing
+        .attributed_to
+        .as_ref()
+        .map(|it| joined([it].into_iter().chain(&filing.officer), ", "));
+    let undecided = "undecided; run `custos hold place` or `custos hold decline`";
+    let fields = [
+        ("attributed to", person.or(nobody.map(str::to_owned))),
+        ("filed by", filing.rule.as_ref().map(rule)),
+        (
+            "doubtful match",
+            filing
+                .doubt
+                .map(|it| format!("{it}\n{}", joined(filing.candidates.iter().map(rule), "\n"))),
+        ),
+        ("hold", filing.hold_undecided.then(|| undecided.to_owned())),
+    ];
+    fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
 }
 
 /// Returns the result of the last read-back, if there is one that the reader may see.
@@ -101,9 +151,20 @@ pub(super) fn signature_text(check: SignatureCheck) -> String {
     text.to_owned()
 }
 
-fn finding(Finding { kind, text, previous, .. }: &Finding) -> String {
-    let other = previous.map(|it| format!("; see {it}")).unwrap_or_default();
-    format!("{kind} ({}): {text}{other}", kind.rule())
+fn finding(finding: &Finding) -> String {
+    let other = finding.previous.map(|it| format!("; see {it}")).unwrap_or_default();
+    format!("{} ({}): {}{other}", finding.name(), finding.kind.rule(), finding.description())
+}
+
+fn detail_fields(details: &DescriptorDetails) -> Fields {
+    let fields = [
+        ("first segment", details.first_sequence.map(|it| it.to_string())),
+        ("last segment", details.last_sequence.map(|it| it.to_string())),
+        ("others present", Some(details.others_present.join(", ")).filter(|it| !it.is_empty())),
+        ("position", details.position.map(|it| it.to_string())),
+        ("important", details.important.then(|| "yes".to_owned())),
+    ];
+    fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
 }
 
 /// Describes a reading of the content in a few lines.
@@ -153,14 +214,15 @@ fn media(media: &FileProperties) -> String {
     joined(lines.into_iter().flatten(), "\n")
 }
 
-fn fields(evidence: &EvidenceSummary) -> Fields {
+fn fields(evidence: &EvidenceSummary, report: Option<&FilingReport>) -> Fields {
     let descriptor = evidence.current_descriptor();
     let recording = match (&descriptor.recording, descriptor.sequence) {
         (Some(recording), Some(number)) => format!("{recording}, segment {number}"),
         (recording, _) => recording.or_dash(),
     };
     let notice = descriptor.notice_at_ms.map(text::grouped);
-    let notice = notice.map(|ms| format!("{ms} ms after the start of the capture"));
+    let later = if evidence.is_notice_marked_later() { ", marked later" } else { "" };
+    let notice = notice.map(|ms| format!("{ms} ms after the start of the capture{later}"));
     let mut fields = vec![
         ("evidence", evidence.evidence_id.to_string()),
         ("kind", descriptor.kind.to_string()),
@@ -210,7 +272,12 @@ fn fields(evidence: &EvidenceSummary) -> Fields {
     if *descriptor != evidence.descriptor {
         fields.push(("corrected", "yes; --json also shows the sealed descriptor".to_owned()));
     }
-    let missing = descriptor.missing_fields();
+    let mut missing = descriptor.missing_fields();
+    missing.retain(|field| match *field {
+        "officers" => report.is_none_or(|it| it.filing.officer.is_none()),
+        "case" | "stage" => report.is_none_or(|it| it.filing.rule.is_none()),
+        _ => true,
+    });
     if !missing.is_empty() {
         fields.push(("missing", missing.join(", ")));
     }

@@ -2,6 +2,8 @@ use askama::Template;
 use axum::{extract::Path, response::Response};
 use custos_core::{
     CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Stage, Timestamp,
+    details::DescriptorDetails,
+    filing::{DispatchRule, Filing, FilingReport, Unattributed},
     media::{Container, FileProperties, TimeSource, UtcOffset},
     records::{CaseType, Hold, HoldReason, Note, Record, RecordKind, Review},
     search::{Search, SearchFilter},
@@ -28,7 +30,12 @@ const CONCURRENT_MAX: usize = 6;
 struct EvidenceScreen {
     page: Page,
     item: Item,
+    details: DescriptorDetails,
     file: Option<FileProperties>,
+    filing: Filing,
+    rules: Vec<DispatchRule>,
+    /// Name and number of the person to whom the evidence is attributed.
+    holder: Option<String>,
     screens: Vec<Screen>,
     permissions: Permissions,
     notes: Vec<NoteRow>,
@@ -68,6 +75,30 @@ impl EvidenceScreen {
         .to_string()
     }
 
+    fn has_filed(&self, rule: &DispatchRule) -> bool {
+        self.filing.rule.as_ref() == Some(&rule.id)
+    }
+
+    fn unattributed(&self) -> Option<&'static str> {
+        let (english, chinese) = match self.filing.unattributed? {
+            Unattributed::RecorderUnregistered => {
+                ("Nobody: the recorder was not registered", "无：记录仪当时未登记")
+            }
+            Unattributed::NotIssued => {
+                ("Nobody: the recorder was not issued then", "无：拍摄时记录仪未配发")
+            }
+            Unattributed::NoTime => ("Nobody: the time of capture is missing", "无：缺少拍摄时间"),
+            Unattributed::ClockImplausible => {
+                ("Nobody: the camera's clock is implausible", "无：记录仪时钟不可信")
+            }
+            Unattributed::OtherUploader => {
+                ("Nobody: the uploader did not have the recorder", "无：上传者并非记录仪持有人")
+            }
+            _ => ("Nobody", "无"),
+        };
+        Some(self.page.t(english, chinese))
+    }
+
     /// The gateway can cut the file, and the viewer can choose the part.
     fn can_clip(&self) -> bool {
         let media = self.item.evidence.media.as_ref();
@@ -102,7 +133,16 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
         Record::Hold(hold) => Some(hold),
         _ => None,
     });
+    let FilingReport { filing, rules, .. } = visit.console.gateway.filing(&visit.actor, id).await?;
+    let holder = match &filing.officer {
+        Some(_) => Some(officers.names(filing.officer.as_slice())),
+        None => filing.attributed_to.clone(),
+    };
     Ok(render(&EvidenceScreen {
+        details: visit.console.gateway.details(&visit.actor, id).await?,
+        filing,
+        rules,
+        holder,
         file: visit
             .console
             .gateway

@@ -11,6 +11,7 @@ pub(crate) mod reviews;
 pub(crate) mod search;
 pub(crate) mod share;
 pub(crate) mod side_by_side;
+pub(crate) mod stations;
 pub(crate) mod statistics;
 pub(crate) mod tasks;
 

@@ -60,6 +60,10 @@ permissions!(
         Station Anywhere;
     /// Assign, update and relate evidence.
     Assign = "assign evidence": Officer Unit, Custodian Unit, UnitHead Unit;
+    /// An integration also needs the consent of two administrators.
+    Dispatch = "sign dispatch lists": Custodian Unit, Integration Unit;
+    /// Doubtful matches, and evidence that a camera has marked as important.
+    Triage = "decide on new evidence": Custodian Unit, UnitHead Unit;
     Note = "write notes": Officer Unit, Custodian Unit, UnitHead Unit, Reviewer Unit,
         Auditor Agency;
     Classify = "classify": Custodian Unit, UnitHead Unit;
@@ -68,6 +72,7 @@ permissions!(
     Copy = "register copies": Custodian Unit, UnitHead Unit;
     Hold = "create holds": Officer Unit, Custodian Unit, UnitHead Unit, Reviewer Unit,
         Auditor Agency;
+    ReviewHold = "review holds": Custodian Unit, UnitHead Unit, Auditor Agency;
     Release = "release holds": UnitHead Unit, Auditor Agency;
     /// All records, without the content of evidence.
     Read = "read records": Officer Agency, Auxiliary Unit, Custodian Agency, UnitHead Agency,

@@ -28,6 +28,7 @@ use crate::{
     },
     custody,
     evidence::views,
+    filing::attributed,
     stored::{
         evidence::{self, EvidenceLifecycle},
         revisions,
@@ -45,7 +46,8 @@ pub struct ReadScope {
     pub clearance: Classification,
     /// The reader may also read own evidence in other units.
     pub includes_own: bool,
-    /// Evidence is own if it or its case names this officer, or if the reader uploaded it.
+    /// Evidence is own if it or its case names this officer, or if the reader uploaded it or had its
+    /// recorder.
     pub certificate_no: Option<String>,
 }
 
@@ -309,6 +311,7 @@ impl<'a> Reader<'a> {
     }
 
     fn check_subject(&self, kv: &impl KvRead, entry: &CustodyEntry) -> Result<(), Rejection> {
+        custody::inventory::check_reader(kv, self, entry)?;
         if entry.action == CustodyAction::Reviewed {
             self.principal.check(kv, Permission::Supervise, None)?;
         }
@@ -440,8 +443,7 @@ fn has_own_evidence(role: Role) -> bool {
     matches!(role, Role::Officer | Role::Auxiliary | Role::Station)
 }
 
-/// Returns whether the actor uploaded the evidence, is shown in it as an officer, or is an officer
-/// of its case.
+/// Returns whether the actor has recorded the evidence, or is an officer of its case.
 pub(crate) fn is_own(
     kv: &impl KvRead,
     principal: &Principal<'_>,
@@ -450,13 +452,17 @@ pub(crate) fn is_own(
 ) -> bool {
     let case = || metadata.case.as_deref().and_then(|case| find_case(kv, case));
     let number = principal.person.as_ref().and_then(|person| person.certificate_no.as_ref());
-    has_recorded(principal, record)
+    has_recorded(kv, principal, record)
         || has_own_evidence(principal.role())
             && number.is_some_and(|number| case().is_some_and(|it| it.officers.contains(number)))
 }
 
-/// Returns whether the actor uploaded the evidence, or is shown in it as an officer.
-pub(crate) fn has_recorded(principal: &Principal<'_>, record: &EvidenceRecord) -> bool {
+/// Returns whether the actor uploaded the evidence, is shown in it as an officer, or had its recorder.
+pub(crate) fn has_recorded(
+    kv: &impl KvRead,
+    principal: &Principal<'_>,
+    record: &EvidenceRecord,
+) -> bool {
     let uploader = &record.actor;
     if !has_own_evidence(principal.role()) {
         return false;
@@ -466,4 +472,7 @@ pub(crate) fn has_recorded(principal: &Principal<'_>, record: &EvidenceRecord) -
     }
     let number = principal.person.as_ref().and_then(|person| person.certificate_no.as_ref());
     number.is_some_and(|number| record.descriptor.officers.contains(number))
+        || principal.person.as_ref().is_some_and(|person| {
+            attributed(kv, record.evidence_id).is_some_and(|(id, _)| id == person.id)
+        })
 }

@@ -25,6 +25,7 @@ use crate::{
         },
         dispatch::{RecordsContext, handlers},
     },
+    filing,
     retention::{policy, retention_status},
     stored::{
         listing::{self, Listing},
@@ -51,7 +52,7 @@ const POSITION_MS_END: u64 = 365 * 86_400_000;
 const NOTES_MAX: usize = 999;
 
 /// Returns evidence on which the actor has a permission, and for which the actor is cleared.
-pub(super) fn permitted(
+pub(crate) fn permitted(
     kv: &impl KvRead,
     context: &RecordsContext<'_>,
     id: EvidenceId,
@@ -114,6 +115,7 @@ fn assign(
     }
     listing::add(kv, Listing::Case(&request.case), evidence);
     record_index::set_unassigned(kv, evidence, false);
+    filing::tasks::after_assignment(kv, evidence);
     (metadata.stage, metadata.volume) = (Some(request.stage), None);
     metadata.org_unit = Some(case.org_unit);
     metadata.reason.clone_from(&request.reason);
@@ -152,6 +154,7 @@ fn assign_volume(
     (metadata.org_unit, metadata.volume) = (Some(org_unit), Some(volume));
     let outcome = context.save(kv, parameters, Record::Evidence(metadata))?;
     record_index::set_unassigned(kv, request.evidence, false);
+    filing::tasks::after_assignment(kv, request.evidence);
     Ok(outcome)
 }
 

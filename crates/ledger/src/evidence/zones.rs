@@ -9,10 +9,10 @@ use custos_core::{
 
 use crate::{
     Kv, KvRead, Outcome,
-    access::reading::Reader,
+    access::reading::{Reader, unit_of},
     apply::{
         checks::reject,
-        context::{find_recorder, find_station, known},
+        context::{agency_of, find_recorder, find_station, known},
         dispatch::{RecordsContext, handlers},
     },
     references::registered,
@@ -70,8 +70,12 @@ pub(crate) fn of_device(
     reader: &Reader<'_>,
     name: &RecordName,
 ) -> Result<Zone, Rejection> {
-    let (source, _, record) = device(kv, name.kind, &name.id)?;
-    reader.check_record(kv, &record)?;
+    let (source, org_unit, record) = device(kv, name.kind, &name.id)?;
+    // A station needs the zones of its agency's devices to read the times in file names.
+    let station_unit = unit_of(kv, reader.actor()).filter(|_| reader.actor().role == Role::Station);
+    if station_unit.is_none_or(|it| agency_of(kv, &it) != agency_of(kv, &org_unit)) {
+        reader.check_record(kv, &record)?;
+    }
     Ok(zones::load(kv, source, record.id()).unwrap_or_else(|| of_agency(&policy::current(kv))))
 }
 

@@ -1,8 +1,10 @@
 //! Legal holds: they prevent the destruction of evidence whose retention has ended (rule R11).
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
-    records::{CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind, ReleaseHold},
+    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
+    records::{
+        CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind, ReleaseHold, ReviewHold,
+    },
     reference::ReferenceKind,
 };
 
@@ -16,7 +18,7 @@ use crate::{
         dispatch::{RecordsContext, handlers},
     },
     evidence::metadata::check_not_being_destroyed,
-    references,
+    filing, references,
     stored::{
         record_index::{self, SecondaryIndex},
         revisions,
@@ -25,6 +27,7 @@ use crate::{
 
 handlers! {
     CreateHold => create,
+    ReviewHold => review,
     ReleaseHold => release,
 }
 
@@ -44,12 +47,7 @@ fn create(
         let reason = "is required if the reason is `other`";
         return reject(RejectionCode::FieldRequired, Rule::R11, "text", reason);
     }
-    let default = context.now.plus_days(context.policy.hold_review_days);
-    let review_at = request.review_at.unwrap_or(default);
-    if review_at <= context.now || review_at > context.now.plus_days(REVIEW_DAYS_MAX) {
-        let reason = format!("is {review_at}; must be within the next {REVIEW_DAYS_MAX} days");
-        return reject(RejectionCode::OutOfRange, Rule::R11, "review_at", reason);
-    }
+    let review_at = next_review(context, request.review_at)?;
     let hold = Hold {
         id: revisions::next_id(kv, RecordKind::Hold),
         reason: request.reason,
@@ -65,7 +63,39 @@ fn create(
     let parameters = Parameters::default()
         .with(ParameterKey::HoldReason, request.reason)
         .with_all(ParameterKey::Reason, request.text.as_ref());
-    context.save(kv, parameters, Record::Hold(hold))
+    let outcome = context.save(kv, parameters, Record::Hold(hold.clone()))?;
+    filing::tasks::after_hold(kv, &hold);
+    Ok(outcome)
+}
+
+fn next_review(
+    context: &RecordsContext<'_>,
+    requested: Option<Timestamp>,
+) -> Result<Timestamp, Rejection> {
+    let review_at = requested.unwrap_or(context.now.plus_days(context.policy.hold_review_days));
+    if review_at <= context.now || review_at > context.now.plus_days(REVIEW_DAYS_MAX) {
+        let reason = format!("is {review_at}; must be within the next {REVIEW_DAYS_MAX} days");
+        return reject(RejectionCode::OutOfRange, Rule::R11, "review_at", reason);
+    }
+    Ok(review_at)
+}
+
+fn review(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    ReviewHold { hold: id, review_at, reason }: &ReviewHold,
+) -> Result<Outcome, Rejection> {
+    let hold = known(find_hold(kv, id), Rule::R11, "hold", RecordKind::Hold, id)?;
+    context.check_permission(kv, hold.org_unit.as_deref())?;
+    check_reason(reason)?;
+    check_changeable(context, &hold, "review")?;
+    let review_at = next_review(context, *review_at)?;
+    let parameters = Parameters::default()
+        .with(ParameterKey::Command, "review_hold")
+        .with(ParameterKey::PreviousUntil, hold.review_at)
+        .with(ParameterKey::Until, review_at)
+        .with(ParameterKey::Reason, reason);
+    context.save(kv, parameters, Record::Hold(Hold { review_at, ..hold }))
 }
 
 /// A hold only protects, so it accepts any spelling that can mean only one case or unit.
@@ -153,6 +183,23 @@ fn has_most_filter_holds(kv: &impl KvRead, org_unit: Option<&str>) -> bool {
         && holds.filter(|it| agency(it.org_unit.as_deref()) == own).count() >= FILTER_HOLDS_MAX
 }
 
+fn check_changeable(
+    context: &RecordsContext<'_>,
+    hold: &Hold,
+    verb: &str,
+) -> Result<(), Rejection> {
+    let id = &hold.id;
+    if let Some(released) = &hold.released {
+        let reason = format!("{id} was already released by {}", released.actor);
+        return reject(RejectionCode::InvalidState, Rule::R11, "hold", reason);
+    }
+    if hold.placed.role == Role::Auditor && context.principal.role() != Role::Auditor {
+        let reason = format!("an auditor created hold {id}; only an auditor may {verb} it");
+        return reject(RejectionCode::PermissionDenied, Rule::R11, "actor", reason);
+    }
+    Ok(())
+}
+
 fn release(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
@@ -161,14 +208,7 @@ fn release(
     let mut hold = known(find_hold(kv, id), Rule::R11, "hold", RecordKind::Hold, id)?;
     context.check_permission(kv, hold.org_unit.as_deref())?;
     check_reason(reason)?;
-    if let Some(released) = &hold.released {
-        let reason = format!("{id} was already released by {}", released.actor);
-        return reject(RejectionCode::InvalidState, Rule::R11, "hold", reason);
-    }
-    if hold.placed.role == Role::Auditor && context.principal.role() != Role::Auditor {
-        let reason = format!("an auditor created hold {id}; only an auditor may release it");
-        return reject(RejectionCode::PermissionDenied, Rule::R11, "actor", reason);
-    }
+    check_changeable(context, &hold, "release")?;
     let needs_two = context.policy.dual_approval_reasons.contains(&hold.reason);
     hold.release_requested.take_if(|it| keys::is_withdrawn(kv, it));
     let is_in_browser = keys::check(kv, context.principal.actor)? != Credential::Certificate;

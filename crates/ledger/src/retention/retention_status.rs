@@ -15,6 +15,7 @@ use super::{clock_steps, policy};
 use crate::{
     KvRead,
     apply::context::{agency_of, is_within, metadata_history_of},
+    filing::attributed,
     references::Comparison,
     stored::{
         record_index::{self, SecondaryIndex},
@@ -174,7 +175,9 @@ fn matches(
             units.any(|org_unit| is_within(kv, org_unit, above))
         })
         && descriptors.iter().any(|it| has(&filter.recorder, it.recorder.as_slice()))
-        && descriptors.iter().any(|it| has(&filter.officer, &it.officers))
+        && (descriptors.iter().any(|it| has(&filter.officer, &it.officers))
+            || attributed(kv, record.evidence_id)
+                .is_some_and(|(_, number)| has(&filter.officer, number.as_slice())))
         && descriptors.iter().any(|it| has(&filter.location, it.location.as_slice()))
         && filter.kind.is_none_or(|kind| kind == sealed.kind)
         && descriptors.iter().any(is_in_time)

@@ -12,6 +12,7 @@ const HELP: &str = help!(
     "custos find --hold H1",
     "custos hold ls",
     "custos retention show 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20",
+    "custos hold review H1 --reason \"the appeal is pending\" --review-at 90d",
     "custos hold release H1 --reason \"the complaint was withdrawn\"",
 );
 
@@ -21,9 +22,27 @@ pub(crate) enum HoldCommand {
     /// Place a hold on all current and future evidence that matches every given field
     #[command(after_help = HELP)]
     Place(Box<HoldPlaceArgs>),
+    /// Record that a hold is still needed, and schedule its next review
+    #[command(after_help = HELP)]
+    Review {
+        #[command(flatten)]
+        hold: ReasonedArgs,
+        /// When to review it again, such as 90d or 2031-04-30 [default: from the policy]
+        #[arg(long, value_name = "TIME", value_parser = when::deadline, visible_alias = "next")]
+        review_at: Option<Timestamp>,
+    },
     /// Release a hold, or request it if a second person must agree
     #[command(after_help = HELP)]
     Release(ReasonedArgs),
+    /// Decide that evidence which a camera has marked as important needs no hold
+    #[command(after_help = HELP)]
+    Decline {
+        /// Evidence ID
+        evidence: EvidenceId,
+        /// Reason, recorded in the custody log
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
     /// List active holds
     #[command(after_help = HELP)]
     Ls {

@@ -2,6 +2,7 @@
 
 mod approval;
 mod case;
+mod dispatch;
 mod dispose;
 mod evidence;
 mod grant;
@@ -19,6 +20,7 @@ use clap::{
 
 pub(crate) use approval::{ApproveArgs, ChangeCommand, KeyCommand};
 pub(crate) use case::{CaseCommand, CaseOpenArgs, CaseUpdateArgs};
+pub(crate) use dispatch::{DispatchCommand, DispatchImportArgs};
 pub(crate) use dispose::DisposeCommand;
 pub(crate) use evidence::{
     EvidenceCommand, EvidenceUpdateArgs, MediaCopyCommand, NoteCommand, RetentionCommand,
@@ -80,6 +82,9 @@ pub(crate) enum RecordsCommands {
     /// Update, assign, classify and relate evidence
     #[command(subcommand)]
     Evidence(EvidenceCommand),
+    /// Assign recordings to their cases by dispatch lists
+    #[command(subcommand)]
+    Dispatch(DispatchCommand),
     /// Keep routine records without a case in volumes
     #[command(subcommand)]
     Volume(VolumeCommand),

@@ -1,9 +1,9 @@
 use custos_core::{
     CustodyAction, EvidenceId, LogIndex, Timestamp,
     records::{
-        ApproveDisposition, CancelDisposition, CreateDisposition, CreateHold, DestructionRecord,
-        DispositionState, EvidenceFilter, ExecuteDisposition, ExtendRetention, Record, RecordKind,
-        ReleaseHold, RetentionStatus, Revision,
+        ApproveDisposition, CancelDisposition, CreateDisposition, CreateHold, DeclineHold,
+        DestructionRecord, DispositionState, EvidenceFilter, ExecuteDisposition, ExtendRetention,
+        Record, RecordKind, ReleaseHold, RetentionStatus, ReviewHold, Revision,
     },
     reference::Reference,
     search::SearchFilter,
@@ -65,6 +65,9 @@ fn status_lines(status: &RetentionStatus) -> Vec<String> {
 
 pub(super) async fn hold(session: &Session<'_>, command: HoldCommand) -> Result<()> {
     match command {
+        HoldCommand::Decline { evidence, reason } => {
+            session.execute(DeclineHold { evidence, reason }).await
+        }
         HoldCommand::Place(args) => {
             match session.submit(session.client.execute(create_hold(*args))).await? {
                 (_, Some(hold)) => {
@@ -73,6 +76,9 @@ pub(super) async fn hold(session: &Session<'_>, command: HoldCommand) -> Result<
                 }
                 executed => session.print_executed(executed),
             }
+        }
+        HoldCommand::Review { hold, review_at } => {
+            session.execute(ReviewHold { hold: hold.id, review_at, reason: hold.reason }).await
         }
         HoldCommand::Release(args) => {
             session.execute(ReleaseHold { hold: args.id, reason: args.reason }).await

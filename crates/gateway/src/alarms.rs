@@ -1,0 +1,64 @@
+//! The alarms of the ledger and the settings of the policy, for the status and the metrics.
+
+use std::time::Duration;
+
+use custos_core::{
+    health::{ClusterAlarm, ClusterAlarmKind},
+    records::{PolicySettings, Setting},
+};
+use custos_ledger::{GetSettings, alarms::GetAlarms, maintenance::PROTOCOL_2};
+use tokio::time::sleep;
+use tracing::debug;
+
+use crate::{Gateway, GatewayError};
+
+const METRICS_INTERVAL: Duration = Duration::from_secs(2);
+
+impl Gateway {
+    /// Returns the current alarms.
+    ///
+    /// # Errors
+    /// The ledger does not respond.
+    pub async fn alarms(&self) -> Result<Vec<ClusterAlarm>, GatewayError> {
+        if self.protocol().await? < PROTOCOL_2 {
+            return Ok(Vec::new());
+        }
+        self.read(GetAlarms { now: self.cluster_time() }).await
+    }
+
+    /// Returns `None` until all servers are upgraded.
+    pub(crate) async fn settings(&self) -> Result<Option<PolicySettings>, GatewayError> {
+        if self.protocol().await? < PROTOCOL_2 {
+            return Ok(None);
+        }
+        self.read(GetSettings).await.map(Some)
+    }
+
+    /// Returns the settings that the policy should turn on.
+    ///
+    /// # Errors
+    /// The ledger does not respond.
+    pub async fn recommended_settings(&self) -> Result<Vec<Setting>, GatewayError> {
+        Ok(self.settings().await?.map(|it| it.missing_safeguards()).unwrap_or_default())
+    }
+
+    /// Puts alarms and stations into the metrics. Without the ledger, the last counts remain. Never returns.
+    pub async fn count_alarms(self) {
+        loop {
+            match self.alarms().await {
+                Ok(alarms) => {
+                    for kind in ClusterAlarmKind::ALL.iter().map(|it| it.name()) {
+                        let count = alarms.iter().map(|it| i64::from(it.kind == kind)).sum();
+                        self.metrics().alarms.get_or_create(&[("kind", kind)]).set(count);
+                    }
+                }
+                Err(error) => debug!(%error, "cannot read the alarms"),
+            }
+            match self.stations(&custos_core::Actor::system()).await {
+                Ok(stations) => self.metrics().stations.set(&stations),
+                Err(error) => debug!(%error, "cannot read the health of stations"),
+            }
+            sleep(METRICS_INTERVAL).await;
+        }
+    }
+}

@@ -1,0 +1,17 @@
+//! What happens to footage without anybody's help: its attribution to an officer, its assignment by
+//! dispatch rules, the tasks that remain, and the health of the stations that bring it (ADR 46).
+//!
+//! Start at `attribution.rs` and `matching.rs`, which run at the seal. `rules.rs` has the commands.
+
+pub(crate) mod attribution;
+pub(crate) mod matching;
+pub(crate) mod queries;
+mod rules;
+pub(crate) mod stations;
+pub(crate) mod tasks;
+
+pub use attribution::attributed;
+pub use queries::{
+    CheckLines, FilingQuery, FilingResponse, GetFiling, ListRules, ListStations, RulePage,
+    StationPage, Verdicts,
+};
