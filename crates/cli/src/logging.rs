@@ -13,7 +13,7 @@ const LOG_ENV: &str = "CUSTOS_LOG";
 pub(crate) fn start(arguments: &GlobalArgs, progress: &Progress) {
     let by_arguments = match (arguments.quiet, arguments.verbose) {
         (true, _) => "error",
-        (false, 0) => "warn",
+        (false, 0) => "warn,custos_station=info",
         (false, 1) => "warn,custos=debug",
         (false, _) => "debug",
     };

@@ -1,8 +1,10 @@
 use std::{
+    fmt::Debug,
     fs::{File, Metadata},
     io::{self, Read, Seek, SeekFrom},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
+    sync::Arc,
     thread,
     time::{Duration, Instant},
 };
@@ -37,11 +39,27 @@ pub fn blake3_of_file(path: &Path) -> Result<Blake3Hash, ClientError> {
     Ok(file.hash())
 }
 
+/// Reads the content of an upload from its file, for example to decrypt it or to limit its rate. The
+/// methods may block. An error ends the upload as [`ClientError::File`], and leaves it open.
+pub trait ContentReader: Debug + Send + Sync {
+    /// Returns the bytes of the content.
+    fn size(&self, file: &File) -> io::Result<u64>;
+
+    /// Fills `piece` with the content at `offset`.
+    fn read_at(&self, file: &File, offset: u64, piece: &mut [u8]) -> io::Result<()>;
+
+    /// Is called for each piece that is sent, but not for one that is only hashed.
+    fn before_sending(&self, bytes: usize) -> io::Result<()>;
+}
+
 /// A file that is being uploaded. It is hashed once, and read again from where the upload resumes.
 pub(crate) struct SourceFile {
     path: PathBuf,
     file: File,
+    reader: Option<Arc<dyn ContentReader>>,
+    /// Of the content. Without a reader, it is `file_size`.
     size: u64,
+    file_size: u64,
     modified: (i64, i64),
     /// From then on, the file counts as complete if it has not changed.
     settled_at: Instant,
@@ -67,7 +85,9 @@ impl SourceFile {
         let source = Self {
             path: path.to_owned(),
             file,
+            reader: None,
             size: metadata.len(),
+            file_size: metadata.len(),
             modified: (metadata.mtime(), metadata.mtime_nsec()),
             settled_at: Instant::now(),
             is_complete: false,
@@ -75,6 +95,12 @@ impl SourceFile {
             hashed: 0,
         };
         Ok((source, metadata))
+    }
+
+    pub(crate) fn read_with(&mut self, reader: Arc<dyn ContentReader>) -> Result<(), ClientError> {
+        self.size = reader.size(&self.file).map_err(|it| self.error(it))?;
+        self.reader = Some(reader);
+        Ok(())
     }
 
     pub(crate) fn size(&self) -> u64 {
@@ -135,6 +161,9 @@ impl SourceFile {
                 self.hasher.update(&piece[seen..]);
                 self.hashed = end;
             }
+            if let Some(reader) = &self.reader {
+                reader.before_sending(piece.len()).map_err(|it| self.error(it))?;
+            }
             let chunk = Message::Chunk(UploadChunk { offset: at, data: piece });
             at = end;
             if messages.blocking_send(UploadEvidenceRequest { message: Some(chunk) }).is_err() {
@@ -186,7 +215,11 @@ impl SourceFile {
     fn read_piece(&mut self, at: u64) -> Result<Bytes, ClientError> {
         let wanted = usize::try_from(self.size - at).unwrap_or(usize::MAX).min(PIECE_BYTES);
         let mut piece = BytesMut::zeroed(wanted);
-        match self.file.read_exact(&mut piece) {
+        let read = match &self.reader {
+            Some(reader) => reader.read_at(&self.file, at, &mut piece),
+            None => self.file.read_exact(&mut piece),
+        };
+        match read {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
                 // Names both sizes, unless the metadata is outdated.
                 self.check_unchanged()?;
@@ -213,8 +246,8 @@ impl SourceFile {
 
     fn check_unchanged(&self) -> Result<(), ClientError> {
         let metadata = self.file.metadata().map_err(|source| self.error(source))?;
-        if metadata.len() != self.size {
-            let (before, now) = (self.size, metadata.len());
+        if metadata.len() != self.file_size {
+            let (before, now) = (self.file_size, metadata.len());
             return Err(self.changed(format!("{before} bytes before, {now} now")));
         }
         if (metadata.mtime(), metadata.mtime_nsec()) != self.modified {

@@ -44,6 +44,11 @@ fn the_guide_for_custodians_shows_what_its_commands_print() {
 }
 
 #[test]
+fn the_guide_for_stations_shows_what_its_commands_print() {
+    follow(&["guides/station.md"], None);
+}
+
+#[test]
 fn the_guides_for_administrators_and_integrators_show_what_their_commands_print() {
     let Some(python) = tool_dir("CUSTOS_PYTHON_DIR") else {
         return follow(&["guides/administrator.md"], None);

@@ -8,6 +8,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 
 use super::cluster::DevCluster;
+use super::dock;
 use super::viewer::{Viewer, text_field};
 use crate::workspace::Workspace;
 use crate::{console, process};
@@ -38,7 +39,7 @@ const CAMERAS: [[&str; 4]; 2] = [
     ],
 ];
 
-/// Starts the cluster, uploads the clips, and prints sign-in links.
+/// Starts the cluster, uploads the clips, docks a camera, and prints sign-in links.
 pub(super) fn start(workspace: &Workspace, dir: &Path, clips: &[PathBuf]) -> Result<DevCluster> {
     console::heading("start another cluster, with people and a case, for the console");
     let data = dir.join("agency");
@@ -66,6 +67,11 @@ pub(super) fn start(workspace: &Workspace, dir: &Path, clips: &[PathBuf]) -> Res
     }
     process::stdout_of(viewer.custos(["put"]).args(clips))?;
 
+    let has_content = |it: &&PathBuf| it.metadata().is_ok_and(|it| it.len() > 0);
+    let docked = street.or(clips.iter().find(has_content)).context("there are no clips")?;
+    dock::tell(&viewer, dir, docked)?;
+
+    console::heading("sign in to the console");
     let mut lines = Vec::new();
     for (name, role) in
         [("li.na", "the custodian"), ("wu.gang", "the unit head, who approves shares")]

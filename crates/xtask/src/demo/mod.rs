@@ -6,6 +6,7 @@
 mod agency;
 mod cluster;
 mod damage;
+mod dock;
 mod files;
 mod story;
 mod viewer;

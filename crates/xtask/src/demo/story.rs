@@ -257,7 +257,7 @@ impl<'a> Story<'a> {
 }
 
 /// Prints a check that succeeded, or returns an error.
-fn check(holds: bool, claim: &str) -> Result<()> {
+pub(super) fn check(holds: bool, claim: &str) -> Result<()> {
     ensure!(holds, "this check has failed: {claim}");
     console::held(claim);
     Ok(())

@@ -234,10 +234,36 @@ const STATION_HELP: &str = help!(
     "custos station zone dock-1 +06:00",
     "custos station ls --unit traffic",
 );
+const AGENT_HELP: &str = help!(
+    "custos station check /media/camera",
+    "custos --config dock-1.toml station run station.toml",
+);
 
 /// The commands of `custos station`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum StationCommand {
+    /// Run the station agent: upload what cameras and folders have, and wipe them
+    #[command(after_help = AGENT_HELP)]
+    Run {
+        /// Configuration of the agent; see docs/station.md
+        #[arg(default_value = "/etc/custos-station/station.toml")]
+        file: PathBuf,
+        /// End when the files that are there now are done
+        #[arg(long)]
+        once: bool,
+    },
+    /// Show what the agent would upload from a folder; needs no server
+    #[command(after_help = AGENT_HELP)]
+    Check {
+        /// A mounted camera, or a copy of its files
+        folder: PathBuf,
+        /// Use only this profile [default: those that fit]
+        #[arg(long, value_name = "NAME")]
+        profile: Option<String>,
+        /// Configuration of an agent, for its profiles and its zone
+        #[arg(long, value_name = "FILE")]
+        station: Option<PathBuf>,
+    },
     /// Add a station; with --out, also create a key and a certificate
     #[command(after_help = STATION_HELP)]
     Add {
@@ -275,10 +301,10 @@ pub(crate) enum StationCommand {
         #[arg(long, conflicts_with = "offset")]
         clear: bool,
     },
-    /// List stations
+    /// List stations with their health
     #[command(after_help = STATION_HELP)]
     Ls(RecordLsArgs),
-    /// Show a station
+    /// Show a station with its health and its problems
     #[command(after_help = STATION_HELP)]
     Show(RecordArgs),
 }

@@ -1,3 +1,5 @@
+//! Tells the kind of evidence that a file is.
+
 use std::{
     fs::File,
     io::{Read, Seek, SeekFrom},
@@ -8,7 +10,7 @@ use custos_core::EvidenceKind;
 use custos_media::BLOCK_BYTES;
 
 /// Returns the kind of evidence that the content of a file shows, or else that its name indicates.
-pub(crate) fn of_file(path: &Path) -> EvidenceKind {
+pub fn of_file(path: &Path) -> EvidenceKind {
     let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
     match (of_content(path), extension.to_str()) {
         // Scanners write TIFF.
@@ -43,7 +45,7 @@ fn of_content(path: &Path) -> Option<EvidenceKind> {
 
 /// Returns the kind that a file extension indicates. Upload keys depend on this table, so further
 /// extensions belong in [`of_file`].
-pub(crate) fn of_name(path: &Path) -> EvidenceKind {
+pub fn of_name(path: &Path) -> EvidenceKind {
     let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
     match extension.to_ascii_lowercase().as_str() {
         "3gp" | "asf" | "avi" | "flv" | "h264" | "h265" | "hevc" | "m2ts" | "m4v" | "mkv"

@@ -1,6 +1,6 @@
 //! Finds the files that a program on this machine is still writing. A recorder can pause for longer
-//! than any time that `put` could wait. The caller of `put` does not count: scripts often keep a
-//! finished file open.
+//! than any time that an upload could wait. The caller of this program does not count:
+//! scripts often keep a finished file open.
 
 use std::{
     collections::HashSet,
@@ -15,12 +15,12 @@ const OWNER_WRITES: u32 = 0o200;
 
 /// Descriptors that were open for writing, with their processes.
 #[derive(Debug, Default)]
-pub(super) struct Writers(Vec<(u32, PathBuf)>);
+pub struct Writers(Vec<(u32, PathBuf)>);
 
 impl Writers {
     /// Looks through the processes that this user may inspect. It compares only names, because the
     /// other files of those processes can be on a server that does not respond.
-    pub(super) fn find(files: &[PathBuf]) -> Self {
+    pub fn find(files: &[PathBuf]) -> Self {
         let resolved: Vec<_> = files.iter().filter_map(|it| it.canonicalize().ok()).collect();
         let names: HashSet<_> = resolved.iter().map(|it| it.file_name()).collect();
         let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten();
@@ -40,7 +40,7 @@ impl Writers {
     }
 
     /// Describes the process that still has this file open.
-    pub(super) fn of(&self, file: &Path) -> Option<String> {
+    pub fn of(&self, file: &Path) -> Option<String> {
         let identity = |path: &Path| path.metadata().ok().map(|it| (it.dev(), it.ino()));
         let wanted = identity(file)?;
         let is_open = |link: &Path| is_for_writing(link) && identity(link) == Some(wanted);

@@ -1,0 +1,5 @@
+//! What can be told about a file on this machine. `custos put` uses the same rules.
+
+pub mod kind;
+pub mod names;
+pub mod writers;

@@ -1,0 +1,276 @@
+//! Lists the files of a camera, and decides which of them are complete. All functions block.
+
+use std::{
+    collections::{HashMap, HashSet},
+    fs::{self, File, Metadata},
+    hash::{BuildHasher, RandomState},
+    io, mem,
+    os::unix::fs::{FileExt, MetadataExt},
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use custos_core::EvidenceKind;
+use custos_media::BLOCK_BYTES;
+
+use crate::{
+    local::{kind, names::readable_path, writers::Writers},
+    profile::Profiles,
+    recordings::{self, Recording},
+};
+
+/// Most unfinished files of one camera that are in memory. Later scans find the others.
+const FILES_MAX: usize = 125_000;
+const SAMPLE_BYTES: u64 = 16 << 10;
+/// A file is reported if it is incomplete for this many times as long as it needs to settle.
+const SETTLE_PERIODS_MAX: u32 = 5;
+
+/// What changes when a file is written or replaced. It has no inode, because FAT has none that last.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Stamp {
+    pub(crate) size: u64,
+    pub(crate) modified_ns: i64,
+    changed_ns: i64,
+}
+
+impl Stamp {
+    pub(crate) fn of(it: &Metadata) -> Self {
+        let ns = |seconds: i64, ns| seconds.wrapping_mul(1_000_000_000).wrapping_add(ns);
+        let modified_ns = ns(it.mtime(), it.mtime_nsec());
+        Self { size: it.len(), modified_ns, changed_ns: ns(it.ctime(), it.ctime_nsec()) }
+    }
+}
+
+/// A file, and what a look into it has shown.
+#[derive(Debug, Clone)]
+pub(crate) struct Found {
+    pub(crate) path: Arc<Path>,
+    pub(crate) stamp: Stamp,
+    /// Hash of the start, middle and end. It tells apart the files of cameras without a clock.
+    pub(crate) sample: [u8; 16],
+    pub(crate) kind: EvidenceKind,
+    pub(crate) duration_ms: Option<u32>,
+}
+
+impl Found {
+    pub(crate) fn read(path: &Path) -> io::Result<Self> {
+        let file = File::open(path)?;
+        let stamp = Stamp::of(&file.metadata()?);
+        let mut read_block = |number: u64| {
+            let offset = number.checked_mul(BLOCK_BYTES as u64)?;
+            let mut block =
+                vec![0; stamp.size.checked_sub(offset)?.min(BLOCK_BYTES as u64) as usize];
+            file.read_exact_at(&mut block, offset).ok().map(|()| block)
+        };
+        let media = custos_media::inspect(stamp.size, &Default::default(), &mut read_block);
+        Ok(Self {
+            path: path.into(),
+            stamp,
+            sample: sample(&file, stamp.size)?,
+            kind: media.as_ref().and_then(|it| it.kind()).unwrap_or_else(|| kind::of_file(path)),
+            duration_ms: media.and_then(|it| it.duration_ms?.try_into().ok()),
+        })
+    }
+
+    pub(crate) fn has_stamp(&self) -> io::Result<bool> {
+        Ok(Stamp::of(&self.path.symlink_metadata()?) == self.stamp)
+    }
+
+    /// Whether the path still leads to the file that was found.
+    pub(crate) fn is_unchanged(&self) -> io::Result<bool> {
+        Ok(self.has_stamp()?
+            && sample(&File::open(&self.path)?, self.stamp.size)? == self.sample
+            && self.has_stamp()?)
+    }
+}
+
+fn sample(file: &File, size: u64) -> io::Result<[u8; 16]> {
+    let last = size.saturating_sub(SAMPLE_BYTES);
+    let (mut hasher, mut piece) = (blake3::Hasher::new(), vec![0; (size - last) as usize]);
+    for offset in [0, last / 2, last] {
+        file.read_exact_at(&mut piece, offset)?;
+        hasher.update(&piece);
+    }
+    Ok(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
+}
+
+/// What a walk has met at a path.
+pub(crate) enum Met {
+    File,
+    /// Also links and devices, which are never followed.
+    Ignored,
+    Unreadable(io::Error),
+}
+
+/// Visits everything below `root`. Fails only if `root` itself cannot be listed.
+pub(crate) fn walk(
+    root: &Path,
+    is_ignored: impl Fn(&Path) -> bool,
+    mut visit: impl FnMut(PathBuf, Met),
+) -> io::Result<()> {
+    let mut folders = vec![root.to_owned()];
+    while let Some(folder) = folders.pop() {
+        let mut list = || -> io::Result<()> {
+            for entry in fs::read_dir(&folder)? {
+                let (path, kind) = entry.and_then(|it| Ok((it.path(), it.file_type()?)))?;
+                match is_ignored(&path) {
+                    false if kind.is_dir() => folders.push(path),
+                    false if kind.is_file() => visit(path, Met::File),
+                    _ => visit(path, Met::Ignored),
+                }
+            }
+            Ok(())
+        };
+        match list() {
+            Err(error) if folder == root => return Err(error),
+            Err(error) => visit(folder, Met::Unreadable(error)),
+            Ok(()) => {}
+        }
+    }
+    Ok(())
+}
+
+/// The result of a scan.
+#[derive(Debug, Default)]
+pub(crate) struct Scan {
+    /// Recordings of which all files are complete. Each is returned once, until it is released.
+    pub(crate) ready: Vec<Recording>,
+    /// The files of the other recordings.
+    pub(crate) settling_files: u64,
+    pub(crate) settling_bytes: u64,
+    pub(crate) settling_for: Duration,
+    /// Some of them are not overdue yet.
+    pub(crate) expects_more: bool,
+    /// Those that have been incomplete for long, with the reason.
+    pub(crate) overdue: Vec<(Arc<Path>, String)>,
+    pub(crate) unreadable: Vec<(PathBuf, io::Error)>,
+}
+
+#[derive(Debug)]
+struct Watched {
+    found: Found,
+    first_seen: Instant,
+    /// By the station's monotonic clock, because the times of files can be anything.
+    last_changed: Instant,
+}
+
+#[derive(Debug)]
+pub(crate) struct Scanner {
+    root: PathBuf,
+    profiles: Profiles,
+    settle: Duration,
+    watched: HashMap<Arc<Path>, Watched>,
+    /// The files of the recordings that were returned.
+    taken: HashSet<Arc<Path>>,
+    /// Hashes of the paths and stamps of files that are finished and stay.
+    finished: HashSet<u64>,
+    hasher: RandomState,
+}
+
+impl Scanner {
+    pub(crate) fn new(root: PathBuf, profiles: Profiles, settle: Duration) -> Self {
+        let (watched, taken, finished, hasher) = Default::default();
+        Self { root, profiles, settle, watched, taken, finished, hasher }
+    }
+
+    /// Lets the next scan find the files of a recording again.
+    pub(crate) fn release(&mut self, recording: &Recording) {
+        for file in &recording.files {
+            self.taken.remove(&file.found.path);
+        }
+    }
+
+    /// Lets scans find the files of a recording again only if they change.
+    pub(crate) fn finish(&mut self, recording: &Recording) {
+        self.release(recording);
+        let files = recording.files.iter().map(|it| &it.found);
+        self.finished.extend(files.map(|it| self.hasher.hash_one((&*it.path, it.stamp))));
+    }
+
+    pub(crate) fn scan(&mut self) -> io::Result<Scan> {
+        let now = Instant::now();
+        let mut scan = Scan { unreadable: self.list()?, ..Scan::default() };
+        let incomplete = self.incomplete(now, &mut scan);
+        if incomplete.len() < self.watched.len() {
+            let files = self.watched.values().map(|it| it.found.clone());
+            scan.ready = recordings::join(files, &self.profiles);
+            scan.ready.retain(|it| !it.files.iter().any(|it| incomplete.contains(&it.found.path)));
+        }
+        for file in scan.ready.iter().flat_map(|it| &it.files) {
+            self.watched.remove(&file.found.path);
+            self.taken.insert(file.found.path.clone());
+        }
+        self.watched.shrink_to_fit();
+        for Watched { found, first_seen, .. } in self.watched.values() {
+            scan.settling_files += 1;
+            scan.settling_bytes += found.stamp.size;
+            scan.settling_for = scan.settling_for.max(now - *first_seen);
+        }
+        Ok(scan)
+    }
+
+    /// Brings `watched` and `finished` up to date. Returns what cannot be read.
+    fn list(&mut self) -> io::Result<Vec<(PathBuf, io::Error)>> {
+        let Self { root, profiles, watched, taken, finished, hasher, .. } = self;
+        let (mut earlier, were_finished) = (mem::take(watched), mem::take(finished));
+        let room = FILES_MAX.saturating_sub(taken.len());
+        let mut watch = |path: &Path| -> io::Result<()> {
+            let stamp = Stamp::of(&path.symlink_metadata()?);
+            let hash = hasher.hash_one((path, stamp));
+            if were_finished.contains(&hash) {
+                finished.insert(hash);
+            } else if watched.len() < room {
+                let file = match earlier.remove(path) {
+                    Some(same) if same.found.stamp == stamp => same,
+                    other => {
+                        let (found, now) = (Found::read(path)?, Instant::now());
+                        let first_seen = other.map_or(now, |it| it.first_seen);
+                        Watched { found, first_seen, last_changed: now }
+                    }
+                };
+                watched.insert(file.found.path.clone(), file);
+            }
+            Ok(())
+        };
+        let mut unreadable = Vec::new();
+        let is_skipped = |it: &Path| taken.contains(it) || profiles.is_ignored(&readable_path(it));
+        walk(root, is_skipped, |path, met| {
+            let error = match met {
+                Met::File => watch(&path).err(),
+                Met::Ignored => None,
+                Met::Unreadable(error) => Some(error),
+            };
+            unreadable.extend(error.map(|it| (path, it)));
+        })?;
+        // A part of a camera would be joined to other recordings than the whole.
+        root.metadata()?;
+        unreadable.retain(|(_, it)| it.kind() != io::ErrorKind::NotFound);
+        Ok(unreadable)
+    }
+
+    /// Returns the files that had changed lately when the scan began, or are open for writing.
+    fn incomplete(&self, now: Instant, scan: &mut Scan) -> HashSet<Arc<Path>> {
+        let mut incomplete = HashSet::new();
+        if self.settle.is_zero() {
+            return incomplete;
+        }
+        let is_quiet = |it: &Watched| now - it.last_changed >= self.settle;
+        let quiet = self.watched.values().filter(|it| is_quiet(it));
+        let quiet: Vec<_> = quiet.map(|it| it.found.path.to_path_buf()).collect();
+        let writers = if quiet.is_empty() { Writers::default() } else { Writers::find(&quiet) };
+        for (path, file) in &self.watched {
+            let reason = match is_quiet(file).then(|| writers.of(path)) {
+                Some(None) => continue,
+                Some(Some(writer)) => format!("is still open for writing in {writer}"),
+                None => "is still changing".to_owned(),
+            };
+            incomplete.insert(path.clone());
+            match now - file.first_seen > self.settle * SETTLE_PERIODS_MAX {
+                true => scan.overdue.push((path.clone(), reason)),
+                false => scan.expects_more = true,
+            }
+        }
+        incomplete
+    }
+}

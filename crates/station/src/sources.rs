@@ -1,0 +1,133 @@
+//! Notices cameras as they appear. It polls, because network file systems send no events.
+
+use std::{
+    collections::HashSet,
+    fs, io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use custos_core::station::problem;
+use futures::future::{join, join_all};
+use tokio::{task::JoinSet, time::sleep};
+
+use crate::{
+    Station, Until, blocking,
+    camera::{Attachment, Camera, Session},
+    config::FolderConfig,
+    disks::{self, Device},
+    joined,
+    local::names::{readable_path, valid_name},
+    profile::Profiles,
+};
+
+pub(crate) const POLL: Duration = Duration::from_millis(500);
+
+/// Serves all folders and disks of the configuration.
+pub(crate) async fn serve(station: &Arc<Station>, until: Until) {
+    let config = &station.config;
+    let folders = join_all(config.folders.iter().map(|it| serve_folder(station, it, until)));
+    let unlocks = join_all(config.unlocks.iter().map(|hook| {
+        let (pattern, command) = (hook.devices.clone(), &hook.command);
+        let unlock =
+            move |path| disks::unlock(station.clone(), Device::at(path), command.clone(), until);
+        watch(until, move || disks::expand(&pattern), unlock)
+    }));
+    let disks = join_all(config.disks.iter().enumerate().map(|(number, disk)| {
+        let pattern = disk.devices.clone();
+        let serve = move |path| disks::serve(station.clone(), number, Device::at(path), until);
+        watch(until, move || disks::candidates(&pattern), serve)
+    }));
+    let devices = async {
+        if until == Until::Idle {
+            unlocks.await;
+            disks.await;
+        } else {
+            join(unlocks, disks).await;
+        }
+    };
+    join(folders, devices).await;
+}
+
+/// Keeps one task running for each path that `list` returns.
+async fn watch<F: Future<Output = ()> + Send + 'static>(
+    until: Until,
+    list: impl Fn() -> Vec<PathBuf> + Clone + Send + 'static,
+    serve: impl Fn(PathBuf) -> F,
+) {
+    let (mut served, mut tasks) = (HashSet::new(), JoinSet::new());
+    loop {
+        for path in blocking(list.clone()).await {
+            if served.insert(path.clone()) {
+                let task = serve(path.clone());
+                tasks.spawn(async move {
+                    task.await;
+                    path
+                });
+            }
+        }
+        if until == Until::Idle {
+            tasks.join_all().await;
+            return;
+        }
+        sleep(POLL).await;
+        while let Some(ended) = tasks.try_join_next() {
+            served.remove(&joined(ended).await);
+        }
+    }
+}
+
+async fn serve_folder(station: &Arc<Station>, folder: &FolderConfig, until: Until) {
+    let profiles = station.profiles(folder.profile.as_deref());
+    let serve = |root: PathBuf| {
+        let name = name_of(&root);
+        let camera = Camera {
+            recorder: folder.recorder.clone().or_else(|| folder.cameras.then(|| name.clone())),
+            name,
+            root,
+            attachment: if folder.cameras { Attachment::Folder } else { Attachment::Inbox },
+            profiles: profiles.clone(),
+            settle: folder.settle,
+            deletes: folder.delete.unwrap_or(station.config.delete),
+        };
+        Session::new(station.clone(), Arc::new(camera)).serve(until)
+    };
+    let (station, profiles, path, has_cameras) =
+        (station.clone(), profiles.clone(), folder.path.clone(), folder.cameras);
+    let list = move || match has_cameras {
+        true => cameras_in(&station, &path, &profiles),
+        false => vec![path.clone()],
+    };
+    watch(until, list, serve).await;
+}
+
+pub(crate) fn name_of(path: &Path) -> String {
+    valid_name(&readable_path(path.file_name().map_or(path, Path::new)))
+}
+
+/// Returns the folders in a folder, and reports the files beside them.
+fn cameras_in(station: &Station, folder: &Path, profiles: &Profiles) -> Vec<PathBuf> {
+    let (mut cameras, mut stray) = (Vec::new(), None);
+    let mut list = || -> io::Result<()> {
+        for entry in fs::read_dir(folder)? {
+            let (path, kind) = entry.and_then(|it| Ok((it.path(), it.file_type()?)))?;
+            match profiles.is_ignored(&readable_path(&path)) {
+                true => {}
+                false if kind.is_dir() => cameras.push(path),
+                false => stray = Some(name_of(&path)),
+            }
+        }
+        Ok(())
+    };
+    let subject = readable_path(folder);
+    match (list(), stray) {
+        (Err(error), _) => station.board.report(problem::UNREADABLE, &subject, error),
+        (_, Some(name)) => {
+            let detail = format!("{name} is not uploaded, because it is not in a camera's folder");
+            station.board.report(problem::NOT_UNDERSTOOD, &subject, detail);
+        }
+        _ => station.resolved(&subject),
+    }
+    cameras
+}
