@@ -15,14 +15,14 @@ pub const CONFIG_ENV: &str = "CUSTOS_CONFIG";
 /// Address of the server and identity of the client: `client.toml`.
 ///
 /// ```toml
-/// endpoint = "https://127.0.0.1:7400"
+/// endpoint = "https://127.0.0.1:7400"   # or a list of gateways
 /// ca = "tls/ca.pem"              # relative to this file
 /// certificate = "tls/dev-user.pem"
 /// key = "tls/dev-user.key.pem"
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClientConfig {
-    /// `https://host:port`.
+    /// `https://host:port`, or the addresses of several gateways, separated by commas.
     pub endpoint: String,
     /// PEM of the cluster's certificate authority.
     pub ca_pem: Vec<u8>,
@@ -35,10 +35,18 @@ pub struct ClientConfig {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RawConfig {
-    endpoint: String,
+    #[serde(alias = "endpoints")]
+    endpoint: Endpoints,
     ca: PathBuf,
     certificate: PathBuf,
     key: PathBuf,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged, expecting = "expected an address in quotes, or a list of them")]
+enum Endpoints {
+    One(String),
+    Several(Vec<String>),
 }
 
 impl ClientConfig {
@@ -71,8 +79,12 @@ impl ClientConfig {
         })?;
         let raw: RawConfig = toml::from_str(&text)
             .map_err(|source| error(text::printable::message(&source.to_string())))?;
-        if !raw.endpoint.starts_with("https://") {
-            return Err(error(format!("endpoint is {:?}; must start with https://", raw.endpoint)));
+        let endpoint = match raw.endpoint {
+            Endpoints::One(endpoint) => endpoint,
+            Endpoints::Several(endpoints) => endpoints.join(","),
+        };
+        if let Some(other) = split(&endpoint).find(|it| !it.starts_with("https://")) {
+            return Err(error(format!("endpoint is {other:?}; must start with https://")));
         }
         let folder = path.parent().unwrap_or(Path::new("."));
         let pem = |field: &str, name: &Path| -> Result<Vec<u8>, ClientError> {
@@ -91,17 +103,41 @@ impl ClientConfig {
             ca_pem: pem("ca", &raw.ca)?,
             certificate_pem: pem("certificate", &raw.certificate)?,
             key_pem: pem("key", &raw.key)?,
-            endpoint: raw.endpoint,
+            endpoint,
         };
-        config.connector().map_err(error)?;
+        config.connectors().map_err(error)?;
         Ok(config)
     }
 
-    pub(crate) fn connector(&self) -> Result<Connector, String> {
-        let Self { endpoint, ca_pem, certificate_pem, key_pem } = self;
-        let credentials = Credentials { ca_pem, certificate_pem, key_pem };
-        Connector::new(endpoint, credentials).map_err(|error| with_causes(&*error))
+    /// Returns the address of each gateway, in the order in which they are tried.
+    pub fn endpoints(&self) -> impl Iterator<Item = &str> {
+        split(&self.endpoint)
     }
+
+    /// Returns the configuration with the first `count` gateways moved to the end.
+    #[must_use]
+    pub fn rotated(&self, count: usize) -> Self {
+        let mut endpoints: Vec<_> = self.endpoints().collect();
+        let count = count % endpoints.len();
+        endpoints.rotate_left(count);
+        Self { endpoint: endpoints.join(","), ..self.clone() }
+    }
+
+    pub(crate) fn connectors(&self) -> Result<Vec<(String, Connector)>, String> {
+        let Self { endpoint: all, ca_pem, certificate_pem, key_pem } = self;
+        let credentials = Credentials { ca_pem, certificate_pem, key_pem };
+        let connector = |endpoint: &str| match Connector::new(endpoint, credentials) {
+            Ok(connector) => Ok((endpoint.to_owned(), connector)),
+            Err(error) if endpoint == all => Err(with_causes(&*error)),
+            Err(error) => Err(format!("{endpoint}: {}", with_causes(&*error))),
+        };
+        self.endpoints().map(connector).collect()
+    }
+}
+
+/// Returns at least one item.
+fn split(endpoints: &str) -> impl Iterator<Item = &str> {
+    endpoints.split(',').map(str::trim)
 }
 
 fn read(path: &Path) -> io::Result<Vec<u8>> {
@@ -161,6 +197,25 @@ mod tests {
     #[test]
     fn paths_are_relative_to_the_file() {
         assert_eq!(load(GOOD).expect("loads").endpoint, "https://localhost:1");
+    }
+
+    #[test]
+    fn several_gateways_are_a_list_or_separated_by_commas() {
+        let with = |value| load(&GOOD.replace("\"https://localhost:1\"", value));
+        for value in ["['https://a:1', 'https://b:2']", "'https://a:1, https://b:2'"] {
+            let config = with(value).expect("loads");
+            assert!(config.endpoints().eq(["https://a:1", "https://b:2"]));
+            assert_eq!(config.rotated(3).endpoint, "https://b:2,https://a:1");
+        }
+        for (value, names) in [
+            ("[]", "must start with https://"),
+            ("7400", "a list"),
+            ("['https://a:1', 'b:2']", "b:2"),
+            ("['https://a:1', 'https://b:99999']", "https://b:99999: the port"),
+        ] {
+            let error = with(value).expect_err(value).to_string();
+            assert!(error.contains(names), "{error}");
+        }
     }
 
     #[test]

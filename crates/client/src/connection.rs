@@ -1,3 +1,5 @@
+mod gateways;
+
 use std::{io, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
@@ -12,19 +14,17 @@ use custos_wire::{
 };
 use tokio::time::{Instant, sleep, timeout};
 use tonic::{
-    ConnectError, Request, Status, client::Grpc, codegen::http::uri::PathAndQuery,
-    metadata::MetadataMap, transport::Channel,
+    Code, ConnectError, Request, Status, client::Grpc, codegen::http::uri::PathAndQuery,
+    metadata::MetadataMap,
 };
 use tonic_prost::ProstCodec;
 
+use self::gateways::Gateways;
 use crate::{ClientConfig, ClientError, signing::Signer};
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default time for which a connection is retried. A gateway restarts within it.
 const CONNECT_FOR: Duration = Duration::from_secs(10);
 const CONNECT_PAUSE_MAX: Duration = Duration::from_secs(1);
-const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
-const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pauses between attempts while the cluster is unavailable.
 pub(crate) const RETRY_PAUSES: ExponentialBuilder = ExponentialBuilder::new()
     .with_min_delay(Duration::from_millis(100))
@@ -40,11 +40,12 @@ pub(crate) async fn wait_for_status(next_message: impl Future) {
 }
 
 /// A connection to a cluster. Cheap to clone; connects at the first call and after a failure.
+///
+/// With several gateways, it changes to the next if one does not answer or cannot reach the cluster.
 #[derive(Debug, Clone)]
 pub struct Client {
-    pub(crate) channel: Channel,
+    pub(crate) channel: Gateways,
     pub(crate) signer: Arc<Signer>,
-    endpoint: String,
     connect_for: Duration,
 }
 
@@ -56,15 +57,9 @@ impl Client {
     /// responds shows at the first call.
     pub fn connect(config: &ClientConfig) -> Result<Self, ClientError> {
         let error = |reason| ClientError::Connect { endpoint: config.endpoint.clone(), reason };
-        let connector = config.connector().map_err(error)?;
-        let channel = connector
-            .endpoint()
-            .connect_timeout(CONNECT_TIMEOUT)
-            .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
-            .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
-            .connect_with_connector_lazy(connector);
+        let channel = Gateways::new(config.connectors().map_err(error)?);
         let signer = Arc::new(Signer::new(&config.key_pem));
-        Ok(Self { channel, signer, endpoint: config.endpoint.clone(), connect_for: CONNECT_FOR })
+        Ok(Self { channel, signer, connect_for: CONNECT_FOR })
     }
 
     /// Sets how long a call retries while no connection can be opened; 10 seconds by default. Uploads
@@ -74,18 +69,24 @@ impl Client {
         Self { connect_for, ..self }
     }
 
-    /// Starts a call, and repeats it while it cannot be sent. The server executes it at most once.
+    /// Starts a call, and repeats it while it cannot be sent. If a gateway answers that the cluster is
+    /// unavailable, each other gateway is asked once. A call with an unknown outcome is not repeated.
     pub(crate) async fn send<T, F>(&self, call: impl Fn() -> F) -> Result<T, ClientError>
     where
         F: Future<Output = Result<tonic::Response<T>, Status>>,
     {
         let started = Instant::now();
         let mut pauses = RETRY_PAUSES.with_max_delay(CONNECT_PAUSE_MAX).build();
+        let mut other_gateways = 1..self.channel.count();
         loop {
             let status = match call().await {
                 Ok(response) => return Ok(response.into_inner()),
                 Err(status) => status,
             };
+            let is_answer = std::error::Error::source(&status).is_none();
+            if is_answer && status.code() == Code::Unavailable && other_gateways.next().is_some() {
+                continue;
+            }
             let is_unsent = is_unsent(&status);
             let error = self.error_of(status);
             let pause =
@@ -100,10 +101,10 @@ impl Client {
         }
     }
 
-    /// Returns the address of the server.
+    /// Returns the address of the gateway in use.
     #[must_use]
     pub fn endpoint(&self) -> &str {
-        &self.endpoint
+        self.channel.current()
     }
 
     /// Calls any method of the public API that does not stream. The request determines the method.
@@ -135,15 +136,15 @@ impl Client {
         .await
     }
 
-    pub(crate) fn uploads(&self) -> UploadServiceClient<Direct<Channel>> {
+    pub(crate) fn uploads(&self) -> UploadServiceClient<Direct<Gateways>> {
         UploadServiceClient::new(Direct::client(self.channel.clone()))
     }
 
-    pub(crate) fn playback(&self) -> PlaybackServiceClient<Direct<Channel>> {
+    pub(crate) fn playback(&self) -> PlaybackServiceClient<Direct<Gateways>> {
         PlaybackServiceClient::new(Direct::client(self.channel.clone()))
     }
 
-    pub(crate) fn cluster(&self) -> ClusterServiceClient<Channel> {
+    pub(crate) fn cluster(&self) -> ClusterServiceClient<Gateways> {
         ClusterServiceClient::new(self.channel.clone())
             .max_decoding_message_size(limits::GRPC_MESSAGE_BYTES_MAX)
     }
@@ -153,7 +154,7 @@ impl Client {
         let Some(source) = std::error::Error::source(&status) else {
             return ClientError::Server(status.into());
         };
-        let (endpoint, reason) = (self.endpoint.clone(), with_causes(source));
+        let (endpoint, reason) = (self.endpoint().to_owned(), with_causes(source));
         match is_untrusted(source) {
             true => ClientError::Untrusted { endpoint, reason },
             false => ClientError::Connect { endpoint, reason },
