@@ -191,6 +191,14 @@ pub(crate) fn for_bucket_tests(is_long: bool) -> Result<bool> {
     for_tests_of("buckets", &packages)
 }
 
+/// Installs the Swift client that stands in for an Axis system. Returns whether it is installed.
+///
+/// # Errors
+/// The installation fails.
+pub(crate) fn for_axis_tests() -> Result<bool> {
+    for_tests_of("Axis systems", "curl rclone")
+}
+
 fn for_tests_of(subject: &str, packages: &str) -> Result<bool> {
     if are_installed(packages) {
         return Ok(true);

@@ -117,6 +117,7 @@ fn tools(workspace: &Workspace, tier: Tier) -> Result<Vec<(&'static str, PathBuf
         ("CUSTOS_PYTHON_DIR", tools::python(workspace)?),
         ("CUSTOS_BUF_DIR", tools::buf(workspace)?),
         ("CUSTOS_GO_DIR", setup::for_proof_tests()?.then(|| "/usr/share/gocode".into())),
+        ("CUSTOS_RCLONE_DIR", setup::for_axis_tests()?.then(|| "/usr/bin".into())),
         ("CUSTOS_BROWSER_DIR", tools::browser(workspace, tier == Tier::Long)?),
         ("CUSTOS_S3_DIR", tools::s3_servers(workspace, tier == Tier::Long)?),
         ("CUSTOS_KUBERNETES_DIR", tools::kubernetes(workspace)?),
