@@ -3,16 +3,22 @@
 use std::{os::unix::ffi::OsStrExt, path::Path};
 
 use custos_core::{
-    Descriptor, EvidenceId, EvidenceKind, Stage, Timestamp, limits,
+    Descriptor, EvidenceId, EvidenceKind, Stage, Timestamp,
+    details::{DescriptorDetails, Position},
     records::{CaseType, Classification},
     text,
+};
+pub(crate) use custos_station::local::names::readable_path;
+use custos_station::local::{
+    kind as file_kind,
+    names::{readable_name, valid_name},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::{
     error::{CliError, Result},
-    file_kind, input_file, printable,
+    input_file, printable,
 };
 
 /// Largest descriptor file: 64 KiB, several times the longest descriptor.
@@ -44,7 +50,7 @@ pub(crate) const CLEARABLE: [&str; 18] = [
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct DescriptorFields(Map<String, Value>);
 
-/// All fields of a descriptor.
+/// All fields of a descriptor and of its details.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct KnownFields {
@@ -74,11 +80,26 @@ struct KnownFields {
     screenshot: Option<EvidenceId>,
     routine: Option<CaseType>,
     recorder_signature: Option<String>,
+    first_sequence: Option<u64>,
+    last_sequence: Option<u64>,
+    others_present: Option<Vec<String>>,
+    position: Option<Position>,
+    important: Option<bool>,
 }
 
 impl DescriptorFields {
     /// Reads a descriptor file; no fields if `path` is `None`.
     pub(crate) fn read(path: Option<&Path>) -> Result<Self> {
+        let fields = Self::read_with_details(path)?;
+        if fields.details()?.is_empty() {
+            return Ok(fields);
+        }
+        let reason = "first_sequence, last_sequence, others_present, position and important are only for `custos put`";
+        Err(CliError::Argument { argument: "--descriptor", reason: reason.to_owned() })
+    }
+
+    /// Like [`read`](Self::read), but the file can also have the [`details`](Self::details).
+    pub(crate) fn read_with_details(path: Option<&Path>) -> Result<Self> {
         let Some(path) = path else { return Ok(Self::default()) };
         let text = input_file::read(path, FILE_BYTES_MAX)?;
         Self::parse(&text).map_err(|reason| CliError::InputFile { path: path.to_owned(), reason })
@@ -156,9 +177,23 @@ impl DescriptorFields {
         fields.into_descriptor()
     }
 
+    fn into_known(self) -> Result<KnownFields> {
+        serde_json::from_value(Value::Object(self.0))
+            .map_err(|error| CliError::Internal { reason: error.to_string() })
+    }
+
+    pub(crate) fn details(&self) -> Result<DescriptorDetails> {
+        let (fields, mut details) = (self.clone().into_known()?, DescriptorDetails::default());
+        details.first_sequence = fields.first_sequence;
+        details.last_sequence = fields.last_sequence;
+        details.others_present = fields.others_present.unwrap_or_default();
+        details.position = fields.position;
+        details.important = fields.important.unwrap_or_default();
+        Ok(details)
+    }
+
     pub(crate) fn into_descriptor(self) -> Result<Descriptor> {
-        let fields: KnownFields = serde_json::from_value(Value::Object(self.0))
-            .map_err(|error| CliError::Internal { reason: error.to_string() })?;
+        let fields = self.into_known()?;
         Ok(Descriptor {
             kind: fields.kind.unwrap_or(EvidenceKind::Electronic),
             captured_at: fields.captured_at,
@@ -188,33 +223,6 @@ impl DescriptorFields {
             routine: fields.routine,
         })
     }
-}
-
-/// Converts a file name to one that a descriptor accepts, because a name must not prevent an
-/// upload.
-fn valid_name(name: &str) -> String {
-    let mut valid = name.replace(|c: char| c.is_control() || c == '\\', "\u{fffd}");
-    valid.truncate(valid.floor_char_boundary(limits::DESCRIPTOR_NAME_BYTES_MAX));
-    valid
-}
-
-/// Decodes a name in UTF-8 or GB18030. Other bytes become `%XX`, so that different names stay so.
-fn readable_name(name: &[u8]) -> String {
-    let chinese = str::from_utf8(name).err().and_then(|_| text::decode_gb18030(name));
-    chinese.unwrap_or_else(|| {
-        let mut escaped = String::new();
-        for chunk in name.utf8_chunks() {
-            escaped.push_str(chunk.valid());
-            escaped.extend(chunk.invalid().iter().map(|byte| format!("%{byte:02X}")));
-        }
-        escaped
-    })
-}
-
-/// Decodes each part of a path by itself, because a card can be mounted below a name in UTF-8.
-pub(crate) fn readable_path(path: &Path) -> String {
-    let names = path.as_os_str().as_bytes().split(|byte| *byte == b'/');
-    names.map(readable_name).collect::<Vec<_>>().join("/")
 }
 
 #[cfg(test)]

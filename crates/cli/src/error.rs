@@ -40,6 +40,9 @@ pub(crate) enum CliError {
          complete, or use --settle 0s if it is"
     )]
     StillWritten { path: PathBuf, writer: String },
+    /// A file does not have the hash that its table lists.
+    #[error("{path}: {reason}; it may be damaged, and was not sealed")]
+    OtherChecksum { path: PathBuf, reason: String },
     #[error("{path}: {source}")]
     PolicyFile { path: PathBuf, source: PolicyFileError },
     /// An argument is invalid in combination with others or with the data of the store.
@@ -55,6 +58,8 @@ pub(crate) enum CliError {
     Output(#[from] OutputError),
     #[error(transparent)]
     Authority(#[from] custos_authority::AuthorityError),
+    #[error(transparent)]
+    Station(#[from] custos_station::StationError),
     #[error("standard output was closed")]
     StdoutClosed,
     /// Standard output was closed before the last byte of evidence.
@@ -76,6 +81,8 @@ pub(crate) enum CliError {
          Everything else verifies; run without --tsa-ca to see it"
     )]
     Undecided { path: PathBuf, reason: String },
+    #[error("the audit is incomplete; unchecked items: {count}")]
+    Unchecked { count: usize },
     /// Some of several files failed. Each was reported before.
     #[error("{failed} of {total} files were not put")]
     SomeFailed { failed: usize, total: usize, most_severe: ErrorKind },
@@ -113,16 +120,19 @@ impl CliError {
             | Self::Name { source: NameError::Several { .. }, .. } => ErrorKind::Invalid,
             // As when the ledger rejects the values of a policy.
             Self::PolicyFile { .. } | Self::RejectedLines { .. } => ErrorKind::FailedPrecondition,
-            Self::Undecided { .. } => ErrorKind::FailedPrecondition,
+            Self::Undecided { .. } | Self::Unchecked { .. } => ErrorKind::FailedPrecondition,
             // As for a file that changes while it is read.
             Self::StillWritten { .. } => ErrorKind::Integrity,
             Self::Stdout { source } => output_file::kind_of_write_error(source),
             Self::Output(error) => error.kind(),
             Self::Authority(error) => error.kind(),
+            Self::Station(error) => error.kind(),
             Self::NoEntries { .. }
             | Self::OnlyRejections { .. }
             | Self::Name { source: NameError::Nothing { .. }, .. } => ErrorKind::NotFound,
-            Self::OtherEntry { .. } | Self::DamagedBackups { .. } => ErrorKind::Integrity,
+            Self::OtherChecksum { .. } | Self::OtherEntry { .. } | Self::DamagedBackups { .. } => {
+                ErrorKind::Integrity
+            }
             Self::Backup(error) | Self::NotPruned { source: error, .. } => error.kind(),
             Self::SomeFailed { most_severe, .. } => *most_severe,
             Self::Interrupted { .. }

@@ -1,7 +1,7 @@
 use custos_core::{
     LogIndex,
     records::ExportRecords,
-    statistics::{CountedRecord, Figure, GetStatistics, Statistics, StatisticsFilter},
+    statistics::{AnyFigure, CountedRecord, Figure, GetStatistics, Statistics, StatisticsFilter},
 };
 use custos_wire::{
     ProtoField,
@@ -26,6 +26,16 @@ impl Client {
         &self,
         filter: &StatisticsFilter,
         figure: Figure,
+        page_size: u32,
+    ) -> Pages<'_, CountedRecord> {
+        self.any_counted(filter, figure.into(), page_size)
+    }
+
+    /// Like [`counted`](Self::counted), for every figure.
+    pub fn any_counted(
+        &self,
+        filter: &StatisticsFilter,
+        figure: AnyFigure,
         page_size: u32,
     ) -> Pages<'_, CountedRecord> {
         let request = v1::ListCountedRecordsRequest {

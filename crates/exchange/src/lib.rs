@@ -5,15 +5,20 @@
 //! needs from the cluster in a trait, which can be implemented on a client or on a gateway, and
 //! reports progress and outcomes as values. All futures are `Send`.
 //!
-//! Start reading at [`package::write()`], [`import::plan`], [`policy_file::parse`] or
-//! [`bulk_export::write()`].
+//! Start reading at [`package::write()`], [`import::plan`], [`archive::read`],
+//! [`policy_file::parse`] or [`bulk_export::write()`].
 
+pub mod archive;
 pub mod bulk_export;
+pub mod dispatch;
 #[cfg(test)]
 mod documented_examples;
 pub mod import;
 pub mod package;
 pub mod policy_file;
 mod table;
+mod times;
+
+pub use times::Times;
 
 use custos_core::text::printable;

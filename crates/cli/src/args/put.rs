@@ -5,9 +5,11 @@ use custos_core::{
     ErasureProfile, EvidenceId, EvidenceKind, Stage, Timestamp,
     records::{CaseType, Classification},
 };
+use custos_exchange::archive::Column;
+use jiff::{fmt::temporal::DateTimeParser, tz::TimeZone};
 use serde::Serialize;
 
-use super::{amounts, records::named, when};
+use super::{amounts, details::DetailsArgs, records::named, when};
 
 const HELP: &str = "\
 Examples:
@@ -19,6 +21,8 @@ Examples:
       --captured-at 2026-03-01T08:30:00+08:00 --captured-until 2026-03-01T08:35:00+08:00
   custos put *.mp4 --descriptor inspection.json --jobs 8
   custos put clip.mp4 --json | jq -r .evidence_id
+  custos put photos/ --case C-2026-17 --stage investigation
+  custos put archive/ --table list.xlsx --column file=Name --column officers=Badge --dry-run
 
 An interrupted upload resumes at the last durable byte: automatically for --retry-for,
 later with the same command. One that has expired or was aborted starts anew.
@@ -38,7 +42,8 @@ pdf, tif, docx, ... document; all others electronic.
 recorder, officers (a list), case, stage, location, note, file_name, media_type,
 recording, sequence, notice_at_ms, device_ahead_ms, station_at, classification,
 source, document, signed_by, landmark, recipient, consent, screenshot, routine,
-recorder_signature.
+recorder_signature, first_sequence, last_sequence, others_present (a list), position,
+important.
 Options on the command line take precedence.
 
 Evidence without required descriptor fields is accepted; the result lists them. Evidence
@@ -47,20 +52,32 @@ that of the most severe error: 5, 1, 6, 3, 4, 2 in this order.
 
 JSON, one line per file: file, evidence_id, blake3, sha256, size, sealed_at,
 log_index, missing_fields, unassigned, empty, already_sealed, resumed_from, retries,
-and recorder_signature if the file has a signature or its recorder a key.";
+and recorder_signature if the file has a signature or its recorder a key.
+
+A folder is uploaded with its subfolders. Each file, and each line of --table, gets an
+outcome: sealed, already_sealed, pending, skipped, unlisted, missing, invalid or failed.
+Its JSON has file, line, outcome and reason, and if it is sealed evidence_id, size, sha256,
+blake3, sealed_at and missing_fields. The last line has total, bytes, report, and the number
+of each outcome.
+
+A table needs the column file. It can have kind, captured_at, captured_until,
+duration_seconds, recorder, officers, case, stage, routine, classification, location,
+position, note, source, document, signed_by, media_type, recording, sequence,
+first_sequence, last_sequence, others_present, important, sha256 and md5. Options apply
+where the table has no value.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(crate) struct PutArgs {
-    /// Files to upload
+    /// Files to upload, or one folder
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// Erasure profile, data + parity shards: 2+1, 4+2, 8+3 or 10+4 [default: the cluster's]
     #[arg(long, value_name = "K+M")]
     pub(crate) profile: Option<ErasureProfile>,
-    /// Number of parallel uploads
-    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u16).range(1..=64))]
-    pub(crate) jobs: u16,
+    /// Number of parallel uploads [default: 4, and up to 64 for small files]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=64))]
+    pub(crate) jobs: Option<u16>,
     /// Create new evidence even if this file was uploaded before; a later command cannot resume
     /// the upload
     #[arg(long)]
@@ -85,6 +102,63 @@ pub(crate) struct PutArgs {
     pub(crate) descriptor: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) described: DescriptorArgs,
+    #[command(flatten)]
+    pub(crate) details: DetailsArgs,
+    #[command(flatten)]
+    pub(crate) folder: FolderArgs,
+}
+
+/// Options for the upload of a folder.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Folder")]
+pub(crate) struct FolderArgs {
+    /// CSV file or .xlsx workbook with one line for each file of the folder
+    #[arg(long, value_name = "FILE")]
+    pub(crate) table: Option<PathBuf>,
+    /// Sheet of the workbook, if several have the columns
+    #[arg(long, value_name = "NAME", requires = "table")]
+    pub(crate) sheet: Option<String>,
+    /// Take a field from the column with this heading, or from several as in
+    /// 'captured_at={Date} {Time}'; can be repeated
+    #[arg(long = "column", value_name = "FIELD=HEADING", requires = "table")]
+    pub(crate) columns: Vec<Column>,
+    /// Zone of the table's times, such as Asia/Shanghai or +08:00 [default: that of this machine]
+    #[arg(long, value_name = "ZONE", requires = "table", allow_hyphen_values = true, value_parser = time_zone)]
+    pub(crate) time_zone: Option<TimeZone>,
+    /// Form of the table's times if the year does not come first, such as '%d/%m/%Y %H:%M'
+    #[arg(long, value_name = "FORMAT", requires = "table")]
+    pub(crate) time_format: Option<String>,
+    /// Also upload the files that the table does not list
+    #[arg(long, requires = "table")]
+    pub(crate) unlisted: bool,
+    /// Write the outcome of each file to this CSV file, and the progress to FILE.journal [default
+    /// with --table NAME.xlsx: NAME.report.csv in the current directory]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) report: Option<PathBuf>,
+    /// Show how each file would be described, and upload nothing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+impl FolderArgs {
+    /// Returns the name of one of these options, if any is given.
+    pub(crate) fn first_given(&self) -> Option<&'static str> {
+        let options = [
+            ("--table", self.table.is_some()),
+            ("--report", self.report.is_some()),
+            ("--dry-run", self.dry_run),
+        ];
+        options.into_iter().find_map(|(name, is_given)| is_given.then_some(name))
+    }
+}
+
+fn time_zone(text: &str) -> Result<TimeZone, &'static str> {
+    // The parser also reads `UTC+8`, but as POSIX does: eight hours behind UTC.
+    let zone = match text.starts_with(['+', '-']) {
+        true => DateTimeParser::new().parse_time_zone(text),
+        false => TimeZone::get(text),
+    };
+    zone.map_err(|_| "must be a zone such as Asia/Shanghai, or an offset such as +08:00")
 }
 
 /// The upload is open meanwhile, and a gateway closes an idle connection after two minutes.

@@ -1,28 +1,28 @@
+mod connections;
+mod folder;
 mod receipt_file;
-mod writers;
+mod window;
 
 use std::{
     collections::HashMap,
-    mem,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use custos_client::{
-    ClientError, FileHandling, PutEvent, PutOptions, PutReport, random_upload_key,
+    Client, ClientError, FileHandling, PutEvent, PutOptions, PutReport, random_upload_key,
 };
 use custos_core::{
-    Descriptor, ErrorKind, LogIndex, Receipt, RejectionCode,
-    limits::{EVIDENCE_BYTES_MAX, UPLOADS_WITHOUT_RESERVATION_MAX},
-    reference::Reference,
-    text,
+    Descriptor, ErrorKind, LogIndex, Receipt, RejectionCode, limits::EVIDENCE_BYTES_MAX,
+    reference::Reference, text,
 };
+use custos_station::local::writers::Writers;
 use custos_wire::v1::MergeScope;
 use futures::{StreamExt, stream};
 use serde::Serialize;
 use tokio::time::{sleep, timeout};
 
-use self::writers::Writers;
+use self::{connections::Connections, window::Window};
 use super::Session;
 use crate::{
     args::PutArgs,
@@ -47,6 +47,87 @@ struct Job {
     receipt: Option<PathBuf>,
     /// Address of the gateway that reads the evidence back.
     read_back: Option<String>,
+}
+
+impl Job {
+    fn new(
+        args: &PutArgs,
+        fields: &DescriptorFields,
+        path: &Path,
+        console: &Console,
+    ) -> Result<Self> {
+        let (descriptor, warning) = fields.for_file(path)?;
+        descriptor.check()?;
+        if let Some(warning) = warning {
+            console.warn(&warning);
+        }
+        // Only the uploader of evidence can have it read back.
+        let scope =
+            if args.read_back.is_some() { MergeScope::Uploader } else { MergeScope::Recorder };
+        let mut handling = FileHandling::default();
+        handling.merge = (!args.again).then_some(scope);
+        handling.settle = args.settle;
+        handling.former_descriptor = Some(fields.as_first_released(path)?);
+        handling.details = fields.details()?;
+        handling.details.check(&descriptor)?;
+        let mut options = PutOptions::new(descriptor);
+        options.profile = args.profile;
+        options.retry_for = args.retry_for;
+        options.upload_key = args.again.then(random_upload_key);
+        options.sign_receipt = args.receipt.is_some() && args.read_back.is_none();
+        let (receipt, read_back) = (args.receipt.clone(), args.read_back.clone());
+        Ok(Self { path: path.to_owned(), options, handling, receipt, read_back })
+    }
+
+    async fn send(
+        &self,
+        client: &Client,
+        on_event: impl FnMut(PutEvent) + Send,
+    ) -> Result<PutReport> {
+        let (options, handling) = (self.options.clone(), self.handling.clone());
+        let report = client.put_file_with(&self.path, options, handling, on_event).await;
+        report.map_err(name_the_option)
+    }
+}
+
+/// What the uploads of one command share.
+struct Uploader<'s, 'a> {
+    session: &'s Session<'a>,
+    writers: Writers,
+    window: Window,
+    connections: Connections,
+}
+
+impl<'s, 'a> Uploader<'s, 'a> {
+    fn new(session: &'s Session<'a>, args: &PutArgs, files: &[PathBuf]) -> Self {
+        let writers = if args.settle.is_zero() { Writers::default() } else { Writers::find(files) };
+        Self {
+            session,
+            writers,
+            window: Window::new(args.jobs, files.len()),
+            connections: Connections::new(session),
+        }
+    }
+
+    /// Calls `upload` with a connection and the size of the file, when it is complete and has its turn.
+    async fn admit(
+        &self,
+        job: &Job,
+        upload: impl AsyncFn(&Client, u64) -> Result<PutReport>,
+    ) -> Result<PutReport> {
+        let when_complete = async || {
+            if self.writers.of(&job.path).is_some() {
+                sleep(job.handling.settle).await;
+            }
+            if let Some(writer) = self.writers.of(&job.path) {
+                return Err(CliError::StillWritten { path: job.path.clone(), writer });
+            }
+            let size = file_size(&job.path)?;
+            let place = self.connections.place(self.session, size)?;
+            upload(&place.client, size).await
+        };
+        self.window.run(file_size(&job.path)?, when_complete).await
+    }
 }
 
 /// A sealed file. If an interrupt drops it while its metadata is read, it still prints its receipt.
@@ -78,44 +159,47 @@ pub(super) async fn run<'a>(
     console: &'a Console,
     connect: impl FnOnce() -> Result<Session<'a>>,
 ) -> Result<()> {
+    if let [folder] = &args.files[..]
+        && folder.is_dir()
+    {
+        return folder::run(args, folder, console, connect).await;
+    }
+    if let Some(argument) = args.folder.first_given() {
+        let reason = match &args.files[..] {
+            [other] => format!("needs a folder, and {} is none", other.display()),
+            _ => "needs one folder instead of several files".to_owned(),
+        };
+        return Err(CliError::Argument { argument, reason });
+    }
     let jobs = prepare(args, console)?;
     receipt_file::check(args).await?;
-    let writers =
-        &if args.settle.is_zero() { Writers::default() } else { Writers::find(&args.files) };
     let session = &connect()?;
+    let uploader = &Uploader::new(session, args, &args.files);
     console.set_consequence(if args.again {
         "files that are not listed may not be sealed"
     } else {
         "files that are not listed may not be sealed, and receipt files can be missing; the same \
          command completes them"
     });
-    let (mut pending, mut parallel) = (jobs.iter().collect::<Vec<_>>(), args.jobs);
     let (mut failed, mut last_seal) = (Vec::new(), None);
-    while !pending.is_empty() {
-        // One task is enough: the connection and the threads that read files do the work.
-        let puts = stream::iter(mem::take(&mut pending));
-        let puts = puts.map(|job| async move { (job, put(session, job, writers).await) });
-        let mut puts = puts.buffer_unordered(parallel.into());
-        let reserves_quota = parallel > UPLOADS_WITHOUT_RESERVATION_MAX;
-        while let Some((job, put)) = puts.next().await {
-            last_seal = last_seal.max(put.as_ref().ok().map(|it| it.report.receipt.log_index));
-            match put {
-                Ok(mut sealed) => match sealed.print() {
-                    // Nobody reads the receipts, but the other files must be uploaded.
-                    Err(CliError::StdoutClosed) => {}
-                    printed => printed?,
-                },
-                Err(error) if jobs.len() == 1 => return Err(error.about_file(&job.path)),
-                // The quota can be enough with fewer open uploads.
-                Err(error) if reserves_quota && error.field() == Some("quota") => pending.push(job),
-                Err(error) => {
-                    let error = error.about_file(&job.path);
-                    console.report(&error);
-                    failed.push(error.kind());
-                }
+    // One task is enough: the connection and the threads that read files do the work.
+    let puts = stream::iter(&jobs).map(|job| async move { (job, put(uploader, job).await) });
+    let mut puts = puts.buffer_unordered(uploader.window.files_in_progress());
+    while let Some((job, put)) = puts.next().await {
+        last_seal = last_seal.max(put.as_ref().ok().map(|it| it.report.receipt.log_index));
+        match put {
+            Ok(mut sealed) => match sealed.print() {
+                // Nobody reads the receipts, but the other files must be uploaded.
+                Err(CliError::StdoutClosed) => {}
+                printed => printed?,
+            },
+            Err(error) if jobs.len() == 1 => return Err(error.about_file(&job.path)),
+            Err(error) => {
+                let error = error.about_file(&job.path);
+                console.report(&error);
+                failed.push(error.kind());
             }
         }
-        parallel = UPLOADS_WITHOUT_RESERVATION_MAX;
     }
     if let Some(seal) = last_seal {
         // The files are sealed, so a slow answer is not awaited. All have the same references.
@@ -139,32 +223,20 @@ async fn warn(session: &Session<'_>, descriptor: &Descriptor, seal: LogIndex) {
 /// Checks everything that can be checked before the first byte is sent.
 fn prepare(args: &PutArgs, console: &Console) -> Result<Vec<Job>> {
     check_distinct(&args.files)?;
-    let fields = DescriptorFields::read(args.descriptor.as_deref())?.with(&args.described);
-    if fields.has_file_name() && args.files.len() > 1 {
+    let fields = given_fields(args, args.files.len())?;
+    args.files.iter().map(|path| Job::new(args, &fields, path, console)).collect()
+}
+
+/// Returns the description that the options give to this number of files.
+fn given_fields(args: &PutArgs, files: usize) -> Result<DescriptorFields> {
+    let fields =
+        DescriptorFields::read_with_details(args.descriptor.as_deref())?.with(&args.described);
+    if fields.has_file_name() && files > 1 {
         let reason = "file_name applies to one file only; put the files one by one".to_owned();
         return Err(CliError::Argument { argument: "--descriptor", reason });
     }
-    // Only the uploader of evidence can have it read back.
-    let scope = if args.read_back.is_some() { MergeScope::Uploader } else { MergeScope::Recorder };
-    let job = |path: &PathBuf| -> Result<Job> {
-        let (descriptor, warning) = fields.for_file(path)?;
-        descriptor.check()?;
-        if let Some(warning) = warning {
-            console.warn(&warning);
-        }
-        let mut options = PutOptions::new(descriptor);
-        options.profile = args.profile;
-        options.retry_for = args.retry_for;
-        options.upload_key = args.again.then(random_upload_key);
-        options.sign_receipt = args.receipt.is_some() && args.read_back.is_none();
-        let mut handling = FileHandling::default();
-        handling.merge = (!args.again).then_some(scope);
-        handling.settle = args.settle;
-        handling.former_descriptor = Some(fields.as_first_released(path)?);
-        let (receipt, read_back) = (args.receipt.clone(), args.read_back.clone());
-        Ok(Job { path: path.clone(), options, handling, receipt, read_back })
-    };
-    args.files.iter().map(job).collect()
+    let details = args.details.over(fields.details()?);
+    Ok(if details.is_empty() { fields } else { fields.with(&details) })
 }
 
 /// Rejects duplicates, because both uploads would have the same key and interrupt each other.
@@ -182,21 +254,13 @@ fn check_distinct(files: &[PathBuf]) -> Result<()> {
 }
 
 /// Uploads a file, and reads whether the evidence is unassigned.
-async fn put<'a>(session: &Session<'a>, job: &Job, writers: &Writers) -> Result<SealedFile<'a>> {
-    if writers.of(&job.path).is_some() {
-        sleep(job.handling.settle).await;
-    }
-    if let Some(writer) = writers.of(&job.path) {
-        return Err(CliError::StillWritten { path: job.path.clone(), writer });
-    }
-    let size = file_size(&job.path)?;
-    let name = readable_path(&job.path);
-    let transfer = session.console.progress().begin(&name, size);
-    let on_event = |event| show(&transfer, event);
-    let (options, handling) = (job.options.clone(), job.handling.clone());
-    let report = session.client.put_file_with(&job.path, options, handling, on_event).await;
-    let report = report.map_err(name_the_option)?;
-    transfer.finish();
+async fn put<'a>(uploader: &Uploader<'_, 'a>, job: &Job) -> Result<SealedFile<'a>> {
+    let (session, name) = (uploader.session, readable_path(&job.path));
+    let upload = async |client: &Client, size| {
+        let transfer = session.console.progress().begin(&name, size);
+        job.send(client, |event| show(&transfer, event)).await.inspect(|_| transfer.finish())
+    };
+    let report = uploader.admit(job, upload).await?;
     let evidence_id = report.receipt.evidence_id;
     let console = session.console;
     let mut sealed =
@@ -248,7 +312,7 @@ fn file_size(path: &Path) -> Result<u64> {
         Err(source) => return Err(ClientError::File { path, source }.into()),
     };
     if metadata.is_dir() {
-        let reason = "is a directory; name the files in it".to_owned();
+        let reason = "is a directory; put it with a command of its own".to_owned();
         return Err(CliError::InputFile { path, reason });
     }
     if metadata.len() > EVIDENCE_BYTES_MAX {
@@ -264,16 +328,17 @@ fn show(transfer: &Transfer, event: PutEvent) {
     match event {
         PutEvent::Opened { durable, .. } => transfer.resume_at(durable),
         PutEvent::Durable(offset) => transfer.advance_to(offset),
-        PutEvent::Retrying { error, pause } => {
-            let what = match error.kind() {
-                ErrorKind::Exhausted => "the store is full or busy",
-                ErrorKind::Unknown => "unknown outcome",
-                _ => "unavailable",
-            };
-            let pause = text::seconds(pause);
-            transfer.wait(&format!("{what}: {error}; retrying in {pause}"));
-        }
+        PutEvent::Retrying { error, pause } => transfer.wait(&retry_text(&error, pause)),
     }
+}
+
+fn retry_text(error: &ClientError, pause: Duration) -> String {
+    let what = match error.kind() {
+        ErrorKind::Exhausted => "the store is full or busy",
+        ErrorKind::Unknown => "unknown outcome",
+        _ => "unavailable",
+    };
+    format!("{what}: {error}; retrying in {}", text::seconds(pause))
 }
 
 fn object<'a>(file: &'a str, report: &'a PutReport, unassigned: Option<bool>) -> PutObject<'a> {

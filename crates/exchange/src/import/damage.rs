@@ -1,6 +1,6 @@
 //! Recognizes what spreadsheets and wrong encodings do to values.
 
-pub(super) const ADVICE: &str = "format the column as text, and enter the value again";
+pub(crate) const ADVICE: &str = "format the column as text, and enter the value again";
 
 const ERRORS: [&str; 9] =
     ["#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#NUM!", "#NULL!", "#SPILL!", "#CALC!"];
@@ -12,7 +12,7 @@ fn is_number(text: &str) -> bool {
 }
 
 /// Returns why no column can have this text.
-pub(super) fn of_text(text: &str) -> Option<&'static str> {
+pub(crate) fn of_text(text: &str) -> Option<&'static str> {
     if ERRORS.contains(&text) || text.len() > 3 && text.bytes().all(|it| it == b'#') {
         Some("is an error value of a spreadsheet")
     } else {
@@ -21,7 +21,7 @@ pub(super) fn of_text(text: &str) -> Option<&'static str> {
 }
 
 /// Returns why a text is probably not what was typed.
-pub(super) fn doubt_of_text(text: &str) -> Option<&'static str> {
+pub(crate) fn doubt_of_text(text: &str) -> Option<&'static str> {
     // The first are replacement characters read as GBK, and the last is UTF-8 read as Latin-1.
     let pairs = text.chars().zip(text.chars().skip(1));
     let is_garbled = text.contains("锟斤拷")
@@ -32,13 +32,13 @@ pub(super) fn doubt_of_text(text: &str) -> Option<&'static str> {
 }
 
 /// Returns a doubt if a column for other values has `TRUE` or `FALSE`.
-pub(super) fn doubt_of_truth(column: &str, text: &str) -> Option<&'static str> {
+pub(crate) fn doubt_of_truth(column: &str, text: &str) -> Option<&'static str> {
     let is_truth = ["true", "false"].iter().any(|it| text.eq_ignore_ascii_case(it));
     (is_truth && column != "active").then_some("is a truth value of a spreadsheet")
 }
 
 /// Returns why an ID or a certificate number cannot be what was typed.
-pub(super) fn of_id(id: &str) -> Option<&'static str> {
+pub(crate) fn of_id(id: &str) -> Option<&'static str> {
     let (whole, decimals) = id.split_once(['.', ',']).unwrap_or_default();
     let (mantissa, exponent) = id.split_once("E+").or(id.split_once("e+")).unwrap_or_default();
     if mantissa.split(['.', ',']).all(is_number) && is_number(exponent) {
@@ -51,7 +51,7 @@ pub(super) fn of_id(id: &str) -> Option<&'static str> {
 }
 
 /// Returns why an ID or a certificate number is probably not what was typed.
-pub(super) fn doubt_of_id(id: &str) -> Option<&'static str> {
+pub(crate) fn doubt_of_id(id: &str) -> Option<&'static str> {
     let parts: Vec<_> = id.trim_end_matches(['月', '日']).split(['-', '/', '年', '月']).collect();
     let is_month = |part: &&str| MONTHS.contains(part);
     let is_date = parts.iter().all(|it| it.len() <= 4 && is_number(it) || is_month(it))
@@ -67,6 +67,6 @@ pub(super) fn doubt_of_id(id: &str) -> Option<&'static str> {
 }
 
 /// Returns whether `new` is the number `old` without leading zeros.
-pub(super) fn has_lost_zeros(old: &str, new: &str) -> bool {
+pub(crate) fn has_lost_zeros(old: &str, new: &str) -> bool {
     old != new && is_number(new) && old.trim_start_matches('0') == new
 }

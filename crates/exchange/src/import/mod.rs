@@ -16,21 +16,20 @@
 //! | stations | id, unit, active |
 //! | cases | id, case_type, unit, title, location, officers, parties, custodian, classification |
 
-mod damage;
+pub(crate) mod damage;
 mod earlier;
 mod importer;
 mod order;
 mod rows;
-mod sheet;
-mod spellings;
+pub(crate) mod sheet;
+pub(crate) mod spellings;
 mod step;
 
 use std::fmt;
 
 use custos_core::records::{AnyCommand, RecordKind};
 
-use crate::table;
-use sheet::Sheet;
+use sheet::{Layout, Sheet};
 
 pub use importer::{Importer, Mode, Outcome, Records};
 pub use step::{Difference, Step, step};
@@ -114,6 +113,24 @@ impl ImportKind {
     }
 }
 
+impl Layout for ImportKind {
+    fn columns(&self) -> Vec<&str> {
+        Self::columns(*self).to_vec()
+    }
+
+    fn required(&self) -> Vec<&str> {
+        Self::required(*self).to_vec()
+    }
+
+    fn column(&self, heading: &str) -> Option<&str> {
+        spellings::column(*self, heading)
+    }
+
+    fn is_permanent(&self, column: &str) -> bool {
+        matches!(column, "parent" | "classification")
+    }
+}
+
 impl fmt::Display for ImportKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
@@ -133,7 +150,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    fn warn(&mut self, line: u64, what: impl fmt::Display) {
+    pub(crate) fn warn(&mut self, line: u64, what: impl fmt::Display) {
         self.warnings.push(format!("line {line}: {what}"));
     }
 }
@@ -163,7 +180,7 @@ impl Planned {
 /// Why a file has no table to import, and what to do.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct NoTable(String);
+pub struct NoTable(pub(crate) String);
 
 /// An error in a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -177,7 +194,7 @@ pub struct Fault {
 }
 
 impl Fault {
-    fn new(line: u64, column: Option<&str>, reason: impl Into<String>) -> Self {
+    pub(crate) fn new(line: u64, column: Option<&str>, reason: impl Into<String>) -> Self {
         Self { line, column: column.map(str::to_owned), reason: reason.into() }
     }
 }
@@ -194,10 +211,8 @@ impl fmt::Display for Fault {
 
 /// Parses a file, or the named sheet of a workbook. Reports every error of every line.
 pub fn plan(kind: ImportKind, file: &[u8], sheet: Option<&str>) -> Result<Plan, NoTable> {
-    let tables = table::read(file, &|row| sheet::rate(kind, row)).map_err(NoTable)?;
-    let table = sheet::choose(kind, tables, sheet).map_err(NoTable)?;
-    let mut plan = Plan { commands: Vec::new(), faults: Vec::new(), warnings: table.warnings };
-    if let Some(sheet) = Sheet::read(kind, table.rows, &mut plan) {
+    let (sheet, mut plan) = Sheet::open(&kind, file, sheet)?;
+    if let Some(sheet) = sheet {
         rows::add_commands(kind, &sheet, &mut plan);
     }
     if kind == ImportKind::Units {

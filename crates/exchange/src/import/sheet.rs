@@ -1,38 +1,52 @@
 //! Finds the header of a table, and gives the cells below it the names of their columns.
 
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::{cmp::Reverse, collections::BTreeSet, fmt::Display};
 
 use custos_core::text::quoted;
 
-use super::{Fault, ImportKind, Plan, names, spellings};
-use crate::table::{Cell, HEADER_ROWS_MAX, Row, Table};
+use super::{Fault, NoTable, Plan, names, spellings};
+use crate::table::{self, Cell, HEADER_ROWS_MAX, Row, Table};
 
 /// Most columns or sheets that a message names.
 const NAMED_MAX: usize = 10;
-/// An import cannot correct these later, so they must not be lost under an unknown heading.
-const PERMANENT: [&str; 2] = ["parent", "classification"];
 /// The first word of a last row that is no entry.
 const TOTALS: [&str; 4] = ["Total", "TOTAL", "合计", "总计"];
 
-/// A table with the required columns.
-pub(super) struct Sheet {
-    /// The columns that the file has, with their indexes.
-    columns: Vec<(&'static str, usize)>,
-    pub(super) rows: Vec<Row>,
+/// The columns that one kind of table can have. It is displayed as what the table lists.
+pub(crate) trait Layout: Display {
+    fn columns(&self) -> Vec<&str>;
+
+    /// Returns the columns that a file cannot leave out.
+    fn required(&self) -> Vec<&str>;
+
+    /// Returns the column that has this heading.
+    fn column(&self, heading: &str) -> Option<&str>;
+
+    /// Whether a column cannot be corrected later, so that it must not be lost under an unknown heading.
+    fn is_permanent(&self, _column: &str) -> bool {
+        false
+    }
 }
 
-fn columns_in(kind: ImportKind, row: &Row) -> BTreeSet<&'static str> {
-    row.cells.iter().filter_map(|cell| spellings::column(kind, &cell.text)).collect()
+/// A table with the required columns.
+pub(crate) struct Sheet {
+    /// The columns that the file has, with their indexes.
+    columns: Vec<(String, usize)>,
+    pub(crate) rows: Vec<Row>,
+}
+
+fn columns_in<'l>(layout: &'l dyn Layout, row: &Row) -> BTreeSet<&'l str> {
+    row.cells.iter().filter_map(|cell| layout.column(&cell.text)).collect()
 }
 
 /// Returns how many columns a row names.
-pub(super) fn rate(kind: ImportKind, row: &Row) -> usize {
-    columns_in(kind, row).len()
+fn rate(layout: &dyn Layout, row: &Row) -> usize {
+    columns_in(layout, row).len()
 }
 
 /// Returns the index of the first row that names the most columns.
-fn header_of(kind: ImportKind, rows: &[Row]) -> Option<usize> {
-    (0..rows.len().min(HEADER_ROWS_MAX)).min_by_key(|at| Reverse(rate(kind, &rows[*at])))
+fn header_of(layout: &dyn Layout, rows: &[Row]) -> Option<usize> {
+    (0..rows.len().min(HEADER_ROWS_MAX)).min_by_key(|at| Reverse(rate(layout, &rows[*at])))
 }
 
 fn listed<'a>(texts: impl ExactSizeIterator<Item = &'a String>) -> String {
@@ -41,8 +55,8 @@ fn listed<'a>(texts: impl ExactSizeIterator<Item = &'a String>) -> String {
 }
 
 /// Chooses the sheet with this name, or else the only one that has the required columns.
-pub(super) fn choose(
-    kind: ImportKind,
+fn choose(
+    layout: &dyn Layout,
     mut tables: Vec<Table>,
     name: Option<&str>,
 ) -> Result<Table, String> {
@@ -57,10 +71,11 @@ pub(super) fn choose(
         };
         return tables.into_iter().find(|it| it.name.trim() == name.trim()).ok_or(missing);
     }
-    let columns =
-        |table: &Table| header_of(kind, &table.rows).map(|at| columns_in(kind, &table.rows[at]));
+    let columns = |table: &Table| {
+        header_of(layout, &table.rows).map(|at| columns_in(layout, &table.rows[at]))
+    };
     let fits = |table: &Table| {
-        columns(table).is_some_and(|found| kind.required().iter().all(|it| found.contains(it)))
+        columns(table).is_some_and(|found| layout.required().iter().all(|it| found.contains(it)))
     };
     if !tables.iter().any(fits) {
         let nearest = tables.into_iter().min_by_key(|it| Reverse(columns(it).map(|it| it.len())));
@@ -70,17 +85,29 @@ pub(super) fn choose(
     if tables.len() > 1 {
         let names = listed(tables.iter().map(|it| &it.name));
         return Err(format!(
-            "the sheets {names} have the columns of {kind}; choose one with --sheet"
+            "the sheets {names} have the columns of {layout}; choose one with --sheet"
         ));
     }
     Ok(tables.remove(0))
 }
 
 impl Sheet {
+    /// Reads a file, or the named sheet of a workbook. The plan has the faults and warnings.
+    pub(crate) fn open(
+        layout: &dyn Layout,
+        file: &[u8],
+        name: Option<&str>,
+    ) -> Result<(Option<Self>, Plan), NoTable> {
+        let tables = table::read(file, &|row| rate(layout, row)).map_err(NoTable)?;
+        let table = choose(layout, tables, name).map_err(NoTable)?;
+        let mut plan = Plan { commands: Vec::new(), faults: Vec::new(), warnings: table.warnings };
+        Ok((Self::read(layout, table.rows, &mut plan), plan))
+    }
+
     /// Reports invalid lines and leaves them out. Returns `None` if the header is invalid.
-    pub(super) fn read(kind: ImportKind, mut rows: Vec<Row>, plan: &mut Plan) -> Option<Self> {
-        let known = names(kind.columns().iter().copied());
-        let Some(at) = header_of(kind, &rows) else {
+    fn read(layout: &dyn Layout, mut rows: Vec<Row>, plan: &mut Plan) -> Option<Self> {
+        let known = names(layout.columns().iter().copied());
+        let Some(at) = header_of(layout, &rows) else {
             plan.faults.push(Fault::new(
                 1,
                 None,
@@ -89,15 +116,16 @@ impl Sheet {
             return None;
         };
         let (mut lines, header) = (rows.split_off(at + 1), &rows[at]);
-        if rate(kind, header) == 0 {
+        if rate(layout, header) == 0 {
             let reason = format!(
                 "no line names the columns, separated by commas, semicolons or tabs; columns are {known}"
             );
             plan.faults.push(Fault::new(header.number, None, reason));
             return None;
         }
-        let mut sheet = Self { columns: columns_of(kind, header, plan)?, rows: Vec::new() };
-        let is_entry = |row: &&Row| kind.required().iter().all(|it| sheet.cell(row, it).is_some());
+        let mut sheet = Self { columns: columns_of(layout, header, plan)?, rows: Vec::new() };
+        let is_entry =
+            |row: &&Row| layout.required().iter().all(|it| sheet.cell(row, it).is_some());
         for row in rows[..at].iter().filter(is_entry) {
             plan.warn(row.number, "is ignored, because it is above the names of the columns");
         }
@@ -126,12 +154,12 @@ impl Sheet {
         Some(sheet)
     }
 
-    pub(super) fn has(&self, column: &str) -> bool {
+    pub(crate) fn has(&self, column: &str) -> bool {
         self.columns.iter().any(|(name, _)| *name == column)
     }
 
     /// Returns a cell, unless it is empty or the file lacks the column.
-    pub(super) fn cell<'r>(&self, row: &'r Row, column: &str) -> Option<&'r Cell> {
+    pub(crate) fn cell<'r>(&self, row: &'r Row, column: &str) -> Option<&'r Cell> {
         row.cell(self.columns.iter().find(|(name, _)| *name == column)?.1)
     }
 }
@@ -155,24 +183,19 @@ fn misfit(row: &Row, header: &Row, is_uniform: bool) -> Option<String> {
     Some(format!("has {count} {cells}, the header has {expected}{hint}"))
 }
 
-fn columns_of(
-    kind: ImportKind,
-    header: &Row,
-    plan: &mut Plan,
-) -> Option<Vec<(&'static str, usize)>> {
-    let named: Vec<_> =
-        header.cells.iter().map(|it| (spellings::column(kind, &it.text), it)).collect();
+fn columns_of(layout: &dyn Layout, header: &Row, plan: &mut Plan) -> Option<Vec<(String, usize)>> {
+    let named: Vec<_> = header.cells.iter().map(|it| (layout.column(&it.text), it)).collect();
     let cells_of = |column| named.iter().filter(move |it| it.0 == column).map(|it| it.1);
     let unknown: Vec<_> = cells_of(None).map(|it| &it.text).collect();
     let ignored = listed(unknown.iter().copied());
     let (mut columns, mut left_out) = (Vec::new(), Vec::new());
-    for &column in kind.columns() {
-        let is_required = kind.required().contains(&column);
-        let is_doubtful = PERMANENT.contains(&column) && !unknown.is_empty()
+    for column in layout.columns() {
+        let is_required = layout.required().contains(&column);
+        let is_doubtful = layout.is_permanent(column) && !unknown.is_empty()
             || unknown.iter().any(|it| spellings::is_mistyped(it, column));
         let reason = match cells_of(Some(column)).collect::<Vec<_>>()[..] {
             [cell] => {
-                columns.push((column, cell.column));
+                columns.push((column.to_owned(), cell.column));
                 continue;
             }
             [one, other, ..] => {

@@ -4,7 +4,7 @@ use custos_core::text;
 
 use super::ImportKind;
 
-const VALUES: [(&str, &str); 25] = [
+const VALUES: [(&str, &str); 35] = [
     ("yes", "true y 1 是 在职 启用 在用 有效 √"),
     ("no", "false n 0 否 离职 停用 禁用 无效 ×"),
     ("officer", "执法人员 行政执法人员"),
@@ -30,6 +30,16 @@ const VALUES: [(&str, &str); 25] = [
     ("adjudication", "裁决 行政裁决"),
     ("information-disclosure", "信息公开"),
     ("complaint", "投诉举报"),
+    ("initiation", "启动 受理 立案"),
+    ("investigation", "调查 调查取证"),
+    ("review", "审查 审查决定"),
+    ("service", "送达 送达执行"),
+    ("archiving", "归档"),
+    ("video", "视频 录像"),
+    ("audio", "音频 录音"),
+    ("photo", "image 照片 图片"),
+    ("document", "文书 文档"),
+    ("electronic", "电子数据"),
 ];
 
 /// Returns the other headings of a column, separated by spaces.
@@ -76,16 +86,21 @@ fn is_spelling(given: &str, name: &str, others: &str) -> bool {
     all.any(|it| it.chars().filter(|c| !matches!(c, '-' | '_')).eq(given.chars()))
 }
 
-/// Returns the column that has this heading. Templates add remarks in brackets to it.
+/// Returns the column that has this heading.
 pub(super) fn column(kind: ImportKind, heading: &str) -> Option<&'static str> {
+    kind.columns().iter().copied().find(|it| is_heading(heading, it, headings(kind, it)))
+}
+
+/// Returns whether a heading is `name` or a word of `others`. Templates add remarks in brackets to it.
+pub(crate) fn is_heading(heading: &str, name: &str, others: &str) -> bool {
     let heading = plain(heading);
     let heading = heading.strip_suffix(')').and_then(|it| it.split('(').next()).unwrap_or(&heading);
-    kind.columns().iter().copied().find(|it| is_spelling(heading, it, headings(kind, it)))
+    is_spelling(heading, name, others)
 }
 
 /// Returns whether a heading is a column's name with one letter added, lost or changed, or with
 /// two swapped.
-pub(super) fn is_mistyped(heading: &str, column: &str) -> bool {
+pub(crate) fn is_mistyped(heading: &str, column: &str) -> bool {
     let [given, name] = [heading, column].map(|it| plain(it).into_bytes());
     let start = given.iter().zip(&name).take_while(|(a, b)| a == b).count();
     let (mut given, mut name) = (&given[start..], &name[start..]);
@@ -98,7 +113,7 @@ pub(super) fn is_mistyped(heading: &str, column: &str) -> bool {
 }
 
 /// Returns the name that Custos has for a value, or the text if it has none.
-pub(super) fn value(text: &str) -> &str {
+pub(crate) fn value(text: &str) -> &str {
     let given = plain(text);
     VALUES.iter().find(|(name, others)| is_spelling(&given, name, others)).map_or(text, |it| it.0)
 }

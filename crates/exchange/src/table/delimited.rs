@@ -41,7 +41,7 @@ impl Iterator for Rows<'_> {
                 let text = self.cell(&mut row.has_open_quote);
                 // Exports protect leading zeros with a formula.
                 let formula = text.strip_prefix("=\"").and_then(|it| it.strip_suffix('"'));
-                row.push(column, formula.unwrap_or(&text), None, None);
+                row.push(column, formula.unwrap_or(&text), None, None, None);
                 row.width = Some(column + 1);
                 if !self.skip(self.separator) || row.cells.len() > CELLS_MAX {
                     break;

@@ -46,6 +46,8 @@ pub(crate) struct Cell {
     pub(crate) damage: Option<&'static str>,
     /// Like `damage`, but the text can also be right.
     pub(crate) doubt: Option<&'static str>,
+    /// What a cell of a workbook means if it is formatted as a date or time: `2026-04-17 08:30:00`.
+    pub(crate) date: Option<String>,
 }
 
 impl Row {
@@ -61,13 +63,20 @@ impl Row {
         text: &str,
         damage: Option<&'static str>,
         doubt: Option<&'static str>,
+        date: Option<String>,
     ) {
         let text = text.trim_matches(|c: char| {
             c.is_whitespace()
                 || matches!(c, '\u{200b}' | '\u{200e}' | '\u{202a}'..='\u{202d}' | '\u{feff}')
         });
         if !text.is_empty() || damage.is_some() {
-            self.cells.push(Cell { column, text: text.replace('\u{a0}', " "), damage, doubt });
+            self.cells.push(Cell {
+                column,
+                text: text.replace('\u{a0}', " "),
+                damage,
+                doubt,
+                date,
+            });
         }
     }
 }

@@ -8,11 +8,12 @@ use std::{
 };
 
 use custos_core::text;
+use jiff::civil::Date;
 use zip::ZipArchive;
 
 use super::{
     CELLS_MAX, Row, TOO_LARGE, Table,
-    number_format::{DATE, NumberFormat},
+    number_format::{DATE, DAY_ZERO, DAY_ZERO_1904, NumberFormat, date_of},
     xml::{self, Result, Tag},
 };
 
@@ -31,7 +32,8 @@ pub(super) fn read(bytes: &[u8]) -> std::result::Result<Vec<Table>, String> {
         );
     }
     let budget = Budget { bytes: TEXT_BYTES_MAX, cells: CELLS_MAX };
-    let workbook = Workbook { archive, budget, strings: Vec::new(), formats: Vec::new() };
+    let workbook =
+        Workbook { archive, budget, strings: Vec::new(), formats: Vec::new(), day_zero: DAY_ZERO };
     workbook.tables().map_err(|error| format!("cannot read the workbook: {error}"))
 }
 
@@ -55,6 +57,7 @@ struct Workbook<'a> {
     strings: Vec<String>,
     /// By the number of a cell's style.
     formats: Vec<NumberFormat>,
+    day_zero: Date,
 }
 
 /// Collects the text of a cell or a shared string.
@@ -125,6 +128,11 @@ impl Workbook<'_> {
         })?;
         let mut tables = Vec::new();
         xml::walk(&self.part(WORKBOOK)?, |tag| {
+            if let Tag::Start(b"workbookPr", it) = &tag
+                && matches!(&*it.text("date1904"), "1" | "true")
+            {
+                self.day_zero = DAY_ZERO_1904;
+            }
             if let Tag::Start(b"sheet", it) = tag
                 && matches!(&*it.text("state"), "" | "visible")
                 && let Some(path) = paths.remove(&it.text("id"))
@@ -203,7 +211,8 @@ impl Workbook<'_> {
                     let doubt = content.doubt(&kind);
                     let (text, damage) = self.shown(mem::take(&mut content), &kind, style)?;
                     self.budget.spend((!text.is_empty() || damage.is_some()).into(), text.len())?;
-                    row.push(column, &text, damage, doubt);
+                    let date = (damage == Some(DATE)).then(|| date_of(&text, self.day_zero));
+                    row.push(column, &text, damage, doubt, date.flatten());
                     column += 1;
                 }
                 Tag::End(b"row", _) if !row.cells.is_empty() => {

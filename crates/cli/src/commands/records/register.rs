@@ -13,12 +13,11 @@ use custos_wire::{
     v1::{
         GetOrgUnitRequest, GetPersonRequest, GetRecorderRequest, GetStationRequest,
         IssueCertificateRequest, ListOrgUnitsRequest, ListPersonsRequest, ListRecordersRequest,
-        ListStationsRequest,
     },
 };
 use serde::Serialize;
 
-use super::{Session, summary};
+use super::{Session, station_health, summary};
 use crate::{
     args::{PersonCommand, PersonSetArgs, RecorderCommand, StationCommand, UnitCommand},
     commands::session::page_size,
@@ -152,6 +151,9 @@ async fn update_recorder(
 
 pub(super) async fn station(session: &Session<'_>, command: StationCommand) -> Result<()> {
     match command {
+        StationCommand::Run { .. } | StationCommand::Check { .. } => {
+            unreachable!("they run without a session")
+        }
         StationCommand::Add { id, org_unit, config } => {
             let station = Station { id, org_unit, active: true };
             let identity = config.out.as_deref().map(|out| (out, Role::Station));
@@ -171,15 +173,8 @@ pub(super) async fn station(session: &Session<'_>, command: StationCommand) -> R
             zone(session, RecordKind::Station, id, (clear || offset.is_some()).then_some(offset))
                 .await
         }
-        StationCommand::Ls(args) => {
-            let request = ListStationsRequest {
-                org_unit: args.org_unit,
-                page_size: page_size(args.limit),
-                ..Default::default()
-            };
-            session.ls(request, args.limit).await
-        }
-        StationCommand::Show(args) => session.show::<GetStationRequest>(&args.id).await,
+        StationCommand::Ls(args) => station_health::ls(session, args.org_unit, args.limit).await,
+        StationCommand::Show(args) => station_health::show(session, &args.id).await,
     }
 }
 
@@ -271,7 +266,7 @@ impl Session<'_> {
             IssueCertificateRequest { name: name.to_owned(), request_pem: identity.request_pem()? };
         match self.client.call(request).await {
             Ok(issued) => {
-                let path = identity.write(self.client.endpoint(), &issued)?;
+                let path = identity.write(&self.config.endpoint, &issued)?;
                 Ok(path.display().to_string())
             }
             Err(error) => {
