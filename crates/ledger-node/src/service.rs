@@ -65,7 +65,10 @@ impl LedgerHandler {
         // The caller can have started the request before its revocation.
         check_not_revoked(caller, &self.group.store.revocations())?;
         let is_report = match &envelope.command {
-            Command::Maintenance(it) => !matches!(**it, MaintenanceCommand::ChargeUpload(_)),
+            Command::Maintenance(it) => !matches!(
+                **it,
+                MaintenanceCommand::ChargeUpload(_) | MaintenanceCommand::ReportStation(_)
+            ),
             other => matches!(other, Command::AdoptKey { .. } | Command::RecordRejection { .. }),
         };
         if is_report || node.role == NodeRole::Storage {
