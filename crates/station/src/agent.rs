@@ -58,8 +58,8 @@ pub(crate) struct Station {
     pub(crate) config: Config,
     pub(crate) client: Client,
     /// Uploads that wait for a buffer of the gateway would fill the window of a single connection,
-    /// and stall the others. Each upload holds a reference to its connection.
-    pub(crate) uploaders: Vec<Arc<Client>>,
+    /// and stall the others. Each transfer holds a reference to its connection.
+    connections: Vec<Arc<Client>>,
     pub(crate) client_config: ClientConfig,
     pub(crate) link: Arc<Link>,
     pub(crate) board: Board,
@@ -165,7 +165,7 @@ impl Station {
         Ok(Self {
             name: common_name(&client_config.certificate_pem).unwrap_or_default(),
             client: Client::connect(&client_config)?.connect_for(Duration::from_secs(1)),
-            uploaders: (0..config.jobs)
+            connections: (0..2 * config.jobs)
                 .map(|_| Client::connect(&client_config).map(Arc::new))
                 .collect::<Result<_, _>>()?,
             client_config,
@@ -180,6 +180,11 @@ impl Station {
             board,
             config,
         })
+    }
+
+    /// Returns the connection that has the fewest transfers of content.
+    pub(crate) fn connection(&self) -> Arc<Client> {
+        self.connections.iter().min_by_key(|it| Arc::strong_count(it)).expect("has jobs").clone()
     }
 
     pub(crate) fn profiles(&self, name: Option<&str>) -> Profiles {

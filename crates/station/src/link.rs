@@ -20,7 +20,7 @@ const RATE_MIN: u64 = 128 << 10;
 /// Small files mostly wait for answers, so up to this many take the place of a large one.
 pub(crate) const FILES_PER_SLOT: usize = 16;
 /// A file of up to this size takes the smallest share of a slot.
-const SHARE_BYTES: u64 = 512 << 10;
+const SHARE_BYTES: u64 = 1 << 20;
 pub(crate) const BYTES_PER_SLOT: u64 = SHARE_BYTES * FILES_PER_SLOT as u64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]

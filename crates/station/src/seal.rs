@@ -123,8 +123,7 @@ impl Station {
     ) -> Result<PutReport, StationError> {
         // A key belongs to one uploader, and another station derives the same one for this file.
         let mut key = UploadKey(*blake3::keyed_hash(&self.salt, &upload.key.0).as_bytes());
-        let client = self.uploaders.iter().min_by_key(|it| Arc::strong_count(it));
-        let client = client.expect("there is a job").clone();
+        let client = self.connection();
         let mut used_keys = 0;
         loop {
             let mut options = PutOptions::new(upload.descriptor.clone());
@@ -258,7 +257,8 @@ impl Station {
             purpose: Some(READ_BACK_PURPOSE.to_owned()),
             ..StreamOptions::whole(sealed.evidence_id)
         };
-        let mut verified = self.client.open_stream(options).await?;
+        let client = self.connection();
+        let mut verified = client.open_stream(options).await?;
         while let Some(bytes) = verified.next().await? {
             let wait = self.link.reserve(bytes.len())?;
             if !wait.is_zero() {

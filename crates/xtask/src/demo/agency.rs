@@ -68,7 +68,8 @@ pub(super) fn start(workspace: &Workspace, dir: &Path, clips: &[PathBuf]) -> Res
     process::stdout_of(viewer.custos(["put"]).args(clips))?;
 
     let has_content = |it: &&PathBuf| it.metadata().is_ok_and(|it| it.len() > 0);
-    let docked = street.or(clips.iter().find(has_content)).context("there are no clips")?;
+    let short = clips.iter().find(|it| it.ends_with("bikes.mp4"));
+    let docked = short.or(clips.iter().find(has_content)).context("there are no clips")?;
     dock::tell(&viewer, dir, docked)?;
 
     console::heading("sign in to the console");

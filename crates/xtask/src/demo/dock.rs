@@ -56,9 +56,14 @@ pub(super) fn tell(viewer: &Viewer, dir: &Path, clip: &Path) -> Result<()> {
     show(&format!("show {id}"))?;
     let evidence = viewer.objects(["show", &id, "--json"])?.pop().unwrap_or_default();
     check(evidence["sha256"] == files::sha256(clip)?, "sealed: it has the SHA-256 of the clip")?;
+    check(!file.exists(), "wiped: the camera is empty")?;
+    // A file that the user has given can contradict the time in the name that it got here.
+    if evidence["media"]["time_source"] == "gps" {
+        let is_noticed = evidence["filing"]["unattributed"] == "clock-implausible";
+        return check(is_noticed, "not attributed: its GPS time contradicts the camera's clock");
+    }
     let is_attributed = evidence["filing"]["attributed_to"] == "zhao.min";
     check(is_attributed, "attributed: it belongs to zhao.min, who had the camera")?;
     let is_filed = run("ls --case 2026-0417")?.contains(&id);
-    check(is_filed, "filed: the dispatch has assigned it to case 2026-0417")?;
-    check(!file.exists(), "wiped: the camera is empty")
+    check(is_filed, "filed: the dispatch has assigned it to case 2026-0417")
 }
