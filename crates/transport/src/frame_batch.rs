@@ -1,7 +1,8 @@
 use std::ops::Range;
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::{BufMut, Bytes};
 use custos_wire::v1::Frame;
+use parking_lot::Mutex;
 
 use crate::{
     Encoded, PREFIX_BYTES,
@@ -16,44 +17,85 @@ const FRAMES: u32 = 1;
 const PARENTS: u32 = 1;
 const DATA: u32 = 2;
 
+/// The lengths of messages whose memory is reused: those with four frames.
+const REUSED_BYTES: Range<usize> = 256 << 10..264 << 10;
+const SPARES_MAX: usize = 32;
+
+/// The latest is last. It needs no zeroing, and may still be in the processor's cache.
+static SPARES: Mutex<Vec<Vec<u8>>> = Mutex::new(Vec::new());
+
+#[derive(Debug)]
+struct Memory(Vec<u8>);
+
+impl Memory {
+    fn new(len: usize) -> Self {
+        if !REUSED_BYTES.contains(&len) {
+            return Self(vec![0; len]);
+        }
+        let spare = SPARES.lock().pop();
+        let mut bytes = spare.unwrap_or_else(|| Vec::with_capacity(REUSED_BYTES.end));
+        bytes.resize(len, 0);
+        Self(bytes)
+    }
+}
+
+impl AsRef<[u8]> for Memory {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+impl Drop for Memory {
+    fn drop(&mut self) {
+        let mut spares = SPARES.lock();
+        if REUSED_BYTES.contains(&self.0.len()) && spares.len() < SPARES_MAX {
+            spares.push(std::mem::take(&mut self.0));
+        }
+    }
+}
+
 /// An encoded `StreamEvidenceResponse` with frames, which are decrypted directly into it.
 #[derive(Debug)]
 pub struct FrameBatchBuffer {
-    bytes: BytesMut,
+    memory: Memory,
     /// The parents and the data of each frame.
     frames: Vec<[Range<usize>; 2]>,
 }
 
 impl FrameBatchBuffer {
-    /// Encodes frames with these parents and lengths. Their data is zero.
+    /// Encodes frames with these parents and lengths. The caller must write all of their data, which
+    /// can be that of an earlier message.
     #[must_use]
     pub fn new(frames: &[(Vec<u8>, usize)]) -> Self {
         let frame_len = |(parents, len): &(Vec<u8>, _)| field_len(parents.len()) + field_len(*len);
         let batch_len = frames.iter().map(|frame| field_len(frame_len(frame))).sum();
-        let mut bytes = BytesMut::with_capacity(PREFIX_BYTES + field_len(batch_len));
+        let total = PREFIX_BYTES + field_len(batch_len);
+        let mut memory = Memory::new(total);
+        let mut bytes = &mut memory.0[..];
         bytes.put_slice(&prefix(field_len(batch_len)));
         encode_field_start(BATCH, batch_len, &mut bytes);
         let frames = frames.iter().map(|frame @ (parents, len)| {
             encode_field_start(FRAMES, frame_len(frame), &mut bytes);
             encode_field_start(PARENTS, parents.len(), &mut bytes);
-            let parents_at = bytes.len()..bytes.len() + parents.len();
+            let parents_at = total - bytes.len();
             bytes.put_slice(parents);
             encode_field_start(DATA, *len, &mut bytes);
-            bytes.put_bytes(0, *len);
-            [parents_at, bytes.len() - len..bytes.len()]
+            let data_at = total - bytes.len();
+            bytes = &mut std::mem::take(&mut bytes)[*len..];
+            [parents_at..parents_at + parents.len(), data_at..data_at + len]
         });
-        Self { frames: frames.collect(), bytes }
+        Self { frames: frames.collect(), memory }
     }
 
     /// # Panics
     /// If the batch has no such frame.
     pub fn data_mut(&mut self, frame: usize) -> &mut [u8] {
-        &mut self.bytes[self.frames[frame][1].clone()]
+        &mut self.memory.0[self.frames[frame][1].clone()]
     }
 
     #[must_use]
     pub fn freeze(self) -> EncodedFrames {
-        let message = self.bytes.freeze();
+        let message = Bytes::from_owner(self.memory);
         let frame = |[parents, data]: [Range<usize>; 2]| Frame {
             parents: message.slice(parents),
             data: message.slice(data),

@@ -1,7 +1,7 @@
 //! Messages whose last field is a payload. Only the bytes before the payload are encoded and
 //! decoded here. Any other order of fields is left to prost.
 
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Buf, BufMut, Bytes, BytesMut};
 use custos_wire::{
     internal_v1::{ReadResponse, WriteRequest, read_response, write_request},
     v1::{UploadChunk, UploadEvidenceRequest, upload_evidence_request},
@@ -46,7 +46,7 @@ pub trait WithPayload: Message + Default {
     }
 }
 
-pub(crate) fn encode_field_start(number: u32, len: usize, out: &mut BytesMut) {
+pub(crate) fn encode_field_start(number: u32, len: usize, out: &mut impl BufMut) {
     encode_key(number, WireType::LengthDelimited, out);
     encode_varint(len as u64, out);
 }

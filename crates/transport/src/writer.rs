@@ -4,7 +4,7 @@ use std::{
 };
 
 use bytes::{BufMut, Bytes, BytesMut};
-use futures::{StreamExt, stream::BoxStream};
+use futures::{Stream, StreamExt, stream::BoxStream};
 use hyper::{HeaderMap, body::Frame};
 use prost::Message;
 use tonic::Status;
@@ -96,6 +96,14 @@ impl MessageBody {
 impl hyper::body::Body for MessageBody {
     type Data = Bytes;
     type Error = Status;
+
+    /// Lets a request end with its last data, which saves a packet.
+    fn is_end_stream(&self) -> bool {
+        self.status.is_none()
+            && self.payload.is_none()
+            && self.gathered.is_empty()
+            && self.messages.as_ref().is_none_or(|it| it.size_hint().1 == Some(0))
+    }
 
     fn poll_frame(
         mut self: Pin<&mut Self>,
