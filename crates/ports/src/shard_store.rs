@@ -24,6 +24,19 @@ pub trait ShardStore: Send + Sync {
     /// `Full`, `Offline`, `Io`, `Conflict`, `Stale`, `Overloaded`, `NotAuthorized`.
     async fn write(&self, shard: ShardWrite) -> Result<(), ShardError>;
 
+    /// Like [`write`](Self::write), for the last shard of an upload. A store on another machine can
+    /// also return the result of [`sign_holding`](Self::sign_holding), which saves a call.
+    ///
+    /// # Errors
+    /// Those of [`write`](Self::write).
+    async fn write_last(
+        &self,
+        shard: ShardWrite,
+        _manifest: ManifestRoot,
+    ) -> Result<Option<Holding>, ShardError> {
+        self.write(shard).await.map(|()| None)
+    }
+
     /// Reads a range of the payload (all of it if `None`) and the header, and verifies their
     /// checksums.
     ///
@@ -35,7 +48,8 @@ pub trait ShardStore: Send + Sync {
         range: Option<Range<u64>>,
     ) -> Result<ShardRead, ShardError>;
 
-    /// Like [`read`](Self::read), for a caller that does not need the payload in one buffer.
+    /// Like [`read`](Self::read), for a caller that does not need the payload in one buffer, and
+    /// that authenticates it. So a transfer from another machine needs no checksum.
     ///
     /// # Errors
     /// Those of [`read`](Self::read).

@@ -19,7 +19,7 @@ use custos_wire::{
     v1,
 };
 use futures::{
-    FutureExt,
+    FutureExt, TryFutureExt,
     future::{BoxFuture, Either},
 };
 use http_body_util::BodyExt;
@@ -38,6 +38,7 @@ use crate::{
     access::callers,
     identity::{actor_in, caller_name, check_not_revoked},
     node_of,
+    shortcuts::{OFFER, OFFERING_SERVICE, ProtocolWatch},
 };
 
 /// Within this time, a service records the same rejection once.
@@ -127,12 +128,18 @@ pub struct Authorized<S> {
     service: Direct<S>,
     map: Arc<dyn Fn() -> Arc<ClusterMap> + Send + Sync>,
     log: Option<Arc<RejectionLog>>,
+    protocol: Arc<ProtocolWatch>,
 }
 
 impl<S> Authorized<S> {
     /// Serves the nodes that are not revoked in the current `map`.
     pub fn new(service: S, map: impl Fn() -> Arc<ClusterMap> + Send + Sync + 'static) -> Self {
-        Self { service: Direct::server(service), map: Arc::new(map), log: None }
+        Self {
+            service: Direct::server(service),
+            map: Arc::new(map),
+            log: None,
+            protocol: Arc::default(),
+        }
     }
 
     /// Also records the rejected calls.
@@ -146,6 +153,11 @@ impl<S> Authorized<S> {
             let uri = request.uri().clone();
             request.extensions_mut().insert(Call { uri, log });
         }
+    }
+
+    fn offers_shortcuts(&self, path: &str) -> bool {
+        path.starts_with(OFFERING_SERVICE)
+            && self.log.as_ref().is_some_and(|log| self.protocol.allows_offer(&log.ledger))
     }
 
     fn check(&self, extensions: &Extensions, path: &str) -> Result<(), WireError> {
@@ -165,6 +177,7 @@ impl<S: NamedService> NamedService for Authorized<S> {
 impl<S> Service<http::Request<Body>> for Authorized<S>
 where
     S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible>,
+    S::Future: Send + 'static,
 {
     type Response = http::Response<Body>;
     type Error = Infallible;
@@ -176,10 +189,17 @@ where
 
     fn call(&mut self, mut request: http::Request<Body>) -> Self::Future {
         self.prepare_recording(&mut request);
-        match self.check(request.extensions(), request.uri().path()) {
-            Ok(()) => Either::Right(self.service.call(request)),
-            Err(error) => Either::Left(reject(request, error).map(Ok).boxed()),
+        if let Err(error) = self.check(request.extensions(), request.uri().path()) {
+            return Either::Left(reject(request, error).map(Ok).boxed());
         }
+        if !self.offers_shortcuts(request.uri().path()) {
+            return Either::Right(self.service.call(request));
+        }
+        let offer = |mut response: Self::Response| {
+            response.headers_mut().insert(OFFER, http::HeaderValue::from_static("1"));
+            response
+        };
+        Either::Left(self.service.call(request).map_ok(offer).boxed())
     }
 }
 

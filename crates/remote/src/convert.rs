@@ -51,6 +51,13 @@ impl WriteHead {
     #[must_use]
     pub fn of(target: ShardTarget, shard: &ShardWrite) -> Self {
         Self {
+            payload_crc32c: payload::crc32c(&shard.payload),
+            ..Self::without_checksum(target, shard)
+        }
+    }
+
+    pub(crate) fn without_checksum(target: ShardTarget, shard: &ShardWrite) -> Self {
+        Self {
             target,
             key: shard.key,
             retain_until: shard.retain_until,
@@ -58,7 +65,7 @@ impl WriteHead {
             header: shard.header.clone(),
             // Nodes reject a payload that is too long for this field.
             payload_len: u32::try_from(shard.payload.len()).unwrap_or(u32::MAX),
-            payload_crc32c: payload::crc32c(&shard.payload),
+            payload_crc32c: 0,
         }
     }
 

@@ -25,6 +25,7 @@ pub mod limits;
 pub mod payload;
 mod raft_stream;
 mod shard_store;
+pub mod shortcuts;
 
 pub use channels::{Channels, PeerTls, code_name};
 pub use cluster::{ClusterOptions, ClusterPeers, NodeClient};

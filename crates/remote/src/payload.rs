@@ -10,11 +10,9 @@ use custos_transport::{Pieces, PiecesBuilder};
 use crate::limits::PIECE_BYTES_MAX;
 
 /// Splits a payload into pieces of at most 1 MiB without copying it.
-pub fn pieces(mut payload: Bytes) -> impl Iterator<Item = Bytes> + Send {
-    std::iter::from_fn(move || {
-        let piece = payload.split_to(payload.len().min(PIECE_BYTES_MAX));
-        (!piece.is_empty()).then_some(piece)
-    })
+pub fn pieces(payload: Bytes) -> impl Iterator<Item = Bytes> + Send {
+    let starts = (0..payload.len()).step_by(PIECE_BYTES_MAX);
+    starts.map(move |start| payload.slice(start..payload.len().min(start + PIECE_BYTES_MAX)))
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -33,15 +31,16 @@ pub enum PayloadError {
 /// Checks the length and the checksum of a payload while it arrives.
 pub struct PayloadCheck {
     expected: usize,
-    crc32c: u32,
-    digest: Digest,
+    /// The announced checksum, if there is one.
+    checksum: Option<(u32, Digest)>,
     received: usize,
 }
 
 impl PayloadCheck {
     #[must_use]
-    pub fn new(expected: usize, crc32c: u32) -> Self {
-        Self { expected, crc32c, digest: Digest::new(CrcAlgorithm::Crc32Iscsi), received: 0 }
+    pub fn new(expected: usize, crc32c: impl Into<Option<u32>>) -> Self {
+        let checksum = crc32c.into().map(|it| (it, Digest::new(CrcAlgorithm::Crc32Iscsi)));
+        Self { expected, checksum, received: 0 }
     }
 
     /// Adds the data of a message, and returns its place in the payload.
@@ -56,7 +55,9 @@ impl PayloadCheck {
         if len > self.expected - self.received {
             return Err(PayloadError::TooLong { expected: self.expected });
         }
-        data.iter().for_each(|bytes| self.digest.update(bytes));
+        if let Some((_, digest)) = &mut self.checksum {
+            data.iter().for_each(|bytes| digest.update(bytes));
+        }
         self.received += len;
         Ok(self.received - len..self.received)
     }
@@ -68,9 +69,10 @@ impl PayloadCheck {
         if found != expected {
             return Err(PayloadError::TooShort { expected, found });
         }
-        let found = u32::try_from(self.digest.finalize()).expect("a CRC-32C has 32 bits");
-        if found != self.crc32c {
-            return Err(PayloadError::Checksum { expected: self.crc32c, found });
+        let Some((expected, digest)) = self.checksum else { return Ok(()) };
+        let found = u32::try_from(digest.finalize()).expect("a CRC-32C has 32 bits");
+        if found != expected {
+            return Err(PayloadError::Checksum { expected, found });
         }
         Ok(())
     }
@@ -85,7 +87,7 @@ pub struct PayloadAssembly {
 impl PayloadAssembly {
     /// The caller must check `expected` against its limit.
     #[must_use]
-    pub fn new(expected: usize, crc32c: u32) -> Self {
+    pub fn new(expected: usize, crc32c: impl Into<Option<u32>>) -> Self {
         Self { check: PayloadCheck::new(expected, crc32c), pieces: PiecesBuilder::new(expected) }
     }
 

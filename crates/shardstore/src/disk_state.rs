@@ -62,10 +62,13 @@ impl DiskState {
     /// Returns an error if the disk is out of service, and takes it out of service if its directory
     /// was removed or replaced: writes to its open files succeed, but are lost.
     pub(crate) fn check_in_service(&self) -> Result<(), ShardError> {
-        if let Some(reason) = self.offline.read().clone() {
-            return Err(self.offline_error(reason));
-        }
+        self.check_not_offline()?;
         self.disk.check_in_place().map_err(|reason| self.go_offline(reason))
+    }
+
+    /// Returns an error if the disk is known to be out of service. Makes no system call.
+    pub(crate) fn check_not_offline(&self) -> Result<(), ShardError> {
+        self.offline.read().clone().map_or(Ok(()), |reason| Err(self.offline_error(reason)))
     }
 
     /// Takes the disk out of service, unless it already is. The first reason is kept.

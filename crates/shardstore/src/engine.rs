@@ -125,7 +125,8 @@ impl Engine {
                 }
             };
             plan.add_fate(planned.unwrap_or_else(|error| Fate::Decided(Err(error))));
-            broken = self.state.check_in_service().err();
+            // `make_durable` looks for the directory again.
+            broken = self.state.check_not_offline().err();
         }
         let outcome = match broken {
             Some(error) => Err(error),

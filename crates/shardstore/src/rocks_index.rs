@@ -147,6 +147,9 @@ fn options(cache_bytes: usize) -> custos_rocksdb::Options {
     options.set_block_based_table_factory(&table);
     options.set_compression_type(DBCompressionType::Lz4);
     options.set_write_buffer_size(4 << 20);
+    // Each write looks for its key three times, and almost never finds it.
+    options.set_memtable_whole_key_filtering(true);
+    options.set_memtable_prefix_bloom_ratio(0.02);
     options.set_max_write_buffer_number(2);
     options.set_max_total_wal_size(16 << 20);
     options.set_max_open_files(64);

@@ -1,6 +1,6 @@
 use std::{future::Future, ops::Range, pin::pin, sync::Arc, time::Duration};
 
-use custos_core::{ChunkIndex, DiskId, EvidenceId, PlacementGroupId};
+use custos_core::{ChunkIndex, DiskId, EvidenceId, ManifestRoot, PlacementGroupId};
 use custos_ledger::holdings::{Holding, HoldingRequest};
 use custos_ports::{
     DeletionAuthorization, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage, ShardPieces,
@@ -98,8 +98,13 @@ impl StoreAccess {
         self.state.health.lock().suspicion().map(|suspicion| suspicion.cause)
     }
 
-    /// Waits for a write slot and writes a shard.
-    pub(crate) async fn write(&self, shard: ShardWrite) -> Result<(), ShardError> {
+    /// Waits for a write slot and writes a shard. With a `manifest`, it is the
+    /// [last one](ShardStore::write_last).
+    pub(crate) async fn write(
+        &self,
+        shard: ShardWrite,
+        manifest: Option<ManifestRoot>,
+    ) -> Result<Option<Holding>, ShardError> {
         let started = Instant::now();
         let deadlines = self.shared.deadlines;
         let is_unreachable = self.suspicion() == Some(Cause::Unreachable);
@@ -112,8 +117,14 @@ impl StoreAccess {
         let (evidence, disk) = (shard.key.evidence_id, &self.state.name);
         let span = info_span!("shard_write", %evidence, disk, slot = %shard.key.slot);
         let _timer = WriteTimer(&self.state.writes, Instant::now());
-        let payload = with_guard(shard.payload, slot);
-        let write = self.store.write(ShardWrite { payload, ..shard }).instrument(span);
+        let shard = ShardWrite { payload: with_guard(shard.payload, slot), ..shard };
+        let write = async {
+            match manifest {
+                Some(manifest) => self.store.write_last(shard, manifest).await,
+                None => self.store.write(shard).await.map(|()| None),
+            }
+        };
+        let write = write.instrument(span);
         let mut write = pin!(self.call(Operation::Write, "write", deadlines.write, write));
         if let Ok(written) = timeout(SLOW_WRITE, &mut write).await {
             return written;

@@ -4,10 +4,11 @@ use std::{
 };
 
 use custos_core::{
-    ChunkIndex, DiskId, ErasureProfile, ErrorKind, EvidenceId, FailureDomainId, PlacementGroupId,
-    Salt, ShardSlot, Timestamp,
+    ChunkIndex, DiskId, ErasureProfile, ErrorKind, EvidenceId, FailureDomainId, ManifestRoot,
+    PlacementGroupId, Salt, ShardSlot, Timestamp,
     placement::{self, PlacementGroupUnavailable},
 };
+use custos_ledger::holdings::Holding;
 use custos_ports::{ShardError, ShardKey, ShardWrite, WritePurpose};
 use tokio::{
     task::{JoinError, JoinSet},
@@ -38,6 +39,8 @@ pub(super) struct ChunkTarget {
     pub(super) salt: Salt,
     pub(super) profile: ErasureProfile,
     pub(super) retain_until: Timestamp,
+    /// Is known if nothing is written after this chunk.
+    pub(super) manifest: Option<ManifestRoot>,
 }
 
 /// A chunk that can be acknowledged.
@@ -47,6 +50,8 @@ pub(super) struct WrittenChunk {
     pub(super) missing: u32,
     /// Disk of each durable shard.
     pub(super) durable: BTreeMap<ShardSlot, DiskId>,
+    /// Of the disks that have signed for [`ChunkTarget::manifest`] at once.
+    pub(super) holdings: Vec<Holding>,
 }
 
 /// Writes the shards of a chunk, in addition to those that are `durable` already. Returns when the
@@ -75,6 +80,7 @@ pub(super) async fn write_chunk(
         tried: excluded,
         fallbacks: BTreeMap::new(),
         durable,
+        holdings: Vec::new(),
         failures: Vec::new(),
     };
     fan_out.start();
@@ -92,7 +98,7 @@ pub(super) async fn write_chunk(
 struct Attempt {
     slot: ShardSlot,
     disk: DiskId,
-    outcome: Result<(), ShardError>,
+    outcome: Result<Option<Holding>, ShardError>,
 }
 
 /// An attempt that the acknowledgement waits for.
@@ -116,6 +122,7 @@ struct FanOut<'a> {
     fallbacks: BTreeMap<ShardSlot, usize>,
     /// Disk of each durable shard; the assigned disk if it is one of several.
     durable: BTreeMap<ShardSlot, DiskId>,
+    holdings: Vec<Holding>,
     failures: Vec<ShardError>,
 }
 
@@ -176,14 +183,19 @@ impl FanOut<'_> {
         self.gateway.metrics().fallback_shards.inc_by(misplaced as u64);
         let missing = self.target.profile.total() - self.durable.len() + misplaced;
         let missing = u32::try_from(missing).expect("at most 14 shards");
-        Ok(WrittenChunk { missing, durable: self.durable.clone() })
+        Ok(WrittenChunk {
+            missing,
+            durable: self.durable.clone(),
+            holdings: std::mem::take(&mut self.holdings),
+        })
     }
 
     fn finish_attempt(&mut self, done: Result<Attempt, JoinError>) -> Result<(), GatewayError> {
         let Attempt { slot, disk, outcome } = done.map_err(GatewayError::internal)?;
         let was_awaited = self.awaited.get(&slot).is_some_and(|it| it.store.disk() == disk);
         match outcome {
-            Ok(()) => {
+            Ok(holding) => {
+                self.holdings.extend(holding);
                 self.reachability.note_response(disk);
                 self.awaited.remove(&slot);
                 let durable = self.durable.entry(slot).or_insert(disk);
@@ -244,8 +256,9 @@ impl FanOut<'_> {
         let awaited = Awaited { store: store.clone(), started, until: started + wait };
         self.awaited.insert(slot, awaited);
         let store = store.clone();
-        let attempt =
-            async move { Attempt { slot, disk: store.disk(), outcome: store.write(write).await } };
+        let attempt = async move {
+            Attempt { slot, disk: store.disk(), outcome: store.write(write, target.manifest).await }
+        };
         self.attempts.spawn(attempt.in_current_span());
     }
 

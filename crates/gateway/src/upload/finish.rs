@@ -1,8 +1,8 @@
 use bytes::Bytes;
 use custos_codec::{EvidenceManifest, ManifestEntry, evidence_hash};
 use custos_core::{
-    Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, Receipt, RejectionCode, Salt, SealedParts,
-    ShardSlot, UploadSession,
+    Blake3Hash, ChunkIndex, ErrorKind, EvidenceRecord, ManifestRoot, Receipt, RejectionCode, Salt,
+    SealedParts, ShardSlot, UploadSession,
 };
 use custos_ledger::{
     Command, GetEvidence, GetShardPolicy, Outcome, RecoverEvidence, holdings::Written,
@@ -102,10 +102,16 @@ impl Upload {
             payload: payload.clone(),
         };
         let copies = (0..).map(copy).take(profile.total()).collect();
-        let task = self.spawn_write(ChunkIndex::MANIFEST, salt, copies);
+        let root = ManifestRoot {
+            salt: Some(salt),
+            digest: entry.digest,
+            ..parts.manifest(self.session.chunk_size)
+        };
+        let task = self.spawn_write(ChunkIndex::MANIFEST, salt, copies, Some(root));
         let written = task.await.map_err(GatewayError::internal)??;
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
         self.holders.extend(written.durable);
+        self.early_holdings = written.holdings;
         Ok(entry)
     }
 

@@ -36,8 +36,9 @@ impl Upload {
         let assigned = self.gateway.assigned_disks(placement_group, profile).await?;
         let (mut rounds, mut excluded) = (0..REPLACEMENTS_MAX, BTreeSet::new());
         loop {
+            let signed = std::mem::take(&mut self.early_holdings);
             let (holdings, shortage) =
-                self.ask(&assigned, parts.manifest(chunk_size), verifies).await;
+                self.ask(&assigned, parts.manifest(chunk_size), signed, verifies).await;
             let Some(shortage) = shortage else { return Ok(holdings) };
             let unavailable = |message| GatewayError::new(ErrorKind::Unavailable, message);
             rounds.next().ok_or_else(|| unavailable(shortage.clone()))?;
@@ -62,12 +63,14 @@ impl Upload {
         of_nodes.map(|it| it.disk_id).chain(silent).collect()
     }
 
-    /// Asks each disk that has acknowledged a shard. As for a write, it waits for a suspect or late
-    /// one only if the evidence needs it. Also returns why the holdings do not suffice, if so.
+    /// Asks each disk that has acknowledged a shard, unless it has `signed` with its last write. As
+    /// for a write, it waits for a suspect or late one only if the evidence needs it. Also returns
+    /// why the holdings do not suffice, if so.
     async fn ask(
         &self,
         assigned: &AssignedDisks,
         manifest: ManifestRoot,
+        mut signed: Vec<Holding>,
         verifies: bool,
     ) -> (Vec<Holding>, Option<String>) {
         let UploadSession { placement_group, evidence_id, .. } = self.session;
@@ -75,7 +78,12 @@ impl Upload {
         holders.sort_by_key(|(slot, disk)| assigned.disk(*slot) != *disk);
         let late = Instant::now() + self.gateway.inner.options.write_in_time;
         let (mut requests, mut healthy) = (FuturesUnordered::new(), 0);
+        let (mut holdings, mut failures) = (Vec::new(), Vec::new());
         for (slot, disk) in holders.into_iter().take(HOLDINGS_MAX) {
+            if let Some(at) = signed.iter().position(|it| (it.slot, it.disk) == (slot, disk)) {
+                holdings.push(signed.swap_remove(at));
+                continue;
+            }
             let store = self.gateway.store(disk);
             let is_healthy = store.is_healthy(Operation::Write);
             healthy += usize::from(is_healthy);
@@ -92,7 +100,6 @@ impl Upload {
             });
         }
 
-        let (mut holdings, mut failures) = (Vec::new(), Vec::new());
         loop {
             let mut shortage = None;
             if healthy == 0 || Instant::now() >= late {

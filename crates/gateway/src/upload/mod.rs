@@ -21,10 +21,12 @@ use custos_codec::{
 };
 use custos_core::{
     Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskId, ErasureProfile, ErrorKind,
-    EvidenceId, Receipt, RejectionCode, Salt, ShardSlot, UploadKey, UploadSession, limits,
+    EvidenceId, ManifestRoot, Receipt, RejectionCode, Salt, ShardSlot, UploadKey, UploadSession,
+    limits,
 };
 use custos_ledger::{
     Command, MergeScope, Outcome, Recognition,
+    holdings::Holding,
     maintenance::{CHARGE_BYTES, ChargeUpload, MaintenanceCommand, PROTOCOL_2},
 };
 use custos_ports::LedgerError;
@@ -83,6 +85,8 @@ pub struct Upload {
     missing_shards: u32,
     /// The disks that have durable shards of each slot.
     holders: BTreeSet<(ShardSlot, DiskId)>,
+    /// The holdings that came back with the last write.
+    early_holdings: Vec<Holding>,
     /// The stores can have shards of repeated chunk writes.
     is_resumed: bool,
     fenced: Fenced,
@@ -176,6 +180,7 @@ impl Gateway {
             root_if_only: None,
             missing_shards: 0,
             holders: BTreeSet::new(),
+            early_holdings: Vec::new(),
             is_resumed,
             fenced,
         };
@@ -303,11 +308,13 @@ impl Upload {
         }
         self.manifest.push((sealed.entry, sealed.hash.cv));
         let plain_len = sealed.layout.plain_len();
-        let task = self.spawn_write(
-            index,
-            sealed.entry.salt,
-            split_shards(sealed, &chunk.buffer.freeze()),
-        );
+        let ManifestEntry { salt, digest } = sealed.entry;
+        let is_last_write = index.0 == 0
+            && plain_len < self.session.chunk_size.bytes()
+            && self.gateway.inner.options.recovery_key.is_none();
+        let root = ManifestRoot { chunks: 1, salt: Some(salt), digest, recovery_bytes: 0 };
+        let shards = split_shards(sealed, &chunk.buffer.freeze());
+        let task = self.spawn_write(index, salt, shards, is_last_write.then_some(root));
         self.in_flight.push_back(InFlight { plain_len, task });
     }
 
@@ -316,9 +323,10 @@ impl Upload {
         chunk: ChunkIndex,
         salt: Salt,
         shards: Vec<EncodedShard>,
+        manifest: Option<ManifestRoot>,
     ) -> JoinHandle<Result<WrittenChunk, GatewayError>> {
         let gateway = self.gateway.clone();
-        let target = self.target(chunk, salt);
+        let target = ChunkTarget { manifest, ..self.target(chunk, salt) };
         let span = info_span!("write_chunk", evidence = %target.evidence_id, %chunk);
 
         let write = async move {
@@ -335,6 +343,7 @@ impl Upload {
             salt,
             profile: self.session.profile,
             retain_until: self.session.retain_until,
+            manifest: None,
         }
     }
 
@@ -351,6 +360,7 @@ impl Upload {
         let written = written??;
         self.missing_shards = self.missing_shards.saturating_add(written.missing);
         self.holders.extend(written.durable);
+        self.early_holdings = written.holdings;
         self.durable += done.plain_len as u64;
         let metrics = self.gateway.metrics();
         metrics.upload_bytes.inc_by(done.plain_len as u64);

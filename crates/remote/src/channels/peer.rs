@@ -1,6 +1,9 @@
 use std::{
     error::Error,
-    sync::atomic::{AtomicUsize, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::Duration,
 };
 
@@ -23,6 +26,7 @@ use super::{
 use crate::{
     PeerError,
     limits::{BULK_CONNECTIONS, CALLS_PER_ENDPOINT_MAX},
+    shortcuts::Shortcuts,
 };
 
 /// The connections to one endpoint.
@@ -36,6 +40,7 @@ pub(crate) struct Peer {
     /// Includes short reads.
     bulk_calls: Semaphore,
     next_bulk: AtomicUsize,
+    shortcuts: Arc<Shortcuts>,
 }
 
 /// The kind of connection for a call, and the deadline.
@@ -104,6 +109,7 @@ impl Peer {
             short_reads: lane(),
             bulk_calls: Semaphore::new(CALLS_PER_ENDPOINT_MAX),
             next_bulk: AtomicUsize::new(0),
+            shortcuts: Arc::default(),
         })
     }
 
@@ -167,7 +173,11 @@ impl Peer {
             Ok(link) => link.map_err(CallError::Unreachable)?,
             Err(_) => return Err(CallError::Unreachable("timed out".to_owned())),
         };
-        let channel = Channel { connection: link.channel.clone(), span: span.clone() };
+        let channel = Channel {
+            connection: link.channel.clone(),
+            span: span.clone(),
+            shortcuts: self.shortcuts.clone(),
+        };
         let response = timeout_at(deadline, rpc(channel)).await.map_err(late)?;
         response.map_err(|error| match error {
             RpcError::UnexpectedResponse(reason) => CallError::UnexpectedResponse(reason),

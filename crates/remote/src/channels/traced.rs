@@ -1,7 +1,11 @@
 //! Continues the trace of a request in the process that it calls.
 
-use std::task::{Context, Poll};
+use std::{
+    sync::Arc,
+    task::{Context, Poll},
+};
 
+use futures::{FutureExt, future::BoxFuture};
 use opentelemetry::{KeyValue, global, propagation::Injector, trace::TraceContextExt};
 use tonic::{
     Code,
@@ -14,6 +18,8 @@ use tonic::{
 };
 use tracing::{Span, info_span};
 use tracing_opentelemetry::OpenTelemetrySpanExt;
+
+use crate::shortcuts::{OFFERING_SERVICE, Shortcuts};
 
 /// Returns the span of a call. Calls outside of a trace, such as periodic checks, have none.
 pub(super) fn client_span(endpoint: &str) -> Span {
@@ -43,12 +49,19 @@ pub fn code_name(code: Code) -> &'static str {
 pub(crate) struct Channel {
     pub(super) connection: transport::Channel,
     pub(super) span: Span,
+    pub(super) shortcuts: Arc<Shortcuts>,
+}
+
+impl Channel {
+    pub(crate) fn has_shortcuts(&self) -> bool {
+        self.shortcuts.are_offered()
+    }
 }
 
 impl Service<Request<Body>> for Channel {
     type Response = <transport::Channel as Service<Request<Body>>>::Response;
     type Error = transport::Error;
-    type Future = transport::channel::ResponseFuture;
+    type Future = BoxFuture<'static, Result<Self::Response, Self::Error>>;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
         self.connection.poll_ready(context)
@@ -63,7 +76,11 @@ impl Service<Request<Body>> for Channel {
             let headers = &mut Headers(request.headers_mut());
             global::get_text_map_propagator(|it| it.inject_context(&context, headers));
         }
-        self.connection.call(request)
+        if !request.uri().path().starts_with(OFFERING_SERVICE) {
+            return self.connection.call(request).boxed();
+        }
+        let (response, shortcuts) = (self.connection.call(request), self.shortcuts.clone());
+        response.inspect(move |it| shortcuts.note(it.as_ref().ok().map(|it| it.headers()))).boxed()
     }
 }
 

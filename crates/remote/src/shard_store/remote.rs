@@ -1,7 +1,7 @@
 use std::{ops::Range, sync::Arc, time::Duration};
 
 use async_trait::async_trait;
-use custos_core::{ChunkIndex, DiskId, EvidenceId, NodeReport, PlacementGroupId};
+use custos_core::{ChunkIndex, DiskId, EvidenceId, ManifestRoot, NodeReport, PlacementGroupId};
 use custos_ledger::holdings::{Holding, HoldingRequest};
 use custos_ports::{
     DeletionAuthorization, DiskReport, Quarantined, ShardEntry, ShardError, ShardKey, ShardPage,
@@ -17,10 +17,15 @@ use custos_wire::{
 };
 use tokio::time::{Instant, timeout_at};
 
-use super::{Deadlines, listing::check_page, session::Session, transfer};
+use super::{
+    Deadlines,
+    listing::check_page,
+    session::Session,
+    transfer::{self, Checksum},
+};
 use crate::{
     Channels,
-    channels::{Call, CallError, Peer, RpcError},
+    channels::{Call, CallError, Channel, Peer, RpcError},
     cluster::{ClusterMapCache, NoRoute, Route},
     failure::{is_map_outdated, shard_error_from_status},
     limits::{CALLS_PER_ENDPOINT_MAX, SHARD_ITEMS_MAX, SHORT_READ_BYTES_MAX},
@@ -69,10 +74,11 @@ impl RemoteShardStore {
             let peer = self.channels.peer(&route.endpoint).map_err(|error| {
                 self.offline(NoRoute { name: route.name, reason: error.to_string() })
             })?;
-            let session = |channel| {
+            let session = |channel: Channel| {
+                let has_shortcuts = channel.has_shortcuts();
                 let (target, map) = (route.target, map.clone());
                 let client = ShardServiceClient::new(Direct::client(channel));
-                rpc(Session { client, target, map, deadline: call.deadline() })
+                rpc(Session { client, target, map, deadline: call.deadline(), has_shortcuts })
             };
             let error = match peer.call(call, session).await {
                 Ok(response) => return Ok(response),
@@ -150,7 +156,19 @@ impl ShardStore for RemoteShardStore {
 
     async fn write(&self, shard: ShardWrite) -> Result<(), ShardError> {
         self.call("write", Call::Bulk, self.deadlines.write, |session| {
-            transfer::write(session, shard.clone())
+            transfer::write(session, shard.clone(), None)
+        })
+        .await
+        .map(drop)
+    }
+
+    async fn write_last(
+        &self,
+        shard: ShardWrite,
+        manifest: ManifestRoot,
+    ) -> Result<Option<Holding>, ShardError> {
+        self.call("write", Call::Bulk, self.deadlines.write, |session| {
+            transfer::write(session, shard.clone(), Some(manifest))
         })
         .await
     }
@@ -162,7 +180,7 @@ impl ShardStore for RemoteShardStore {
     ) -> Result<ShardRead, ShardError> {
         let lane = if key.chunk == ChunkIndex::MANIFEST { Call::ShortRead } else { Call::Bulk };
         let read = self.call("read", lane, self.deadlines.read, |session| {
-            transfer::read(session, *key, range.clone(), PayloadAssembly::finish)
+            transfer::read(session, *key, range.clone(), Checksum::Needed, PayloadAssembly::finish)
         });
         read.await.map(|(header, payload)| ShardRead { header, payload })
     }
@@ -175,7 +193,13 @@ impl ShardStore for RemoteShardStore {
         let is_short = range.end.saturating_sub(range.start) <= SHORT_READ_BYTES_MAX;
         let lane = if is_short { Call::ShortRead } else { Call::Bulk };
         let read = self.call("read", lane, self.deadlines.read, |session| {
-            transfer::read(session, *key, Some(range.clone()), PayloadAssembly::into_pieces)
+            transfer::read(
+                session,
+                *key,
+                Some(range.clone()),
+                Checksum::Redundant,
+                PayloadAssembly::into_pieces,
+            )
         });
         read.await.map(|(header, pieces)| ShardPieces { header, pieces: pieces.into() })
     }

@@ -20,6 +20,7 @@ pub(super) struct Session {
     pub(super) target: ShardTarget,
     pub(super) map: Arc<ClusterMap>,
     pub(super) deadline: Instant,
+    pub(super) has_shortcuts: bool,
 }
 
 impl Session {

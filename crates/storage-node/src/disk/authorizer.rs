@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 
-use custos_codec::{EvidenceManifest, verify_shard};
+use custos_codec::{EvidenceManifest, FormatError, ManifestEntry, verify_shard};
 use custos_core::{
     Checkpoint, ChunkIndex, DiskId, LogIndex, ManifestRoot, ShardEntry, ShardSlot, ShardWrite,
     Timestamp,
@@ -103,9 +103,11 @@ impl Authorizer {
         disk: DiskId,
         shard: &ShardWrite,
     ) -> Result<Timestamp, Failure> {
+        // Before the wait for the ledger, while the payload is in the processor's cache.
+        let entry = verify_shard(&shard.key, &shard.header, &shard.payload);
         let policy = self.ledger.read(GetShardPolicy(shard.key.evidence_id));
         let policy = timeout(WRITE_POLICY_TIMEOUT, policy).await.map_err(|_| Failure::Late)??;
-        self.check_shard(store, shard, &policy).await?;
+        self.check_shard(store, &shard.key, entry, &policy).await?;
         if policy.manifest.is_some()
             && self.slots(&shard.key)?.get(usize::from(shard.key.slot.0)) != Some(&disk)
         {
@@ -132,7 +134,8 @@ impl Authorizer {
         if policy.manifest.is_none() {
             return reject("the evidence is not sealed");
         }
-        self.check_shard(store, shard, &policy).await?;
+        let entry = verify_shard(&shard.key, &shard.header, &shard.payload);
+        self.check_shard(store, &shard.key, entry, &policy).await?;
         Ok(deletion)
     }
 
@@ -190,7 +193,8 @@ impl Authorizer {
     async fn check_shard(
         &self,
         store: &dyn ShardStore,
-        ShardWrite { key, header, payload, .. }: &ShardWrite,
+        key: &ShardKey,
+        entry: Result<ManifestEntry, FormatError>,
         policy: &ShardPolicy,
     ) -> Result<(), Failure> {
         if policy.placement_group != Some(key.placement_group) {
@@ -199,7 +203,7 @@ impl Authorizer {
             ));
         }
         // Also for open uploads, because a resumed upload counts shards by their headers.
-        let entry = verify_shard(key, header, payload).or_else(reject)?;
+        let entry = entry.or_else(reject)?;
         let sealed = match policy.manifest {
             None => return Ok(()),
             Some(root) if key.chunk == ChunkIndex::MANIFEST => {

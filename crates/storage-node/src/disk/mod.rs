@@ -6,6 +6,7 @@ mod byte_budget;
 mod cold_location;
 mod health;
 mod inspection;
+mod just_written;
 #[cfg(test)]
 mod memory_disk;
 mod mount;

@@ -22,6 +22,7 @@ use tokio::time::{Instant, timeout};
 
 use super::byte_budget::{ByteBudget, Reservation};
 use super::health::{Ended, Health, Ticket};
+use super::just_written::JustWritten;
 use super::{Authorizer, Backend, HealthLimits, Signer};
 use crate::limits::DISK_READS_IN_FLIGHT_MAX;
 use crate::scrub::ScrubbedStore;
@@ -47,6 +48,7 @@ pub(crate) struct NodeStore {
     budget: ByteBudget,
     authorizer: Authorizer,
     signer: Arc<Signer>,
+    just_written: JustWritten,
     /// Held while the disk is queried, so that a hanging disk is queried only once.
     querying: Arc<tokio::sync::Mutex<()>>,
     last_status: Arc<Mutex<DiskReport>>,
@@ -87,6 +89,7 @@ impl NodeStore {
             budget,
             authorizer,
             signer,
+            just_written: JustWritten::default(),
             querying: Arc::default(),
             last_status: Arc::default(),
             status_time_max: limits.status_time_max,
@@ -165,10 +168,14 @@ impl NodeStore {
         let shard = ShardWrite { payload: reservation.hold(shard.payload), ..shard };
         let mut written = backend.write(shard.clone()).await;
         watch.end(&written);
+        if written.is_ok() {
+            self.just_written.add(shard.key, &shard.header);
+        }
         if let Err(ShardError::Conflict { .. }) = written
             && let Ok(authorization) = self.authorizer.check_replacement(self, &shard).await
         {
             tracing::warn!(disk = self.name, key = %shard.key, "replacing a forged shard");
+            self.just_written.clear();
             // In a task, so that the caller cannot stop it between the two steps.
             let replacing = tokio::spawn(async move {
                 backend.remove(&[shard.key], authorization).await?;
@@ -333,6 +340,7 @@ impl OwnStore for NodeStore {
     async fn remove_moved(&self, keys: &[ShardKey]) -> Result<(), ShardError> {
         let ledger_index = self.authorizer.newest_entry(self).await?;
         let authorization = DeletionAuthorization { reason: RemovalReason::Moved, ledger_index };
+        self.just_written.clear();
         self.record_outcome(self.in_service()?.remove(keys, authorization).await)
     }
 
@@ -412,6 +420,7 @@ impl ShardStore for NodeStore {
         let manifest = self.authorizer.manifest(self, &key, root).await;
         let manifest = manifest.map_err(|it| it.of_store(self))?;
         let runs = match self.in_service()?.directory() {
+            _ if self.just_written.take(request) => request.runs([ChunkIndex(0)]),
             None => held_runs(self, request, &manifest).await?,
             // Uploads must not depend on the bucket behind a directory.
             Some(directory) => match held_runs(directory, request, &manifest).await? {
@@ -447,6 +456,7 @@ impl ShardStore for NodeStore {
         checked.map_err(|failure| failure.of_store(self))?;
         // Another node may have taken over the disk meanwhile.
         let backend = self.in_service()?;
+        self.just_written.clear();
         self.record_outcome(backend.remove(keys, authorization).await)
     }
 

@@ -151,8 +151,8 @@ impl ShardService for ShardHandler {
         mut request: Request<Streaming<v1::WriteRequest>>,
     ) -> Reply<v1::WriteResponse> {
         let stream = MessageReader::of_request(&mut request);
-        let (_, caller, _) = request.into_parts();
-        self.receive(&caller, stream).await.map(Response::new)
+        let (metadata, caller, _) = request.into_parts();
+        self.receive(&caller, &metadata, stream).await
     }
 
     type ReadStream = Responses<v1::ReadResponse>;
@@ -161,7 +161,7 @@ impl ShardService for ShardHandler {
         &self,
         request: Request<v1::ReadRequest>,
     ) -> Result<Response<Self::ReadStream>, Status> {
-        let (_, caller, request) = request.into_parts();
+        let (metadata, caller, request) = request.into_parts();
         let key = request.key.clone().unwrap_or_default();
         if key.chunk != ChunkIndex::MANIFEST.0
             || !access::is_manifest_reader(&caller, &self.node.cluster().map())
@@ -174,7 +174,7 @@ impl ShardService for ShardHandler {
             )
             .await?;
         }
-        self.send(request).await.map(respond)
+        self.send(&metadata, request).await.map(respond)
     }
 
     async fn list(&self, request: Request<v1::ListRequest>) -> Reply<v1::ListResponse> {

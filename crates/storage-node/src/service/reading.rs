@@ -1,13 +1,13 @@
 use std::ops::Range;
 
 use custos_core::ShardRead;
-use custos_remote::payload;
+use custos_remote::{payload, shortcuts::NO_CHECKSUM};
 use custos_transport::Encoded;
 use custos_wire::internal_v1::{ReadHead, ReadRequest, ReadResponse, read_response::Message};
 use custos_wire::{ProtoField, WireError};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::Status;
+use tonic::{Status, metadata::MetadataMap};
 
 use super::{ShardHandler, failed};
 use crate::disk::Reservation;
@@ -20,6 +20,7 @@ impl ShardHandler {
     /// Reads a shard and sends it. The number of concurrent reads and their memory are limited.
     pub(super) async fn send(
         &self,
+        metadata: &MetadataMap,
         request: ReadRequest,
     ) -> Result<ReceiverStream<Result<Encoded, Status>>, Status> {
         let range = range(&request)?;
@@ -35,7 +36,7 @@ impl ShardHandler {
             key: Some(key.to_proto()),
             header,
             len: u32::try_from(payload.len()).expect("a shard is at most 64 MiB"),
-            crc32c: payload::crc32c(&payload),
+            crc32c: if metadata.contains_key(NO_CHECKSUM) { 0 } else { payload::crc32c(&payload) },
         };
         let messages =
             std::iter::once(Message::Head(head)).chain(payload::pieces(payload).map(Message::Data));

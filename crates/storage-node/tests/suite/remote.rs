@@ -6,11 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use custos_codec::{ChunkEncoder, ChunkLayout, DataKey, Sha256Midstate};
 use custos_core::{
-    ChunkIndex, ClusterMap, DeletionAuthorization, DiskId, DiskReport, Epoch, ErasureProfile,
-    EvidenceId, FailureDomain, Labels, NodeRole, PlacementGroupId, PlacementGroupRecord,
-    Quarantined, ShardEntry, ShardKey, ShardPage, ShardRead, ShardWrite,
+    Blake3Hash, ChunkIndex, ChunkSize, ClusterMap, DeletionAuthorization, DiskId, DiskReport,
+    Epoch, ErasureProfile, EvidenceId, FailureDomain, Labels, ManifestRoot, NodeRole,
+    PlacementGroupId, PlacementGroupRecord, Quarantined, ShardEntry, ShardKey, ShardPage,
+    ShardRead, ShardSlot, ShardWrite,
 };
+use custos_ledger::holdings::HoldingRequest;
 use custos_ledger::{Command, Envelope, Outcome, Query, QueryResponse, ShardPolicy};
 use custos_ports::fakes::conformance;
 use custos_ports::{Cluster, Ledger, LedgerError, ShardError, ShardStore};
@@ -211,4 +214,48 @@ async fn a_gateway_with_an_old_map_refreshes_it_and_repeats_the_write() {
     store.write(write.clone()).await.expect("written");
     conformance::assert_whole(&*store, &write).await;
     remote.node.shutdown().await;
+}
+
+#[tokio::test]
+async fn i1_the_last_write_returns_the_same_holding_as_a_separate_call() {
+    let rig = Rig::new();
+    let remote = Remote::start(&rig, rig.ledger.clone()).await;
+    rig.create_placement_group((0..3).map(|it| remote.disk(it)).collect()).await;
+    remote.peers.refresh().await.expect("read");
+    let store = remote.peers.store(remote.disk(0));
+
+    let key = ShardKey { chunk: ChunkIndex(0), slot: ShardSlot(0), ..shard(1, 1).key };
+    let ShardKey { placement_group, evidence_id, chunk, slot, salt } = key;
+    let (size, profile) = (ChunkSize::MIN, ErasureProfile::P2_1);
+    let mut buffer = vec![0; ChunkLayout::new(profile, size.bytes()).total_len()];
+    let mut encoder =
+        ChunkEncoder::new(&DataKey::new([1; 32]), evidence_id, chunk, size, profile, salt);
+    encoder.push(b"a photo", &mut buffer);
+    let mut sealed = encoder.finish(Sha256Midstate::ZERO, &mut buffer);
+    buffer.truncate(sealed.layout.shard_len());
+    let write = ShardWrite {
+        key,
+        header: sealed.headers.remove(0).into(),
+        payload: buffer.into(),
+        ..shard(1, 1)
+    };
+
+    for (digest, runs) in [(Blake3Hash([9; 32]), vec![]), (sealed.entry.digest, vec![0, 1])] {
+        let manifest = ManifestRoot { chunks: 1, salt: Some(salt), digest, recovery_bytes: 0 };
+        // The first responses do not offer the shortcut.
+        let signed = tokio::time::timeout(Duration::from_secs(120), async {
+            loop {
+                if let Some(it) = store.write_last(write.clone(), manifest).await.expect("written")
+                {
+                    return it;
+                }
+            }
+        });
+        let holding = signed.await.expect("offered");
+        assert_eq!(holding.runs, runs);
+        let request = HoldingRequest { placement_group, evidence_id, slot, manifest };
+        assert_eq!(store.sign_holding(&request).await.expect("signed"), holding);
+    }
+    let read = store.read_pieces(&key, 3..900).await.expect("read");
+    assert_eq!(read.pieces.concat(), write.payload[3..900]);
 }
