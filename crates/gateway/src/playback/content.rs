@@ -68,7 +68,7 @@ impl Content {
         let ViewSession { log_index, record, wrapped_key, .. } = view;
         let key = gateway.inner.deps.key_ring.unwrap(&wrapped_key, record.evidence_id)?;
         let viewer = gateway.inner.shared_reads.join(record.evidence_id);
-        let fetch = || async { gateway.fetch_manifest(&record).await.map(Arc::new) };
+        let fetch = || manifest(&gateway, &record);
         let manifest = viewer.manifest.get_or_try_init(fetch).await?.clone();
         let chunk_cvs = chunk_cvs(&key, &record, &manifest)?;
         let opened = Opened { record, log_index, key, manifest, chunk_cvs, _viewer: viewer };
@@ -196,6 +196,22 @@ impl Content {
         }
         Ok(())
     }
+}
+
+async fn manifest(
+    gateway: &Gateway,
+    record: &EvidenceRecord,
+) -> Result<Arc<EvidenceManifest>, GatewayError> {
+    let (recent, root) = (&gateway.inner.shared_reads.manifests, record.manifest_root());
+    let key = (record.evidence_id, root.digest);
+    if let Some(manifest) = recent.get(key) {
+        return Ok(manifest);
+    }
+    let manifest = Arc::new(gateway.fetch_manifest(record).await?);
+    if root.is_stored() {
+        recent.add(key, EvidenceManifest::stored_len(root), manifest.clone());
+    }
+    Ok(manifest)
 }
 
 /// Decrypts the chaining values of the chunks, and verifies them against the sealed hash.

@@ -26,9 +26,21 @@ impl Gateway {
         frames: Range<usize>,
     ) -> Result<OpenedChunk, GatewayError> {
         self.inner.hedging.earn();
-        let direct = self.fetch_direct(source, frames).await;
+        let (recent, name) =
+            (&self.inner.shared_reads.outboards, (source.evidence_id, source.entry.digest));
+        // The outboard needs a read of its own unless it follows the frames.
+        let is_apart = !frames.is_empty() && frames.end < source.layout().frames();
+        let outboard = is_apart.then(|| recent.get(name)).flatten();
+        let keeps_outboard = is_apart && outboard.is_none();
+        let direct = self.fetch_direct(source, frames, outboard).await;
         let reason = match direct.and_then(|it| Ok(OpenedChunk::new(self, key, source, it)?)) {
-            Ok(opened) => return Ok(opened),
+            Ok(opened) => {
+                if keeps_outboard {
+                    let outboard = opened.sealed_outboard();
+                    recent.add(name, outboard.len(), outboard);
+                }
+                return Ok(opened);
+            }
             Err(DirectReadError::Gateway(error)) => return Err(error),
             Err(reason) => reason,
         };
@@ -41,11 +53,14 @@ impl Gateway {
         &self,
         source: ChunkSource,
         frames: Range<usize>,
+        outboard: Option<Bytes>,
     ) -> Result<(ShardHeader, SealedBytes), DirectReadError> {
         let assigned = self.assigned_disks(source.placement_group, source.profile).await?;
         let layout = source.layout();
         let mut wanted = Vec::new();
-        for piece in pieces(&layout, &frames) {
+        let outboard_at = layout.outboard_range().start;
+        let is_unknown = |it: &Piece| outboard.is_none() || it.offset(&layout) < outboard_at;
+        for piece in pieces(&layout, &frames).into_iter().filter(is_unknown) {
             let store = self.store(assigned.disk(piece.slot));
             if !store.is_healthy(Operation::Read) {
                 return Err(DirectReadError::Suspect { store: store.name().to_owned() });
@@ -67,7 +82,7 @@ impl Gateway {
                 (piece, store, read)
             })
             .collect();
-        let mut parts = Vec::new();
+        let mut parts = Vec::from_iter(outboard.map(|it| (outboard_at, it)));
         let delay = hedging.delay();
         let hedge_at = Instant::now() + delay;
         let mut can_hedge = true;
@@ -92,7 +107,7 @@ impl Gateway {
             let found = check_header(source, piece.slot, &store, &read.header)?;
             check_len(&store, read.pieces.iter().map(Bytes::len).sum(), piece.len)?;
             header.get_or_insert(found);
-            let mut start = usize::from(piece.slot.0) * layout.shard_len() + piece.start;
+            let mut start = piece.offset(&layout);
             for bytes in read.pieces {
                 start += bytes.len();
                 parts.push((start - bytes.len(), bytes));
@@ -138,6 +153,11 @@ struct Piece {
 }
 
 impl Piece {
+    /// Returns its start in the concatenated data shards.
+    fn offset(self, layout: &ChunkLayout) -> usize {
+        usize::from(self.slot.0) * layout.shard_len() + self.start
+    }
+
     fn range(self) -> Range<u64> {
         self.start as u64..(self.start + self.len) as u64
     }

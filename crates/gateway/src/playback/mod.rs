@@ -15,6 +15,7 @@ mod pace;
 mod read_ahead;
 mod read_back;
 mod rebuild;
+mod recently_read;
 mod reinspection;
 mod shard_reads;
 mod shared_reads;

@@ -62,6 +62,11 @@ impl OpenedChunk {
         Ok(Self { gateway: gateway.clone(), source, decoder, outboard, sealed })
     }
 
+    /// Returns a copy of the encrypted outboard.
+    pub(super) fn sealed_outboard(&self) -> Bytes {
+        self.sealed.get(self.source.layout().outboard_range()).into_owned().into()
+    }
+
     /// Returns whether all frames are available, not only the requested ones.
     pub(super) fn is_whole(&self) -> bool {
         self.sealed.is_rebuilt

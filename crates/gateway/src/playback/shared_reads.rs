@@ -4,19 +4,27 @@ use std::{
     sync::Arc,
 };
 
+use bytes::Bytes;
 use custos_codec::EvidenceManifest;
 use custos_core::{EvidenceId, ShardKey};
 use custos_ports::{ShardError, ShardPieces};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
+use super::recently_read::RecentlyRead;
+
 const KEPT_BYTES_MAX: u64 = 64 << 20;
 const KEPT_READS_MAX: usize = 256;
 
 /// The latest reads of evidence that has several viewers. They are still encrypted, so each viewer
-/// needs its own key from the ledger and verifies each frame. Nothing is kept after the last viewer.
+/// needs its own key from the ledger and verifies each frame. Only manifests and outboards are kept
+/// after the last viewer.
 #[derive(Default)]
-pub(crate) struct SharedReads(Arc<Mutex<State>>);
+pub(crate) struct SharedReads {
+    state: Arc<Mutex<State>>,
+    pub(super) manifests: RecentlyRead<Arc<EvidenceManifest>>,
+    pub(super) outboards: RecentlyRead<Bytes>,
+}
 
 #[derive(Default)]
 struct State {
@@ -43,10 +51,10 @@ pub(super) struct Viewer {
 
 impl SharedReads {
     pub(super) fn join(&self, evidence_id: EvidenceId) -> Viewer {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         let (count, manifest) = state.viewers.entry(evidence_id).or_default();
         *count += 1;
-        Viewer { state: self.0.clone(), evidence_id, manifest: manifest.clone() }
+        Viewer { state: self.state.clone(), evidence_id, manifest: manifest.clone() }
     }
 
     /// Returns the result of the same read by another viewer, or runs `read`. If the read of the
@@ -57,7 +65,7 @@ impl SharedReads {
         range: Range<u64>,
         read: impl Future<Output = Result<ShardPieces, ShardError>>,
     ) -> Result<ShardPieces, ShardError> {
-        let shared = self.0.lock().find_or_add(key, range);
+        let shared = self.state.lock().find_or_add(key, range);
         match shared {
             Some(result) => result.get_or_try_init(|| read).await.cloned(),
             None => read.await,
@@ -104,7 +112,6 @@ impl Drop for Viewer {
 mod tests {
     use std::{cell::Cell, future::pending};
 
-    use bytes::Bytes;
     use custos_core::{ChunkIndex, PlacementGroupId, Salt, ShardSlot};
     use futures::FutureExt;
 

@@ -95,6 +95,11 @@ impl Gateway {
         }
         let watch = grant.map(|grant| GrantWatch::new(self.clone(), grant, evidence_id));
         let edges = if session.is_limited { Edges::Cut } else { Edges::Whole };
+        // A read-back or a whole download must show that the disks have everything now.
+        if range == (0..session.record.parts.size) {
+            self.inner.shared_reads.manifests.forget(evidence_id);
+            self.inner.shared_reads.outboards.forget(evidence_id);
+        }
         let content = Content::open(self.clone(), *session).await?;
         Ok(View {
             reads: ReadAhead::new(content.clone(), &range),

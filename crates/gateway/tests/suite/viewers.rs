@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use custos_core::{ChunkSize, ErasureProfile, Receipt, records::GrantScope};
+use custos_core::{ChunkIndex, ChunkSize, ErasureProfile, Receipt, records::GrantScope};
 use custos_gateway::{GatewayOptions, playback::View};
 use custos_ledger::ViewRequest;
 use custos_ports::fakes::Fault;
@@ -72,4 +72,24 @@ async fn i10_paused_viewers_of_rebuilt_chunks_do_not_keep_the_buffers_from_other
         }
     };
     futures::future::join_all((0..40).map(watch)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_second_seek_reads_only_its_frames_but_a_whole_view_reads_everything() {
+    let (rig, receipt, bytes) = with_evidence().await;
+    let read = async |start, end| {
+        let (evidence_id, scope) = (receipt.evidence_id, GrantScope::View);
+        let request = ViewRequest { evidence_id, start, end, purpose: None, scope, grant: None };
+        rig.gateway.open_view(&officer(), request).await?.next_frames().await
+    };
+    read(0, Some(1)).await.expect("read");
+    // Only the first shard of the first chunk is left. The outboard was in the fourth.
+    for store in &rig.stores {
+        let others =
+            store.keys().into_iter().filter(|it| (it.chunk, it.slot.0) != (ChunkIndex(0), 0));
+        others.for_each(|key| store.damage(key));
+    }
+    let frames = read(1 << 16, Some(2 << 16)).await.expect("read").expect("frames");
+    assert!(frames.iter().map(|it| &it.data[..]).eq([&bytes[1 << 16..2 << 16]]));
+    assert!(read(0, None).await.is_err());
 }
