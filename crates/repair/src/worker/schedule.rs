@@ -6,7 +6,7 @@ use std::{
 };
 
 use custos_core::{
-    ClusterMap, DiskId, EvidenceId, PlacementGroupId, ShardKey, ShardSlot,
+    ClusterMap, DiskId, Epoch, EvidenceId, PlacementGroupId, ShardKey, ShardSlot,
     repair::{DiskRepairReport, MoveId, RepairCounts},
 };
 use tokio::time::{Duration, Instant};
@@ -109,6 +109,10 @@ pub(super) struct Schedule {
     tasks: BTreeMap<Task, TaskState>,
     /// The slots of the disk in the last cluster map, and whether each was assigned to it.
     held: BTreeSet<(PlacementGroupId, ShardSlot, bool)>,
+    /// The moves to the disk in that map that are not copied yet.
+    incoming: Vec<MoveId>,
+    /// The epoch of that map. Only a new map is searched, because it grows with the cluster.
+    epoch: Option<Epoch>,
     search_interval: Duration,
     next_search: Instant,
     next_uploads: Instant,
@@ -121,6 +125,8 @@ impl Schedule {
             disk,
             tasks: BTreeMap::new(),
             held: BTreeSet::new(),
+            incoming: Vec::new(),
+            epoch: None,
             search_interval,
             next_search,
             next_uploads,
@@ -142,10 +148,18 @@ impl Schedule {
         counts: &RepairCounts,
     ) -> Option<(Task, usize, Cursor)> {
         let now = Instant::now();
+        if self.epoch.replace(map.epoch) != Some(map.epoch) {
+            self.follow_slots(map);
+        }
         let recorded = self.recorded_tasks(map, counts);
         self.tasks.retain(|task, _| !is_recorded(*task) || recorded.contains_key(task));
         recorded.keys().for_each(|task| self.request(*task));
-        self.follow_slots(map, now);
+        if self.next_uploads <= now {
+            self.next_uploads = now + UPLOADS_INTERVAL;
+            for (group, ..) in &self.held {
+                self.tasks.entry(Task::Uploads(*group)).or_default();
+            }
+        }
         if self.next_search <= now {
             self.next_search = now + self.search_interval;
             self.request(Task::Search);
@@ -156,7 +170,8 @@ impl Schedule {
         ready.min_by_key(|(_, margin, _)| *margin).filter(|_| !map.repair.settings.paused)
     }
 
-    /// Returns the tasks that follow from the ledger, with their margins.
+    /// Returns the tasks that follow from the ledger, with their margins. `map` is that of the last
+    /// call of [`next`](Self::next).
     pub(super) fn recorded_tasks(
         &self,
         map: &ClusterMap,
@@ -166,9 +181,10 @@ impl Schedule {
         if counts.damaged_shards > 0 {
             tasks.insert(Task::Damage, 1);
         }
-        for (group, it) in map.moves().filter(|(_, it)| it.to == self.disk && !it.copied) {
-            tasks
-                .insert(Task::Receive(it.id(group.placement_group_id)), margin(map, counts, group));
+        for id in &self.incoming {
+            if let Some(group) = map.placement_group(id.placement_group) {
+                tasks.insert(Task::Receive(*id), margin(map, counts, group));
+            }
         }
         for it in &counts.incomplete {
             if let Some(group) = map.placement_group(it.placement_group)
@@ -185,7 +201,9 @@ impl Schedule {
     }
 
     /// Requests the tasks for slots that the disk has gained or lost.
-    fn follow_slots(&mut self, map: &ClusterMap, now: Instant) {
+    fn follow_slots(&mut self, map: &ClusterMap) {
+        let incoming = map.moves().filter(|(_, it)| it.to == self.disk && !it.copied);
+        self.incoming = incoming.map(|(group, it)| it.id(group.placement_group_id)).collect();
         let held = map.placement_groups.iter().filter_map(|group| {
             let slot = group.slot_on(self.disk)?;
             Some((group.placement_group_id, slot, group.disk(slot) == Some(self.disk)))
@@ -198,10 +216,6 @@ impl Schedule {
                 // Open uploads have written to the old disk until now.
                 self.request(Task::Check(group));
             }
-        }
-        if self.next_uploads <= now {
-            self.next_uploads = now + UPLOADS_INTERVAL;
-            held.iter().for_each(|(group, ..)| self.request(Task::Uploads(*group)));
         }
         self.held = held;
     }
