@@ -42,7 +42,9 @@ pub use writer::Encoded;
 pub const PREFIX_BYTES: usize = 5;
 /// Largest HTTP/2 frame. The default of 16 KiB costs half of the receiving speed.
 pub const FRAME_BYTES_MAX: u32 = 1 << 20;
-/// Bytes that a stream can send before the receiver has processed them.
-pub const STREAM_WINDOW_BYTES: u32 = 4 << 20;
+/// Bytes that a stream can send before the receiver has processed them: 4.5 MiB. The receiver
+/// returns credit in thirds, so only two thirds are sure to be on their way. They fill a link of
+/// 200 Mbit/s up to a round trip of 125 ms.
+pub const STREAM_WINDOW_BYTES: u32 = 9 << 19;
 /// Bytes that all streams of a connection can send before the receiver has processed them.
 pub const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;

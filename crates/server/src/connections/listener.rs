@@ -36,11 +36,11 @@ const CLIENT_CONNECTIONS_MAX: usize = 256;
 const CONNECTIONS_PER_ADDRESS_MAX: usize = CLIENT_CONNECTIONS_MAX / 2;
 /// Fewer than for an address, so that a client cannot lock out those behind the same proxy.
 const CONNECTIONS_PER_CLIENT_MAX: usize = 96;
-/// Message buffers of all clients, and again of all nodes. An upload counts 5 MiB, so each
+/// Message buffers of all clients, and again of all nodes. An upload counts 5.5 MiB, so each
 /// connection of a client can have one.
 const BUFFER_BYTES_MAX: usize = 1536 << 20;
 /// Message buffers of one client or node.
-const BUFFER_BYTES_PER_CALLER_MAX: usize = 512 << 20;
+const BUFFER_BYTES_PER_CALLER_MAX: usize = 544 << 20;
 
 /// Returns the connections of clients with a valid certificate. Never ends.
 pub(crate) fn accept(
