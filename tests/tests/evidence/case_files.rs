@@ -262,7 +262,7 @@ fn r11_r27_a_hold_is_reviewed_and_a_deadline_runs_from_the_arrival() {
     );
     assert!(office.shows("log show --record hold/H1", "pending"));
     rejected(custodian, "hold review H1 --reason x --review-at 2001-01-01", "R11", "review_at");
-    rejected(officer, "hold review H1 --reason x", "R23", "actor");
+    rejected(officer, "hold review H1 --reason x", "R23", "role");
     run(head, "hold release H1 --reason over");
     rejected(custodian, "hold review H1 --reason x", "R11", "hold");
     run(auditor, "hold place --reason complaint --case C-1");
@@ -274,7 +274,7 @@ fn r11_r27_a_hold_is_reviewed_and_a_deadline_runs_from_the_arrival() {
     assert_eq!(days_until(office.run(&format!("{apply} --arrived 15d")), "response_due"), 5);
     assert_eq!(days_until(run(head, "grant arrived G1 --at 25d"), "response_due"), -5);
     rejected(custodian, "grant arrived G1 --at 2999", "R27", "arrived_at");
-    rejected(officer, "grant arrived G1 --at 1d", "R23", "actor");
+    rejected(officer, "grant arrived G1 --at 1d", "R23", "role");
     run(head, "grant deny G1 --reason secret");
     rejected(custodian, "grant arrived G1 --at 1d", "R18", "grant");
 }

@@ -172,12 +172,10 @@ pub fn officers_of(
     let sealed = &record.descriptor;
     let holder = || {
         let time = sealed.captured_at.unwrap_or(record.sealed_at);
-        let history = history(kv, RecordKind::Recorder, sealed.recorder.as_ref()?);
-        let known = history.into_iter().take_while(|it| it.log_index < record.seal_index);
-        match known.take_while(|it| it.changed_at <= time).last()?.record {
-            Record::Recorder(it) => certificate_at(kv, &it.issued_to?, record.seal_index),
-            _ => None,
-        }
+        let serial = sealed.recorder.as_ref()?;
+        let known = revisions::at(kv, RecordKind::Recorder, serial, record.seal_index.0)?;
+        let recorder = crate::filing::attribution::recorder_at(kv, &known, time.as_millis())?;
+        certificate_at(kv, &recorder.issued_to?, record.seal_index)
     };
     let holder = sealed.officers.is_empty().then(holder).flatten();
     let is_officer = record.actor.role == Role::Officer;

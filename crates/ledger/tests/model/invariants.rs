@@ -172,7 +172,9 @@ fn check_cases(kv: &MemoryKv, model: &Model) -> Result<(), Failure> {
             custos_core::records::CaseState::Archived => !case.archived_without.is_empty(),
             _ => model.missing_in(case) != Missing::Nothing,
         };
-        ensure(lacks != is.missing.is_empty(), "case: missing evidence", || {
+        // The model has no continuity of recordings, which has its own tests.
+        let is_lacking = is.missing_items.iter().any(|it| it.rule() != custos_core::Rule::R5);
+        ensure(lacks == is_lacking, "case: missing evidence", || {
             format!("ledger: {is:?}\nmodel: {:?}", model.missing_in(case))
         })?;
     }

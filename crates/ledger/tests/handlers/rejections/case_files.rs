@@ -111,7 +111,7 @@ scenarios! {
         do agency.move_to("C-1", Investigation);
         officer: back("C-1", Initiation) => done;
         let overdue = custos_ledger::catalogue::overdue_in(&agency.kv, &agency.case("C-1"));
-        do assert!(overdue.iter().map(MissingItem::rule).eq([custos_core::Rule::R29]));
+        do assert!(overdue.iter().map(MissingItem::rule).eq([custos_core::Rule::R1, custos_core::Rule::R29]));
     }
 
     fn r28_the_policy_makes_a_type_major_and_no_officer_of_the_case_reviews_it(agency) {
