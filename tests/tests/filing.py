@@ -3,7 +3,7 @@
 import json
 import os
 import uuid
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from production import call, custos, custos_program, expect, failure, issue, issues, leave, proto, rejected, run, setup, sign, start, until
@@ -12,7 +12,7 @@ filing, station = (proto(f"v1.{it}_service") for it in ("filing", "station"))
 
 
 def text(seconds: int) -> str:
-    return datetime.fromtimestamp(issued + seconds, timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.000Z")
+    return datetime.fromtimestamp(issued + seconds, UTC).strftime("%Y-%m-%dT%H:%M:%S.000Z")
 
 
 def dock(seconds: int, recorder: str = "CAM-1") -> str:
@@ -94,7 +94,7 @@ custos("li", "case open C-2 --case-type penalty --unit city --custodian li")
 for serial, holder in ("CAM-1", "chen"), ("CAM-2", "aide"):
     custos("li", f"recorder add {serial} --unit city")
     changed = custos("li", f"recorder issue {serial} --to {holder}")["changed_at"]
-issued = int(datetime.fromisoformat(changed.replace("Z", "+00:00")).timestamp())
+issued = int(datetime.fromisoformat(changed).timestamp())
 for step in a_station_falls_silent, the_holder_finds_and_watches, a_custodian_signs_a_list, an_integration_needs_two_administrators:
     step()
     print("ok", step.__name__, flush=True)
