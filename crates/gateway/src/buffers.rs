@@ -79,8 +79,16 @@ impl BufferPool {
 
     /// Returns whether the share or the whole budget is nearly used up.
     pub(crate) fn is_short(&self) -> bool {
-        let blocks = self.share.available_permits().min(self.shared.budget.available_permits());
-        blocks * BLOCK_BYTES < self.shared.limit_bytes / 4
+        self.free_bytes() < self.shared.limit_bytes / 4
+    }
+
+    /// Returns whether less than half of a share is free.
+    pub(crate) fn is_half_used(&self) -> bool {
+        self.free_bytes() < self.shared.limit_bytes / 2
+    }
+
+    fn free_bytes(&self) -> usize {
+        self.share.available_permits().min(self.shared.budget.available_permits()) * BLOCK_BYTES
     }
 
     /// Waits for a buffer of `len` bytes. Its content is unspecified.
@@ -253,7 +261,9 @@ mod tests {
     async fn shrinking_a_reservation_releases_the_surplus() {
         let pool = pool(4 << 20);
         let mut reservation = pool.reserve(4 << 20).await.expect("fits");
+        assert!(pool.is_half_used());
         reservation.shrink(1 << 20);
+        assert!(!pool.is_half_used());
         pool.reserve(3 << 20).await.expect("released");
         assert!(pool.reserve(4 << 20).await.is_err());
     }

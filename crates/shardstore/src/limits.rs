@@ -17,8 +17,8 @@ pub const RECYCLED_EXTENTS_MAX: usize = 4;
 pub const READ_EXTENTS_OPEN_MAX: usize = 64;
 /// Most concurrent reads of one disk; further reads wait.
 pub const READS_IN_FLIGHT_MAX: usize = 32;
-/// Size of the buffers that all disks of a process keep for reuse: 128 MiB.
-pub const BUFFERS_KEPT_BYTES_MAX: usize = 128 << 20;
+/// Size of the buffers that all disks of a process keep for reuse: 96 MiB.
+pub const BUFFERS_KEPT_BYTES_MAX: usize = 96 << 20;
 /// Most such buffers.
 pub const BUFFERS_KEPT_MAX: usize = 256;
 /// Most bytes of index entries that a read-only disk keeps in memory. It needs many only if its

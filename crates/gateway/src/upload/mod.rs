@@ -211,9 +211,12 @@ impl Upload {
     }
 
     /// Returns whether [`push`](Self::push) can start another chunk before the next one is durable.
+    /// While many uploads keep the disks busy, more chunks for each would only take memory.
     #[must_use]
     pub fn has_room(&self) -> bool {
-        self.in_flight.len() < self.gateway.inner.options.chunks_in_flight_max
+        let is_busy = self.gateway.ingest_buffers.is_half_used();
+        let chunks_max = if is_busy { 1 } else { self.gateway.inner.options.chunks_in_flight_max };
+        self.in_flight.len() < chunks_max
     }
 
     /// Returns whether a chunk is being written.
