@@ -58,6 +58,7 @@ pub(super) async fn run(session: &Session<'_>, command: PolicyCommand) -> Result
             if settings.is_empty() {
                 session.execute_on(&current, UpdatePolicy { policy }).await?;
             } else {
+                check_has_settings(session).await?;
                 let command = UpdatePolicySettings { settings, policy: Some(policy) };
                 session.execute_on(&current, command).await?;
             }
@@ -67,7 +68,14 @@ pub(super) async fn run(session: &Session<'_>, command: PolicyCommand) -> Result
     }
 }
 
+async fn check_has_settings(session: &Session<'_>) -> Result<()> {
+    let reason = "are available when all servers are upgraded".to_owned();
+    let settings = session.client.policy_settings().await?;
+    settings.map(drop).ok_or(CliError::Argument { argument: "settings", reason })
+}
+
 async fn switch(session: &Session<'_>, settings: PolicySettings) -> Result<()> {
+    check_has_settings(session).await?;
     let command = UpdatePolicySettings { settings: settings.clone(), policy: None };
     match session.submit(session.client.execute(command)).await? {
         (entry, Some(policy @ Revision { record: Record::Policy(_), version, .. })) => {
