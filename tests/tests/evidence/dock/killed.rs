@@ -39,6 +39,30 @@ impl Fleet {
         self.dock.rename(&away, &docked);
     }
 
+    /// Waits for a few steps of the agent, so that the next fault meets it at work on any machine.
+    fn let_work(&mut self) {
+        let path = self.dock.path("state/journal");
+        let written = || path.metadata().expect("exists").len();
+        let (goal, started) = (written() + self.random.below(2000), Instant::now());
+        while written() <= goal && started.elapsed() < Duration::from_millis(700) {
+            thread::sleep(Duration::from_millis(1));
+        }
+        thread::sleep(Duration::from_millis(self.random.below(10)));
+    }
+
+    /// Wipes come last, so frequent kills would seldom meet one.
+    fn pull_during_a_wipe(&mut self) {
+        self.dock.cable.mend();
+        let (kept, started) = (self.dock.files("dock").len() / 4, Instant::now());
+        while self.dock.files("dock").len() > kept && started.elapsed() < Duration::from_secs(10) {
+            thread::sleep(Duration::from_millis(5));
+        }
+        let has_files = |it: &u64| !self.dock.files(&format!("dock/{it}")).is_empty();
+        if let Some(camera) = (0..self.cameras).find(has_files) {
+            self.move_camera(camera);
+        }
+    }
+
     /// Returns the files that are sealed, on cameras, and both.
     fn account(&self) -> [usize; 3] {
         let files = [self.dock.files("dock"), self.dock.files("away")].concat();
@@ -59,12 +83,6 @@ fn i5_every_file_is_sealed_once_or_still_on_its_camera() {
     let (dock, random) = (Dock::new("dock-killed"), SeededRandom::draw());
     let mut fleet = Fleet { dock, random, cameras, recordings: 0, recorded: BTreeSet::new() };
     let settings = format!("delete = true\n{CAMERAS}{SPOOL}");
-    // The length of an undisturbed run spreads the kills over all steps, on any machine.
-    (0..4).for_each(|it| fleet.move_camera(it));
-    let started = Instant::now();
-    fleet.dock.once(&settings).expect_exit(0);
-    let step = started.elapsed().min(Duration::from_secs(3)) / 2;
-
     (0..cameras).for_each(|it| fleet.move_camera(it));
     for kill in 1..=kills {
         // Under a limit, files take the way through the spool.
@@ -72,7 +90,6 @@ fn i5_every_file_is_sealed_once_or_still_on_its_camera() {
         let mut agent = fleet.dock.start(&format!("{settings}[[bandwidth]]\nlimit = '{limit}'"));
         wait_until("the start", PATIENCE, || http_get(fleet.dock.status, "/").is_ok());
         for _ in 0..=fleet.random.below(6) {
-            thread::sleep(step.mul_f64(fleet.random.fraction()));
             let camera = fleet.random.below(fleet.cameras);
             fleet.move_camera(camera);
             match fleet.random.below(6) {
@@ -80,6 +97,10 @@ fn i5_every_file_is_sealed_once_or_still_on_its_camera() {
                 1 => {}
                 _ => fleet.dock.cable.mend(),
             }
+            fleet.let_work();
+        }
+        if kill % 3 == 0 {
+            fleet.pull_during_a_wipe();
         }
         assert!(!agent.process.has_ended(), "{:?}", agent.wait());
         agent.process.kill9();

@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use custos_tests::{http_get, text};
+use custos_tests::{Cli, Member, NodeCluster, Scratch, http_get, text};
 use serde_json::json;
 
-use super::{CAMERAS, Dock, SPOOL, segment, sorted, video};
+use super::{CAMERAS, Dock, SPOOL, files_below, segment, sorted, video};
 
 #[test]
 fn r5_a_camera_is_described_sealed_and_wiped_only_if_the_configuration_says_so() {
@@ -106,4 +106,25 @@ fn a_partly_wiped_camera_is_not_stored_again_by_another_station() {
     assert_eq!(dock.files("dock").len(), 2);
     dock.once(&format!("delete = true\nread_back = false\n{CAMERAS}")).expect_exit(0);
     assert_eq!((dock.files("dock"), dock.sealed()), (vec![], hashes));
+}
+
+#[test]
+#[ignore = "only with --long, because it starts nine servers"]
+fn a_second_gateway_reads_the_content_back() {
+    let scratch = Scratch::new("dock-gateways");
+    let cluster = NodeCluster::start(&scratch);
+    let [first, second] = [0, 1].map(|it| cluster.client("dock-1", "station", Member::Gateway(it)));
+    let client = scratch.path().join("dock-1.toml");
+    first.write(&client);
+    let file = scratch.folder("dock/bay").join("clip.mp4");
+    fs::write(&file, video("one")).expect("written");
+    let second = second.endpoint;
+    let settings =
+        format!("state = 'state'\ndelete = true\nread_back_from = '{second}'\n{CAMERAS}");
+    let config = scratch.text_file("station.toml", &settings).display().to_string();
+    Cli::new(client, scratch.path()).run(["station", "run", "--once", &config]).expect_exit(0);
+    assert!(!file.exists());
+    let receipt = fs::read_to_string(&files_below(&scratch.path().join("state/receipts"))[0]);
+    let entries = receipt.expect("read").matches("\nentry ").count();
+    assert_eq!(entries, 2, "the seal and the read-back");
 }
