@@ -12,7 +12,6 @@ mod commands;
 mod descriptor;
 mod error;
 mod error_report;
-mod file_kind;
 mod identity;
 mod input_file;
 mod interrupt;

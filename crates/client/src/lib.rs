@@ -6,12 +6,13 @@
 //! trusted: [`VerifiedStream`] returns only content that it has verified against the hash of the
 //! evidence. Start at [`Client::connect`].
 
-mod audit;
+pub mod audit;
 mod backup;
 mod config;
 mod connection;
 mod custody_log;
 mod error;
+mod filing;
 mod pages;
 mod put;
 mod reads;
@@ -21,6 +22,7 @@ mod signing;
 mod source_file;
 mod statistics;
 mod stream;
+mod tasks;
 mod upload_keys;
 pub mod witness;
 
@@ -34,7 +36,7 @@ pub use pages::Pages;
 pub use put::{FileHandling, PutEvent, PutOptions, PutReport};
 pub use reads::RecordingReport;
 pub use signing::key_id;
-pub use source_file::blake3_of_file;
+pub use source_file::{ContentReader, blake3_of_file};
 pub use stream::{StreamOptions, VerifiedStream};
 pub use upload_keys::{random_upload_key, upload_key_of};
 

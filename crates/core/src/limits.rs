@@ -52,7 +52,9 @@ pub const UPLOADS_WITHOUT_RESERVATION_MAX: u16 = 16;
 #[must_use]
 pub fn command_bytes_max(command: &AnyCommand) -> usize {
     match command {
-        AnyCommand::UpdatePolicy(_) | AnyCommand::ApproveChange(_) => POLICY_COMMAND_BYTES_MAX,
+        AnyCommand::UpdatePolicy(_)
+        | AnyCommand::UpdatePolicySettings(_)
+        | AnyCommand::ApproveChange(_) => POLICY_COMMAND_BYTES_MAX,
         _ => COMMAND_BYTES_MAX,
     }
 }

@@ -289,8 +289,14 @@ impl Gateway {
 
     pub(crate) async fn submit_envelope(
         &self,
-        envelope: Envelope,
+        mut envelope: Envelope,
     ) -> Result<Outcome, GatewayError> {
+        // Protocol 1 rejects these signatures.
+        if envelope.command.is_signed_by_policy()
+            && self.protocol().await? < custos_ledger::maintenance::PROTOCOL_2
+        {
+            envelope.signature = None;
+        }
         // A member of the ledger stops at a command that it does not know (ADR 31).
         if let Command::Records { command, .. } = &envelope.command
             && command.of_first_release().is_none()

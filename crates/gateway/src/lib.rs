@@ -8,6 +8,7 @@
 //! Start reading at [`upload`] for writes, [`playback`] for reads and [`services`] for the gRPC
 //! API.
 
+mod alarms;
 mod assigned_disks;
 mod buffers;
 mod cluster_time;
@@ -15,6 +16,7 @@ mod context;
 mod delayed_destructions;
 mod disposition_controller;
 mod error;
+mod filing;
 mod key_ring;
 mod ledger_admin;
 mod metrics;
@@ -29,7 +31,9 @@ mod recent_durations;
 mod records;
 mod repair_metrics;
 pub mod services;
+mod station_metrics;
 mod stores;
+mod tasks;
 pub mod throttle;
 mod tokens;
 pub mod upload;

@@ -149,7 +149,8 @@ impl AesGcm {
             }
             Key::Ring(key) => {
                 plain.copy_from_slice(text);
-                let (nonce, aad) = (ring::Nonce::assume_unique_for_key(nonce), ring::Aad::from(aad));
+                let (nonce, aad) =
+                    (ring::Nonce::assume_unique_for_key(nonce), ring::Aad::from(aad));
                 key.open_in_place_separate_tag(nonce, aad, (*tag).into(), plain, 0..).is_ok()
             }
         };

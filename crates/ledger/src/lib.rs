@@ -16,6 +16,7 @@ mod custody;
 mod decode_error;
 mod envelope;
 mod evidence;
+pub mod filing;
 mod kv;
 mod proto;
 mod query;
@@ -27,7 +28,7 @@ mod supervision;
 
 pub use access::{sign_on, tokens};
 pub use apply::apply;
-pub use cluster::{ledger_members::check_retire_ledger_member, maintenance, repair};
+pub use cluster::{alarms, ledger_members::check_retire_ledger_member, maintenance, repair};
 pub use command::{
     ABORT_REASON_BYTES_MAX, ACTOR_NAME_BYTES_MAX, CLOCK_JUMP_MS_MAX, CLOCK_UNCONFIRMED_MS_MAX,
     Command, DAMAGE_ITEMS_MAX, DAMAGE_TEXT_BYTES_MAX, DISKS_MAX, DISKS_PER_COMMAND_MAX,
@@ -41,6 +42,8 @@ pub use custody::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subj
 pub use custos_verify::merkle;
 pub use decode_error::DecodeError;
 pub use envelope::CommandBatch;
+pub use evidence::copies::GetCopyFailures;
+pub use evidence::details;
 pub use evidence::duplicates::{MergeScope, Recognition};
 pub use evidence::holdings;
 pub use evidence::inspections;
@@ -52,6 +55,7 @@ pub use query::types::{
     GroupPage, LedgerQuery, ListChanges, ListDamage, ListEntries, ListEvidence, ListGroupItems,
     ListLedgerMembers, ProveConsistency, ProveInclusion, Query, QueryResponse, ReadAs, ShardPolicy,
 };
-pub use query::{catalogue, feed, preview, query};
+pub use query::{catalogue, feed, preview, query, tasks};
+pub use retention::settings::GetSettings;
 pub use stamp::{ClockReading, Stamp};
 pub use stored::successor::{NotASuccessor, check_successor};

@@ -68,7 +68,7 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         Command::Publish(_) => &[],
         Command::Maintenance(command) => match &**command {
             // Members of the ledger submit these themselves.
-            MaintenanceCommand::PublishProvider(_) => &[],
+            MaintenanceCommand::ReportEndorsers(_) | MaintenanceCommand::PublishProvider(_) => &[],
             MaintenanceCommand::ReportProcess(it) if it.is_ledger_member => &[],
             MaintenanceCommand::ReportProcess(it) if it.kek.is_none() => &[Storage],
             _ => &[Gateway],
@@ -147,9 +147,16 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Token(_)
         | Query::Links
         | Query::Inspections(_)
+        | Query::Details(_)
+        | Query::CaseRecordings(_)
         | Query::Zone(_)
+        | Query::Filing(_)
         | Query::Preview(_)
         | Query::Maintenance
+        | Query::Settings
+        | Query::Tasks(_)
+        | Query::Alarms(_)
+        | Query::CopyFailures(_)
         | Query::SignOn
         | Query::Permissions(_)
         | Query::References(_)

@@ -82,7 +82,12 @@ impl Part {
 
     /// Returns about `limit` documents with a link, or none if all are known to have the number
     /// `unless`.
-    fn linked(&self, link: &str, limit: usize, unless: Option<(Number, i64)>) -> Result<Vec<usize>> {
+    fn linked(
+        &self,
+        link: &str,
+        limit: usize,
+        unless: Option<(Number, i64)>,
+    ) -> Result<Vec<usize>> {
         let (hash, mut docs) = (FxBuildHasher.hash_one(link), Vec::new());
         let common = match self.segment {
             Some(_) => self.common_in_segment.lock().get(link).copied(),
@@ -267,12 +272,17 @@ impl View {
     }
 
     /// Like [`linked`](Self::linked), but can leave out documents that have the number `unless`.
-    pub(crate) fn linked_unless(&self, links: &[String], unless: Option<(Number, i64)>) -> Result<Vec<(usize, usize)>> {
+    pub(crate) fn linked_unless(
+        &self,
+        links: &[String],
+        unless: Option<(Number, i64)>,
+    ) -> Result<Vec<(usize, usize)>> {
         let mut found = Vec::new();
         for (number, part) in self.0.iter().enumerate() {
             for link in links {
                 let limit = LINKED_MAX.saturating_sub(found.len());
-                found.extend(part.linked(link, limit, unless)?.into_iter().map(|doc| (number, doc)));
+                found
+                    .extend(part.linked(link, limit, unless)?.into_iter().map(|doc| (number, doc)));
             }
         }
         Ok(found)

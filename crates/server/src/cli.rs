@@ -25,6 +25,8 @@ permitted, 5 stored data is damaged or inconsistent, 6 unavailable (address or d
 disk full).
 
 Environment: CUSTOS_LOG sets the log filter, such as `info` or `info,custos_gateway=debug`.
+CUSTOS_CPU_MASK lists features of the processor that SHA-256 and AES-GCM must not use: sha, avx2,
+vaes or avx512.
 OTEL_EXPORTER_OTLP_ENDPOINT sets the OTLP collector if no flag or file does. CUSTOS_CLUSTER_FILE
 names a file on the system disk that keeps a server with the role `storage` from founding
 a new cluster when its volumes are missing.";

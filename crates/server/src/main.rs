@@ -84,7 +84,8 @@ fn main() -> ExitCode {
 }
 
 fn dispatch(command: Command) -> Result<(), ServerError> {
-    custos_kernels::check_mask().map_err(|error| ServerError::new(custos_core::ErrorKind::Invalid, error.to_string()))?;
+    custos_kernels::check_mask()
+        .map_err(|error| ServerError::new(custos_core::ErrorKind::Invalid, error.to_string()))?;
     match command {
         Command::Dev(args) => {
             let data_dir = DataDir::lock(&args.data, ForeignFiles::Reject)?;

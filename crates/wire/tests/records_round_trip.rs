@@ -36,6 +36,8 @@ fn check_command<C: PublicCommand + Into<AnyCommand>>(command: C) {
         "RecoverKey",
         "ApproveChange",
         "RejectChange",
+        "RecordMediumFailure",
+        "WithdrawDispatchRule",
     ]
     .iter()
     .any(|without| name.starts_with(without))

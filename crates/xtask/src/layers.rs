@@ -31,7 +31,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-client",
         "custos-backup",
     ],
-    &["custos-console"],
+    &["custos-console", "custos-station"],
     &["custos-server", "custos-cli", "custos-xtask"],
 ];
 

@@ -4,6 +4,7 @@ mod buckets;
 mod chaos;
 mod copies;
 mod disks;
+mod failover;
 mod founding;
 mod mounts;
 mod nodes_lost;

@@ -1,15 +1,20 @@
 //! What people do with evidence on the command line and in the console, also while the server
 //! crashes and its disks fail.
 
+mod axis;
 mod bad_input;
+mod case_files;
 mod console;
 mod custody_log;
 mod disks_removed;
 mod dispositions_killed;
+mod dock;
 mod file_forms;
 mod footage;
 mod kill_during_put;
 mod memory;
+mod month;
+mod moving_in;
 mod office_files;
 mod properties;
 mod put_get_round_trip;
@@ -17,5 +22,6 @@ mod records_cli;
 mod references;
 mod repeated_put;
 mod restart;
+mod safeguards;
 mod search;
 mod statistics;

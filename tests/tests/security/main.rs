@@ -3,6 +3,7 @@
 mod approvals;
 mod attacks;
 mod certificate_renewal;
+mod court;
 mod floods;
 mod proofs;
 mod tls;

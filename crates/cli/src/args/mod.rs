@@ -6,6 +6,7 @@ mod byte_range;
 mod ca;
 mod cluster;
 mod damage;
+mod details;
 mod disk;
 mod disk_name;
 mod find;
@@ -92,7 +93,8 @@ Examples:
 
 `descriptor` in the JSON object is the sealed one; `custos put --descriptor` accepts it.
 `metadata` has the current assignment, classification and descriptor. `media` is what the
-file says about itself. `findings` is null if the search index is not available.";
+file says about itself. `findings` is null if the search index is not available.
+`details` has first_sequence, last_sequence, others_present, position and important.";
 
 const COMPLETIONS_HELP: &str = "\
 Examples:

@@ -4,6 +4,7 @@ mod audit;
 mod backup;
 mod ca;
 mod cluster;
+mod copies;
 mod disk;
 mod export;
 mod find;
@@ -24,18 +25,20 @@ mod repair;
 mod scrub;
 mod session;
 mod show;
+mod station_agent;
 mod stats;
 mod verify;
 mod watch;
 mod witness;
 
 use clap::CommandFactory;
+use custos_station::Until;
 
 use self::session::Session;
 use crate::{
     args::{
         Cli, ClusterCommand, Command, DamageCommand, LogCommand, PolicyCommand, RecordsCommands,
-        WitnessCommand,
+        StationCommand, WitnessCommand,
     },
     error::Result,
     output::{Console, OutputFormat},
@@ -55,7 +58,16 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Records(RecordsCommands::Policy(PolicyCommand::Check { file })) => {
             records::check_policy(file, console)
         }
+        Command::Records(RecordsCommands::Station(StationCommand::Run { file, once })) => {
+            let until = if once { Until::Idle } else { Until::Stopped };
+            station_agent::run(&file, until, &cli.global, console).await
+        }
         // These commands need no server, or not always.
+        Command::Records(RecordsCommands::Station(StationCommand::Check {
+            folder,
+            profile,
+            station,
+        })) => station_agent::check(folder, profile, station.as_deref(), console).await,
         Command::Ca(command) => ca::run(command, console),
         Command::Verify(args) => verify::package(args, console).await,
         Command::Receipt(command) => verify::receipt(command, console, connect).await,

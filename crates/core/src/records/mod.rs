@@ -7,6 +7,7 @@ mod approval;
 mod case;
 mod case_file;
 mod command;
+mod copy_failure;
 mod disposition;
 mod doubtful_times;
 mod evidence;
@@ -18,6 +19,7 @@ mod query;
 mod record;
 mod register;
 pub mod rules;
+mod settings;
 mod supervision;
 
 pub use approval::{Change, ChangeState, ClusterMode, Key, SigningContext};
@@ -26,6 +28,7 @@ pub use case_file::{
     CaseFilePolicy, DocumentPolicy, LegalOpinion, LegalReview, MissingItem, Requirement,
 };
 pub use command::*;
+pub use copy_failure::CopyFailure;
 pub use disposition::{Disposition, DispositionState, ExcludedEvidence};
 pub use doubtful_times::{DoubtfulEntries, DoubtfulTimes};
 pub use evidence::{DestructionRecord, EvidenceMetadata, MediaCopy, Note, Relation, RelationKind};
@@ -43,6 +46,7 @@ pub use query::{
 };
 pub use record::{Attribution, Record, RecordKind, Revision};
 pub use register::{Classification, OrgUnit, Person, Recorder, Station};
+pub use settings::{PolicySettings, Setting, SettingValue};
 pub use supervision::{
     AssessmentWeight, Review, ReviewFinding, ReviewTag, Sample, SampleDesign, SampleGroup,
     SampleItem, SampleItemState, SampleReport, SampleWeight, SupervisionPolicy,

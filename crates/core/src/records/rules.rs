@@ -26,6 +26,23 @@ pub enum Signature {
     /// Also the key of a session. A gateway serves the page that signs with it, so the command must
     /// not suffice to destroy evidence or to change the directory.
     CertificateOrBrowser,
+    /// As `Certificate`, for a command that release 0.1.0 does not sign. The signature is optional
+    /// unless the policy has [`Setting::RequireSignatures`](super::Setting::RequireSignatures).
+    ByPolicy,
+    /// As `CertificateOrBrowser`, and optional in the same way.
+    ByPolicyOrBrowser,
+}
+
+impl Signature {
+    #[must_use]
+    pub fn accepts_browser(self) -> bool {
+        matches!(self, Self::CertificateOrBrowser | Self::ByPolicyOrBrowser)
+    }
+
+    #[must_use]
+    pub fn depends_on_policy(self) -> bool {
+        matches!(self, Self::ByPolicy | Self::ByPolicyOrBrowser)
+    }
 }
 
 /// Whether a command waits for a second administrator.

@@ -2,9 +2,9 @@
 
 use std::io::{self, BufRead, BufReader, Read};
 
+use custos_kernels::Sha256;
 use data_encoding::HEXLOWER;
 use md5::{Digest as _, Md5};
-use sha2::{Digest as _, Sha256};
 
 const READ_BYTES: usize = 256 << 10;
 
@@ -28,7 +28,7 @@ impl Checksums {
     /// The content cannot be read.
     pub fn mismatch(&self, content: impl Read) -> io::Result<Option<String>> {
         let mut content = BufReader::with_capacity(READ_BYTES, content);
-        let mut sha256 = self.sha256.as_ref().map(|_| Sha256::new());
+        let mut sha256 = self.sha256.as_ref().map(|_| Sha256::default());
         let mut md5 = self.md5.as_ref().map(|_| Md5::new());
         while let piece @ [_, ..] = content.fill_buf()? {
             sha256.iter_mut().for_each(|it| it.update(piece));

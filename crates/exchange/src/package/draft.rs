@@ -7,6 +7,7 @@ use std::{
 
 use async_trait::async_trait;
 use custos_core::records::DoubtfulTimes;
+use custos_kernels::Sha256;
 use custos_verify::{
     Invalid,
     bag::{self, Files},
@@ -16,7 +17,6 @@ use custos_verify::{
     report::Verified,
 };
 use futures::{Stream, TryStreamExt, stream};
-use sha2::{Digest, Sha256};
 use tokio::{sync::watch, task::spawn_blocking};
 
 use super::{
@@ -72,17 +72,17 @@ impl<'a> Draft<'a> {
         mut inspect: impl FnMut(&T, u64) -> Result<(), Invalid>,
     ) -> Result<(), PackageError<E>> {
         let failed = |source| PackageError::Sink { path: path.to_owned(), source };
-        let (mut hash, mut size) = (Sha256::new(), 0);
+        let (mut hash, mut size) = (Sha256::default(), 0);
         self.sink.begin(path).await.map_err(failed)?;
         while let Some(part) = parts.try_next().await.map_err(PackageError::Source)? {
-            hash.update(&part);
+            hash.update(part.as_ref());
             size += part.as_ref().len() as u64;
             inspect(&part, size)?;
             self.sink.append(part.as_ref()).await.map_err(failed)?;
         }
         self.sink.end().await.map_err(failed)?;
         let listing = if path.starts_with("data/") { &mut self.payload } else { &mut self.tags };
-        listing.insert(path.to_owned(), (hash.finalize().into(), size));
+        listing.insert(path.to_owned(), (hash.finalize(), size));
         Ok(())
     }
 
@@ -152,7 +152,9 @@ struct WithBlankCover {
 
 impl WithBlankCover {
     fn new(written: Box<dyn Files + Send>, mut tags: Listing) -> Self {
-        tags.extend(bag::FOR_PEOPLE.map(|name| (name.to_owned(), (Sha256::digest("").into(), 0))));
+        tags.extend(
+            bag::FOR_PEOPLE.map(|name| (name.to_owned(), (Sha256::default().finalize(), 0))),
+        );
         Self { written, tag_manifest: manifest(&tags) }
     }
 }

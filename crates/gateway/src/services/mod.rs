@@ -3,16 +3,20 @@
 mod approval;
 mod case;
 mod cluster;
+mod copy;
 mod custody_log;
 mod directory;
 mod evidence;
+mod filing;
 mod grant;
 mod inspection;
 mod link;
 mod playback;
 mod retention;
 mod review;
+mod station;
 mod statistics;
+mod task;
 mod upload;
 
 use std::{
@@ -37,15 +41,16 @@ use custos_wire::{
     WireError, statement,
     v1::{
         approval_service_server::ApprovalServiceServer, case_service_server::CaseServiceServer,
-        cluster_service_server::ClusterServiceServer,
+        cluster_service_server::ClusterServiceServer, copy_service_server::CopyServiceServer,
         custody_log_service_server::CustodyLogServiceServer,
         directory_service_server::DirectoryServiceServer,
-        evidence_service_server::EvidenceServiceServer, grant_service_server::GrantServiceServer,
+        evidence_service_server::EvidenceServiceServer, filing_service_server::FilingServiceServer,
+        grant_service_server::GrantServiceServer,
         inspection_service_server::InspectionServiceServer, link_service_server::LinkServiceServer,
         playback_service_server::PlaybackServiceServer,
         retention_service_server::RetentionServiceServer,
-        review_service_server::ReviewServiceServer,
-        statistics_service_server::StatisticsServiceServer,
+        review_service_server::ReviewServiceServer, station_service_server::StationServiceServer,
+        statistics_service_server::StatisticsServiceServer, task_service_server::TaskServiceServer,
         upload_service_server::UploadServiceServer,
     },
 };
@@ -88,16 +93,20 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         ApprovalServiceServer,
         CaseServiceServer,
         ClusterServiceServer,
+        CopyServiceServer,
         CustodyLogServiceServer,
         DirectoryServiceServer,
         EvidenceServiceServer,
+        FilingServiceServer,
         GrantServiceServer,
         InspectionServiceServer,
         LinkServiceServer,
         PlaybackServiceServer,
         RetentionServiceServer,
         ReviewServiceServer,
+        StationServiceServer,
         StatisticsServiceServer,
+        TaskServiceServer,
         UploadServiceServer,
     );
     (router, names)

@@ -88,11 +88,14 @@ impl RunningUpload {
         };
         let signed_for = start.sign_receipt.then_some(actor);
         let recognition = parse("recognition", start.recognition.take())?;
+        let details = parse("details", start.details.take().unwrap_or_default())?;
         let open = parse_start(start)?;
-        let upload = match self.gateway.open_or_recognize(actor, open, recognition).await? {
+        let details = self.gateway.details_to_seal(details, &open.descriptor).await?;
+        let mut upload = match self.gateway.open_or_recognize(actor, open, recognition).await? {
             Opened::Upload(upload) => upload,
             Opened::Sealed(receipt) => return self.send_receipt(&receipt, signed_for).await,
         };
+        upload.details = details;
         let started = v1::UploadStarted {
             evidence: upload.evidence_id().to_string(),
             durable_offset: upload.durable_offset(),

@@ -170,6 +170,7 @@ impl Upload {
                 gateway: self.gateway.inner.options.name.clone(),
                 holdings,
                 merge: self.merge,
+                details: self.details.clone(),
             };
             let (evidence_id, parts) = (self.session.evidence_id, parts.clone());
             let command = Command::Seal { evidence_id, parts, written };

@@ -67,6 +67,8 @@ pub struct Upload {
     upload_key: UploadKey,
     /// Whose evidence with the same content can take the place of this upload.
     merge: Option<MergeScope>,
+    /// Further claims of the uploader, which the seal fixes.
+    pub(crate) details: Option<Box<custos_core::details::DescriptorDetails>>,
     /// The ledger must count the bytes.
     has_quota: bool,
     key: DataKey,
@@ -168,6 +170,7 @@ impl Gateway {
             session,
             upload_key: open.upload_key,
             merge: recognition.and_then(|it| it.merge),
+            details: None,
             has_quota,
             key,
             manifest: Vec::new(),

@@ -1,5 +1,5 @@
 //! Calls the handler of a command on records, under the rules of its declaration in
-//! `core/src/records/command.rs`.
+//! `core/src/records/command/`.
 
 use std::{cell::Cell, ops::Deref};
 

@@ -186,6 +186,7 @@ fn execute<K: Kv>(
             if let Ok(context) = CommandContext::new(kv, envelope, clock) {
                 findings::escalate(kv, &context);
             }
+            custody::destroyed::backfill(kv);
             Ok(Outcome::ClockAdvanced)
         }
         Command::RegisterNode { node_id, name, endpoint, labels, run, signing_key } => {

@@ -35,6 +35,7 @@ mod query;
 mod records;
 mod repair;
 mod response;
+mod tasks;
 mod tokens;
 
 use custos_wire::{FieldError, ProtoField};

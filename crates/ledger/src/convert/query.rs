@@ -1,6 +1,10 @@
 //! Queries, as processes of the cluster send them to each other.
 
-use custos_core::{DiskId, ShardKey, search::Search, statistics::ListCounted};
+use custos_core::{
+    DiskId, ShardKey,
+    search::{RefinedSearch, Search},
+    statistics::ListAnyCounted,
+};
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
@@ -20,8 +24,20 @@ proto_message!(ListEvidence => EvidenceListing {
 proto_message!(ListEntries => EntryListing { from, limit, evidence_id, record });
 proto_message!(ListDamage => DamageListing { after, limit });
 proto_message!(ListChanges => ChangeListing { feed, position });
-proto_message!(Search => internal::Search { oldest_first, after, limit } required { filter });
-proto_message!(ListCounted => internal::CountedListing { figure, after, limit } required { filter });
+proto_message!(Search => internal::Search { oldest_first, after, limit } required { filter } header { refinement });
+proto_message!(ListAnyCounted => internal::CountedListing { figure, after, limit } required { filter });
+
+impl ProtoField<internal::Search> for RefinedSearch {
+    fn to_proto(&self) -> internal::Search {
+        let refinement = (!self.refinement.is_empty()).then(|| self.refinement.to_proto());
+        internal::Search { refinement, ..self.search.to_proto() }
+    }
+
+    fn from_proto(mut sent: internal::Search) -> Result<Self, FieldError> {
+        let refinement = field("refinement", sent.refinement.take().unwrap_or_default())?;
+        Ok(Self { refinement, search: Search::from_proto(sent)? })
+    }
+}
 
 impl ProtoField<String> for Position {
     fn to_proto(&self) -> String {
@@ -86,6 +102,17 @@ impl ProtoField<LedgerQuery> for Query {
             Self::Inspections(it) => {
                 Sent::Inspections(internal::InspectionsQuery { evidence: it.to_proto() })
             }
+            Self::Details(it) => {
+                Sent::Details(internal::InspectionsQuery { evidence: it.to_proto() })
+            }
+            Self::CaseRecordings(it) => Sent::CaseRecordings(it.clone()),
+            Self::Filing(it) => Sent::Filing(internal::FilingQuery { query: Some(it.to_proto()) }),
+            Self::Settings => Sent::Settings(Nothing {}),
+            Self::Tasks(it) => Sent::Tasks(it.to_proto()),
+            Self::Alarms(now) => Sent::Alarms(now.to_proto()),
+            Self::CopyFailures(it) => {
+                Sent::CopyFailures(custos_wire::v1::GetCopyFailuresRequest { copies: it.clone() })
+            }
             Self::Zone(it) => Sent::Zone(it.to_proto()),
             Self::Links => Sent::Links(Nothing {}),
             Self::Permissions(it) => Sent::Permissions(it.to_proto()),
@@ -126,6 +153,13 @@ impl ProtoField<LedgerQuery> for Query {
             Sent::Maintenance(Nothing {}) => Self::Maintenance,
             Sent::SignOn(Nothing {}) => Self::SignOn,
             Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
+            Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
+            Sent::CaseRecordings(it) => Self::CaseRecordings(it),
+            Sent::Filing(it) => Self::Filing(required("query", it.query)?),
+            Sent::Settings(Nothing {}) => Self::Settings,
+            Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
+            Sent::Alarms(it) => Self::Alarms(field("alarms", it)?),
+            Sent::CopyFailures(it) => Self::CopyFailures(it.copies),
             Sent::Zone(it) => Self::Zone(field("zone", it)?),
             Sent::Links(Nothing {}) => Self::Links,
             Sent::Permissions(it) => Self::Permissions(field("permissions", it)?),

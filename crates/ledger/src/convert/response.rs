@@ -91,6 +91,23 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::Inspections(it) => {
                 Sent::Inspections(internal::InspectionsResponse { evidence: it.to_proto() })
             }
+            Self::Details(it) => {
+                Sent::Details(internal::DetailsResponse { evidence: it.to_proto() })
+            }
+            Self::CaseRecordings(it) => {
+                Sent::CaseRecordings(internal::CaseRecordingsResponse { recordings: it.to_proto() })
+            }
+            Self::Filing(it) => {
+                Sent::Filing(internal::FilingResponse { response: Some(it.to_proto()) })
+            }
+            Self::Settings(it) => Sent::Settings(it.to_proto()),
+            Self::Tasks(it) => Sent::Tasks(it.to_proto()),
+            Self::Alarms(it) => Sent::Alarms(internal::Alarms { alarms: it.to_proto() }),
+            Self::CopyFailures(it) => {
+                Sent::CopyFailures(custos_wire::v1::GetCopyFailuresResponse {
+                    failures: it.to_proto(),
+                })
+            }
             Self::Zone(it) => Sent::Zone(it.to_proto()),
             Self::Links(it) => Sent::Links(internal::LinksResponse { links: it.to_proto() }),
             Self::Permissions(it) => Sent::Permissions(internal::PermissionsResponse {
@@ -137,6 +154,13 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::Maintenance(it) => Self::Maintenance(field("maintenance", it)?),
             Sent::SignOn(it) => Self::SignOn(field("sign_on", it)?),
             Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
+            Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
+            Sent::CaseRecordings(it) => Self::CaseRecordings(field("recordings", it.recordings)?),
+            Sent::Filing(it) => Self::Filing(required("response", it.response)?),
+            Sent::Settings(it) => Self::Settings(field("settings", it)?),
+            Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
+            Sent::Alarms(it) => Self::Alarms(field("alarms", it.alarms)?),
+            Sent::CopyFailures(it) => Self::CopyFailures(field("failures", it.failures)?),
             Sent::Zone(it) => Self::Zone(field("zone", it)?),
             Sent::Links(it) => Self::Links(field("links", it.links)?),
             Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),

@@ -7,6 +7,7 @@ pub mod catalogue;
 pub mod feed;
 pub mod preview;
 pub(crate) mod records;
+pub mod tasks;
 pub(crate) mod types;
 
 use custos_core::{
@@ -22,8 +23,9 @@ use crate::{
     ClusterInfo, KvRead, Query, QueryResponse,
     access::{reading::Reader, sign_on_handlers, token_handlers},
     apply::checks::reject,
+    cases::recordings,
     cluster::{
-        maintenance_handlers,
+        alarms, maintenance_handlers,
         queries::{list_damage, list_group, repair_counts},
     },
     custody::{
@@ -31,8 +33,9 @@ use crate::{
         queries::{check_entries, list_entries},
     },
     evidence::queries::{list_evidence, sealed, shard_policy, summary_of},
-    evidence::{inspections, zones},
+    evidence::{copies, details, inspections, zones},
     references,
+    retention::settings,
     stored::{
         clock, clock_errors, cluster, cluster_map,
         evidence::{self, EvidenceLifecycle},
@@ -120,6 +123,12 @@ fn respond(
         }
         Query::Changes(page) => QueryResponse::Changes(feed::batch(kv, required_reader()?, page)?),
         Query::Maintenance => QueryResponse::Maintenance(maintenance_handlers::status(kv)),
+        Query::Settings => QueryResponse::Settings(settings::current(kv)),
+        Query::Tasks(query) => QueryResponse::Tasks(tasks::list(kv, required_reader()?, query)?),
+        Query::Alarms(now) => QueryResponse::Alarms(alarms::all(kv, *now)),
+        Query::CopyFailures(ids) => {
+            QueryResponse::CopyFailures(copies::failures(kv, required_reader()?, ids)?)
+        }
         Query::SignOn => QueryResponse::SignOn(Box::new(sign_on_handlers::state(kv))),
         Query::Preview(query) => {
             QueryResponse::Preview(preview::respond(kv, required_reader()?.actor(), query)?)
@@ -127,7 +136,16 @@ fn respond(
         Query::Inspections(ids) => {
             QueryResponse::Inspections(inspections::respond(kv, required_reader()?, ids)?)
         }
+        Query::Details(ids) => {
+            QueryResponse::Details(details::respond(kv, required_reader()?, ids)?)
+        }
+        Query::CaseRecordings(case) => {
+            QueryResponse::CaseRecordings(recordings::respond(kv, required_reader()?, case)?)
+        }
         Query::Zone(name) => QueryResponse::Zone(zones::of_device(kv, required_reader()?, name)?),
+        Query::Filing(query) => {
+            QueryResponse::Filing(crate::filing::queries::respond(kv, required_reader()?, query)?)
+        }
         Query::Links => {
             QueryResponse::Links(token_handlers::links_of(kv, required_reader()?.actor()))
         }

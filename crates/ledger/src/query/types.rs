@@ -4,26 +4,34 @@ use custos_core::{
     Actor, Checkpoint, ClusterMap, CustodyEntry, DeletionAuthorization, DiskId, Epoch, EvidenceId,
     EvidenceRecord, EvidenceSummary, InclusionProof, LedgerMember, LogIndex, ManifestRoot,
     PlacementGroupId, PlacementGroupRecord, ShardDamage, ShardKey, Timestamp, UploadSession,
+    details::{CaseRecording, DescriptorDetails},
     feed::{ChangeBatch, Feed},
+    health::ClusterAlarm,
     media::Zone,
     records::{
-        CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, EvidenceName, HistoryPage,
-        ListPage, RecordName, RecordPage, RecordsQuery, RecordsResponse, RetentionStatus, Revision,
-        SampleName, SampleReport, SigningContext, SigningQuery,
+        CaseName, CaseReport, ClockQuery, ClockState, CopyFailure, DestructionRecord, EvidenceName,
+        HistoryPage, ListPage, PolicySettings, RecordName, RecordPage, RecordsQuery,
+        RecordsResponse, RetentionStatus, Revision, SampleName, SampleReport, SigningContext,
+        SigningQuery,
     },
     reference::{CheckReferences, UnknownReference},
     repair::{RepairCounts, SlotSet},
-    search::{Search, SearchPage},
-    statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
+    search::{RefinedSearch, Search, SearchPage},
+    statistics::{CountedPage, GetStatistics, ListAnyCounted, ListCounted, Statistics},
 };
 
 use crate::{
+    GetCopyFailures, GetSettings,
+    alarms::GetAlarms,
+    details::{GetCaseRecordings, GetDetails},
     feed::Position,
+    filing::{FilingQuery, FilingResponse},
     inspections::{GetInspections, GetZone, Inspections},
     maintenance::{GetMaintenance, MaintenanceStatus},
     preview::{Preview, PreviewImport},
     proofs::{ProofQuery, ProofResponse},
     sign_on::{GetSignOn, SignOnState},
+    tasks::{ListTasks, TaskPage},
     tokens::{GetPermissions, GetToken, ListLinks, Permission, Token, TokenAccess},
 };
 
@@ -80,13 +88,21 @@ ledger_queries! {
     ListLedgerMembers => LedgerMembers(Vec<LedgerMember>) =
         |ListLedgerMembers| Query::LedgerMembers;
     ListChanges => Changes(ChangeBatch) = Query::Changes;
-    Search => Search(SearchPage) = |it| Query::Search(Box::new(it));
+    Search => Search(SearchPage) = |it| Query::Search(Box::new(it.into()));
+    RefinedSearch => Search(SearchPage) = |it| Query::Search(Box::new(it));
     GetStatistics => Statistics(Box<Statistics>) = Query::Statistics;
-    ListCounted => Counted(CountedPage) = Query::Counted;
+    ListCounted => Counted(CountedPage) = |it| Query::Counted(it.into());
+    ListAnyCounted => Counted(CountedPage) = Query::Counted;
     GetToken => Token(Box<TokenAccess>) = Query::Token;
     GetMaintenance => Maintenance(MaintenanceStatus) = |GetMaintenance| Query::Maintenance;
     GetInspections => Inspections(Vec<Inspections>) = |it| Query::Inspections(it.0);
+    GetDetails => Details(Vec<DescriptorDetails>) = |it| Query::Details(it.0);
+    GetCaseRecordings => CaseRecordings(Vec<CaseRecording>) = |it| Query::CaseRecordings(it.0);
     GetZone => Zone(Zone) = |it| Query::Zone(it.0);
+    GetSettings => Settings(PolicySettings) = |GetSettings| Query::Settings;
+    ListTasks => Tasks(TaskPage) = Query::Tasks;
+    GetAlarms => Alarms(Vec<ClusterAlarm>) = |it| Query::Alarms(it.now);
+    GetCopyFailures => CopyFailures(Vec<CopyFailure>) = |it| Query::CopyFailures(it.0);
     GetSignOn => SignOn(Box<SignOnState>) = |GetSignOn| Query::SignOn;
     PreviewImport => Preview(Preview) = Query::Preview;
     ListLinks => Links(Vec<Token>) = |ListLinks| Query::Links;
@@ -404,23 +420,37 @@ pub enum Query {
     /// See [`ListChanges`].
     Changes(ListChanges),
     /// A search. The index of a member answers it, not the state machine.
-    Search(Box<Search>),
+    Search(Box<RefinedSearch>),
     /// Figures, which also come from the index.
     Statistics(GetStatistics),
     /// The records behind a figure.
-    Counted(ListCounted),
+    Counted(ListAnyCounted),
     /// See [`GetToken`].
     Token(GetToken),
     /// See [`GetMaintenance`].
     Maintenance,
+    /// See [`GetSettings`].
+    Settings,
+    /// See [`ListTasks`].
+    Tasks(ListTasks),
+    /// See [`GetAlarms`].
+    Alarms(Timestamp),
+    /// See [`GetCopyFailures`].
+    CopyFailures(Vec<String>),
     /// See [`GetSignOn`].
     SignOn,
     /// See [`ListLinks`].
     Links,
     /// See [`GetInspections`].
     Inspections(Vec<EvidenceId>),
+    /// See [`GetDetails`].
+    Details(Vec<EvidenceId>),
+    /// See [`GetCaseRecordings`].
+    CaseRecordings(String),
     /// See [`GetZone`].
     Zone(RecordName),
+    /// A query about filing or stations. Needs protocol 2.
+    Filing(FilingQuery),
     /// See [`GetPermissions`].
     Permissions(GetPermissions),
     /// See [`CheckReferences`]. Needs protocol 2.
@@ -486,6 +516,14 @@ pub enum QueryResponse {
     Token(Box<TokenAccess>),
     /// For [`Query::Maintenance`].
     Maintenance(MaintenanceStatus),
+    /// For [`Query::Settings`].
+    Settings(PolicySettings),
+    /// For [`Query::Tasks`].
+    Tasks(TaskPage),
+    /// For [`Query::Alarms`].
+    Alarms(Vec<ClusterAlarm>),
+    /// For [`Query::CopyFailures`].
+    CopyFailures(Vec<CopyFailure>),
     /// For [`Query::SignOn`].
     SignOn(Box<SignOnState>),
     /// For [`Query::Preview`].
@@ -494,8 +532,14 @@ pub enum QueryResponse {
     Links(Vec<Token>),
     /// For [`Query::Inspections`].
     Inspections(Vec<Inspections>),
+    /// For [`Query::Details`].
+    Details(Vec<DescriptorDetails>),
+    /// For [`Query::CaseRecordings`].
+    CaseRecordings(Vec<CaseRecording>),
     /// For [`Query::Zone`].
     Zone(Zone),
+    /// For [`Query::Filing`].
+    Filing(FilingResponse),
     /// For [`Query::Permissions`].
     Permissions(Vec<Permission>),
     /// For [`Query::References`].

@@ -17,21 +17,28 @@ pub(crate) mod confirmed_steps;
 pub(crate) mod custody_log;
 pub(crate) mod damage;
 pub(crate) mod data_key;
+pub(crate) mod details;
 pub(crate) mod duplicates;
+pub(crate) mod endorser_faults;
 pub(crate) mod evidence;
+pub(crate) mod filing;
 pub(crate) mod group_items;
 pub(crate) mod inspections;
+pub(crate) mod inventories;
 pub(crate) mod ledger_member;
 pub(crate) mod listing;
 pub(crate) mod maintenance;
+pub(crate) mod medium_failures;
 pub(crate) mod reach;
 pub(crate) mod record_index;
 pub(crate) mod recorder_seen;
 pub(crate) mod rejections;
 pub(crate) mod request_memory;
 pub(crate) mod revisions;
+pub(crate) mod settings;
 pub(crate) mod signatures;
 mod spellings;
+pub(crate) mod stations;
 pub(crate) mod successor;
 pub(crate) mod tokens;
 pub(crate) mod uploads;
@@ -68,10 +75,15 @@ mod prefix {
     pub(super) const DATA_KEY: u8 = 0x13;
     pub(super) const QUOTA_DAY: u8 = 0x14;
     pub(super) const INSPECTIONS: u8 = 0x18;
+    pub(super) const DETAILS: u8 = 0x19;
+    pub(super) const GAP_EXPLAINED: u8 = 0x1a;
     pub(super) const LIST_BY_ID: u8 = 0x20;
     pub(super) const LIST_BY_CASE: u8 = 0x21;
     pub(super) const LIST_BY_RECORDING: u8 = 0x22;
     pub(super) const LIST_BY_FORMER_CASE: u8 = 0x23;
+    pub(super) const LIST_DESTROYED_BY_CASE: u8 = 0x24;
+    pub(super) const LISTED_DISPOSITIONS: u8 = 0x25;
+    pub(super) const INVENTORY: u8 = 0x26;
     pub(super) const LIST_BY_CONTENT: u8 = 0x28;
     pub(super) const CONTENT_INDEXED: u8 = 0x29;
     pub(super) const FURTHER_UPLOADER: u8 = 0x2a;
@@ -113,6 +125,13 @@ mod prefix {
     pub(super) const ACCOUNT: u8 = 0x85;
     pub(super) const SIGNED_OUT: u8 = 0x86;
     pub(super) const CERTIFICATE: u8 = 0x87;
+    pub(super) const FILING: u8 = 0x90;
+    pub(super) const DISPATCH_RULE: u8 = 0x91;
+    pub(super) const FILING_INDEX: u8 = 0x92;
+    pub(super) const STATION_HEALTH: u8 = 0x93;
+    pub(super) const SETTINGS: u8 = 0xa0;
+    pub(super) const ENDORSER_FAULTS: u8 = 0xa1;
+    pub(super) const MEDIUM_FAILURE: u8 = 0xa2;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

@@ -4,7 +4,7 @@
 use custos_core::{
     CustodyAction, DiskState, EvidenceId, EvidenceRecord, LedgerMember, LedgerMemberState,
     LogIndex, PlacementGroupRecord, RevokedNode, Timestamp,
-    records::{Record, RecordKind, Revision},
+    records::{Record, RecordKind, RecordsPolicy, Revision},
 };
 use data_encoding::HEXLOWER;
 
@@ -94,8 +94,19 @@ impl<K: KvRead> States<'_, K> {
             | prefix::LIST_BY_FORMER_CASE => {
                 key.last_chunk().is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
             }
-            // Readings are only appended.
-            prefix::INSPECTIONS => {
+            prefix::FILING => match other {
+                Some(other) => super::filing::keeps_attribution(value, other),
+                None => key
+                    .last_chunk()
+                    .is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id))),
+            },
+            prefix::DISPATCH_RULE if key.len() == 1 => {
+                load_number(later, key) >= load_number(own, key)
+            }
+            // The withdrawal is the last field.
+            prefix::DISPATCH_RULE => other.is_some_and(|it| it.starts_with(value)),
+            // These values only grow.
+            prefix::DETAILS | prefix::GAP_EXPLAINED | prefix::INSPECTIONS => {
                 other.is_some_and(|it| it.starts_with(value))
                     || key
                         .last_chunk()
@@ -119,8 +130,13 @@ impl<K: KvRead> States<'_, K> {
             | prefix::LAST_KEY_SET
             | prefix::LAST_TIME_STAMP
             | prefix::MAP_EPOCH
+            | prefix::LISTED_DISPOSITIONS
             | prefix::LEDGER_MEMBER_LAST_ID
             | prefix::RECORD_NUMBER => load_number(later, key) >= load_number(own, key),
+            prefix::SETTINGS => {
+                let policy = |kv| revisions::load(kv, RecordKind::Policy, RecordsPolicy::ID);
+                other.is_some() && policy(own) != policy(later)
+            }
             prefix::LEDGER_MEMBER => {
                 let member: LedgerMember = decode_stored::<proto::LedgerMember, _>(value);
                 other.is_some() && member.state == LedgerMemberState::Admitted
@@ -157,6 +173,8 @@ impl<K: KvRead> States<'_, K> {
             prefix::KEKS
             | prefix::CONTENT_INDEXED
             | prefix::QUOTA_DAY
+            | prefix::STATION_HEALTH
+            | prefix::ENDORSER_FAULTS
             | prefix::PROVIDER
             | prefix::REPAIR_STATE
             | prefix::RESTORED_LOG
@@ -167,6 +185,7 @@ impl<K: KvRead> States<'_, K> {
             prefix::DATA_KEY
             | prefix::PROCESS
             | prefix::ZONE
+            | prefix::FILING_INDEX
             | prefix::RECORD_INDEX
             | prefix::OPEN_UPLOADS
             | prefix::LIST_BY_CASE

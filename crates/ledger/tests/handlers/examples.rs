@@ -6,11 +6,13 @@ use custos_core::{
     NodeIdentity, NodeRole, Period, PlacementGroupId, Role, Rule, SealedParts, Sha256Hash, Stage,
     Timestamp, TokenId, UploadKey, UploadSession,
     feed::Feed,
+    filing::DispatchLine,
     records::*,
     statistics::{Dimension, Selector, StatisticsFilter},
 };
 use custos_ledger::{
     Command, RecoverEvidence,
+    alarms::{EndorserFault, EndorserFaults},
     maintenance::MaintenanceCommand,
     proofs::{ConfirmReadBack, Endorsement, Publication},
     sign_on::{Provider, ProviderKey},
@@ -59,9 +61,12 @@ macro_rules! values {
 values!(
     field:
     String => field.to_owned(),
+    PolicySettings => Self::default().with(Setting::RequireSignatures, true).with(Setting::MediaCheckDays, 90),
     bool => true,
+    custos_core::health::ClusterAlarmKind => Self::WitnessSplit,
     i32 => 480,
     RecordKind => Self::Recorder,
+    custos_core::details::Position => Self { latitude_e7: 312_304_000, longitude_e7: -1 },
     custos_core::media::FileProperties => Self::of_format(custos_core::media::Format::Dav),
     u8 => field.bytes().fold(0, u8::wrapping_add),
     u32 => field.bytes().map(u32::from).sum(),
@@ -117,6 +122,7 @@ structs! {
     NodeIdentity { role, name }
     OrgUnit { id, title, parent, active }
     Party { name, role }
+    DispatchLine { officer, from, until, case, stage, reference }
     Period { since, until }
     Person { id, title, role, org_unit, certificate_no, clearance, active }
     ProviderKey { id, algorithm, public, exponent }
@@ -143,6 +149,9 @@ custos_core::with_commands!(on_records);
 /// The other commands that occur in no history of `golden.rs`.
 pub(crate) fn others() -> Vec<Command> {
     let provider = filled!(Provider { issuer, authorization_endpoint, token_endpoint, keys });
+    let mut report = custos_core::station::StationReport::default();
+    (report.version, report.time) = (example("version"), example("time"));
+    (report.waiting_files, report.free_bytes) = (example("waiting_files"), example("free_bytes"));
     let recovered = filled!(RecoverEvidence { upload_key, session, wrapped_key, parts, signature });
     vec![
         Command::AdvanceClock,
@@ -159,6 +168,11 @@ pub(crate) fn others() -> Vec<Command> {
         Command::Publish(Publication::KeySet(example("note"))),
         Command::Publish(Publication::Checkpoint(example("note"))),
         Command::Publish(Publication::Endorsement(filled!(Endorsement { note, time_stamp }))),
+        MaintenanceCommand::ReportStation(report).into(),
+        MaintenanceCommand::ReportEndorsers(EndorserFaults {
+            faults: vec![filled!(EndorserFault { kind, name, error })],
+        })
+        .into(),
         MaintenanceCommand::PublishProvider(provider).into(),
         filled!(CreateSignInLink { id, valid_seconds }).into(),
         filled!(SignIn { link, session, key }).into(),

@@ -40,7 +40,7 @@ const CONNECTIONS_PER_CLIENT_MAX: usize = 96;
 /// connection of a client can have one.
 const BUFFER_BYTES_MAX: usize = 1536 << 20;
 /// Message buffers of one client or node.
-const BUFFER_BYTES_PER_CALLER_MAX: usize = 544 << 20;
+const BUFFER_BYTES_PER_CALLER_MAX: usize = 530 << 20;
 
 /// Returns the connections of clients with a valid certificate. Never ends.
 pub(crate) fn accept(

@@ -335,3 +335,42 @@ command!(RejectChange(RejectChangeRequest) -> RejectChangeResponse { change: Cha
 
 proto_message!(SetZone => v1::SetZoneRequest { kind, id, utc_offset_minutes } header { request_id, etag });
 command!(SetZone(SetZoneRequest [etag]) -> SetZoneResponse {});
+
+proto_message!(CreateExport => v1::CreateExportRequest {
+    case, evidence, grant, purpose,
+} header { request_id });
+command!(CreateExport(CreateExportRequest) -> CreateExportResponse {});
+
+proto_message!(UpdateEvidenceDetails => v1::UpdateEvidenceDetailsRequest {
+    evidence, others_present, position, reason,
+} header { request_id, etag });
+command!(UpdateEvidenceDetails(UpdateEvidenceDetailsRequest [etag]) -> UpdateEvidenceDetailsResponse { metadata: EvidenceMetadata });
+
+proto_message!(ReviewHold => v1::ReviewHoldRequest { hold, review_at, reason } header { request_id, etag });
+command!(ReviewHold(ReviewHoldRequest [etag]) -> ReviewHoldResponse { hold: Hold });
+
+proto_message!(RecordGrantArrival => v1::RecordGrantArrivalRequest {
+    grant,
+} required { arrived_at } header { request_id, etag });
+command!(RecordGrantArrival(RecordGrantArrivalRequest [etag]) -> RecordGrantArrivalResponse { grant: Grant });
+
+proto_message!(CreateDispatchRules => v1::CreateDispatchRulesRequest { lines, source } header { request_id });
+command!(CreateDispatchRules(CreateDispatchRulesRequest) -> CreateDispatchRulesResponse {});
+
+proto_message!(WithdrawDispatchRule => v1::WithdrawDispatchRuleRequest { rule, reason } header { request_id });
+command!(WithdrawDispatchRule(WithdrawDispatchRuleRequest) -> WithdrawDispatchRuleResponse {});
+
+proto_message!(AllowDispatch => v1::AllowDispatchRequest { integration, allowed } header { request_id, etag });
+command!(AllowDispatch(AllowDispatchRequest [etag]) -> AllowDispatchResponse { person: Person, change: Change });
+
+proto_message!(DismissMatch => v1::DismissMatchRequest { evidence, reason } header { request_id, etag });
+command!(DismissMatch(DismissMatchRequest [etag]) -> DismissMatchResponse {});
+
+proto_message!(DeclineHold => v1::DeclineHoldRequest { evidence, reason } header { request_id, etag });
+command!(DeclineHold(DeclineHoldRequest [etag]) -> DeclineHoldResponse {});
+
+proto_message!(UpdatePolicySettings => v1::UpdatePolicySettingsRequest { settings, policy } header { request_id, etag });
+command!(UpdatePolicySettings(UpdatePolicySettingsRequest [etag]) -> UpdatePolicySettingsResponse { policy: RecordsPolicy, change: Change });
+
+proto_message!(RecordMediumFailure => v1::RecordMediumFailureRequest { copy, reason } header { request_id });
+command!(RecordMediumFailure(RecordMediumFailureRequest) -> RecordMediumFailureResponse {});

@@ -2,13 +2,16 @@
 
 mod commands;
 mod evidence;
+mod filing;
 mod inspections;
 mod reads;
 mod records;
 mod search;
+mod settings;
 mod shards;
 mod status;
 mod supervision;
+mod tasks;
 mod update_mask;
 
 pub use commands::{

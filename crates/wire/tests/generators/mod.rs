@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use custos_core::{
     Blake3Hash, CalendarUnit, Descriptor, EvidenceId, EvidenceKind, LogIndex, Period, Role, Rule,
     Sha256Hash, Stage, Timestamp,
+    filing::DispatchLine,
     media::{FileProperties, Format, TimeSource},
     records::*,
     statistics::{Dimension, Figure, Selector, StatisticsFilter},
@@ -107,12 +108,17 @@ generate_values!(
     DispositionState => one_of(DispositionState::ALL),
     i32 => any::<i32>(),
     RecordKind => one_of(RecordKind::ALL),
+    custos_core::details::Position => any::<(i32, i32)>()
+        .prop_map(|(latitude_e7, longitude_e7)| Self { latitude_e7, longitude_e7 }),
     FileProperties => (one_of(Format::ALL), one_of(TimeSource::ALL), times()).prop_map(|(format, source, time)| {
         let mut it = FileProperties::of_format(format);
         (it.captured_at, it.time_source) = (Some(time), Some(source));
         it
     }),
     Sha256Hash => any::<[u8; 32]>().prop_map(Sha256Hash),
+    PolicySettings => (one_of(Setting::ALL), any::<bool>(), 0..5000u32).prop_map(|(setting, is_on, days)| {
+        Self::default().with(Setting::MediaCheckDays, days).with(setting, is_on)
+    }),
     Rule => one_of(Rule::ALL),
     CalendarUnit => one_of(CalendarUnit::ALL),
     LegalOpinion => one_of(LegalOpinion::ALL),
@@ -162,6 +168,7 @@ generate_structs! {
     Recorder { id, model, org_unit, signing_key, issued_to, active }
     Station { id, org_unit, active }
     Party { name, role }
+    DispatchLine { officer, from, until, case, stage, reference }
     Attribution { actor, role, at, reason }
     KindPolicy { kind, retention_days }
     ClassificationPolicy { classification, retention_days }
