@@ -225,6 +225,7 @@ async fn a_complete_recording_has_no_findings() {
     let expected = json!({
         "recording": "R-1", "segments": 2, "captured_from": "1970-01-01T00:00:01.000Z",
         "captured_until": null, "findings": [], "truncated": false,
+        "ends": {"start_known": false, "end_known": false}, "notice_marked_later": false,
     });
     assert_eq!(report, [expected]);
 }
