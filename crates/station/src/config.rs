@@ -246,7 +246,7 @@ mod tests {
 
     #[test]
     fn the_example_is_valid_with_all_its_options() {
-        let example = include_str!("../../../deploy/station.toml");
+        let example = include_str!("../../../deploy/station/station.toml");
         let config = parse(&example.replace("\n# ", "\n## ").replace("\n#", "\n")).expect("valid");
         assert!(config.spool.is_some() && config.has_sources());
     }
