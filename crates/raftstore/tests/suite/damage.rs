@@ -54,8 +54,12 @@ async fn filled(dir: &Path, scrub_pause_min: Duration) -> RaftStoreHandle {
     let mut store = RaftStore::open(purging).await.expect("opens");
     store.submit(support::init()).await.expect("the cluster begins");
     for number in 0..UPLOADS {
-        if number == 20 {
+        // The log has 15 entries now. Entries that are applied during the snapshot get a table of
+        // their own, and with one table more, RocksDB merges them all when the store stops.
+        if number == 12 {
             until(|| store.status().expect("running").purged.is_some()).await;
+        }
+        if number == 20 {
             store.shutdown().await;
             store = RaftStore::open(options.clone()).await.expect("opens");
         }
