@@ -24,6 +24,9 @@ const BUFFERS_MAX: i32 = 2;
 /// Share of a write buffer that its Bloom filter uses. Most keys that the ledger looks up do not
 /// exist.
 const BUFFER_FILTER_PART: f64 = 0.02;
+/// Many kinds of keys ascend, such as those of the custody log. The first two bytes name the kind,
+/// and the write buffer searches for the place of a key from the last one of its kind.
+const INSERT_HINTS: &str = "memtable_insert_with_hint_prefix_extractor=capped:2";
 /// Tables are synced in portions of this size, so that an fsync of the log does not wait for a
 /// whole table.
 const BYTES_PER_SYNC: u64 = 1 << 20;
@@ -56,6 +59,9 @@ impl RocksSetup {
     /// Opens a state, or creates it.
     pub(crate) fn open_state(&self, path: &Path) -> Result<DB, StoreError> {
         let mut options = self.options();
+        options = options
+            .get_options_from_string(INSERT_HINTS)
+            .map_err(StoreError::rocks("open database"))?;
         options.create_if_missing(true);
         options.set_write_buffer_size(STATE_BUFFER_BYTES);
         options.set_memtable_prefix_bloom_ratio(BUFFER_FILTER_PART);
