@@ -11,9 +11,11 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const PURGE_DELAY: mi_option_t = 15;
 /// Time after which free memory is returned to the kernel. With the default of 10 ms, the buffers of
 /// HTTP/2 cause page faults again and again.
-const PURGE_DELAY_MS: std::ffi::c_long = 1000;
+const PURGE_DELAY_MS: std::ffi::c_long = 250;
 /// `mi_option_arena_purge_mult`: the factor of that time for whole segments of 32 MiB.
 const ARENA_PURGE_FACTOR: mi_option_t = 24;
+/// `mi_option_abandoned_page_purge`: a thread that ends returns its free memory.
+const PURGE_AT_THREAD_END: mi_option_t = 12;
 
 /// Must be called before the first thread starts.
 #[allow(unsafe_code, reason = "the library has no safe function for options")]
@@ -23,6 +25,7 @@ pub(crate) fn configure() {
     unsafe {
         mi_option_set(PURGE_DELAY, PURGE_DELAY_MS);
         mi_option_set(ARENA_PURGE_FACTOR, 1);
+        mi_option_set(PURGE_AT_THREAD_END, 1);
     }
     disable_huge_pages();
 }
@@ -47,6 +50,7 @@ mod tests {
             [-1, 0, 1].map(|it| unsafe { libmimalloc_sys::mi_option_get(option + it) })
         };
         assert_eq!(around(super::PURGE_DELAY), [1, 10, 0]);
+        assert_eq!(around(super::PURGE_AT_THREAD_END + 1), [0, 0, 1]);
         assert_eq!(around(super::ARENA_PURGE_FACTOR), [1 << 20, 10, 1]);
     }
 }
