@@ -149,9 +149,16 @@ def incomplete_messages(server, who):
         for _ in range(128):
             connection.request(HEALTH, body)
     assert 1 not in held[0].ended, "the server waits for the rest of the first message"
-    wait_for("RESOURCE_EXHAUSTED", lambda: call(connect(server, who), HEALTH))
+
+    def take_the_rest_and_call():
+        """Calls of the certificate's owner can have left room for a small request, but not for a large one."""
+        held[-1].request(HEALTH, b"")
+        call(connect(server, who), HEALTH)
+
+    wait_for("RESOURCE_EXHAUSTED", take_the_rest_and_call)
     honest_client()
-    del held, connection
+    held.clear()
+    del connection
     wait_for("OK", lambda: call(connect(server, who), HEALTH))
 
 
