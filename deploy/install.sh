@@ -18,6 +18,10 @@ cp "$config" "$files/custosd.toml"
 cp "$keys/ca.pem" "$files/tls"
 cp "$keys/$host.pem" "$files/tls/node.pem"
 cp "$keys/$host.key.pem" "$files/tls/node.key.pem"
+if [ -e "$keys/$host.renewals.pem" ]; then cp "$keys/$host.renewals.pem" "$files/tls/node.renewals.pem"; fi
+for file in station-issuer.pem station-issuer.key.pem; do
+    if grep -q "^[^#]*/etc/custos/tls/$file" "$config"; then cp "$keys/$file" "$files/tls"; fi
+done
 for key in gateway-key backup-key; do
     if grep -q "^[^#]*/etc/custos/keys/$key" "$config"; then cp "$keys/$key" "$files/keys"; fi
 done

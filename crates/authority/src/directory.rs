@@ -10,7 +10,10 @@ use custos_fsutil::{DirectoryLock, Readers, create_directory};
 use rcgen::KeyPair;
 use x509_parser::prelude::{CertificateRevocationList, FromDer, GeneralName, Pem, X509Certificate};
 
-use crate::{Authority, AuthorityError, CA, Issued, certificate_path, issuer::write, key_path};
+use crate::{
+    Authority, AuthorityError, CA, Issued, certificate_path, create_station_issuer, issuer::write,
+    key_path, renewals, renewals_path,
+};
 
 /// The revocation lists of all authorities of `ca.pem`.
 pub const CRL_FILE: &str = "crl.pem";
@@ -84,6 +87,69 @@ impl Directory<'_> {
             ));
         }
         self.certify(&authority, name, subject, &KeyPair::generate()?)
+    }
+
+    /// Signs the later certificates of a node in advance, for the key of its current one.
+    pub fn issue_renewals(self, name: &str) -> Result<PathBuf> {
+        let authority = self.open(name, renewals::VALID_DAYS)?;
+        let Subject::Node { roles, hosts } = self.subject(name)? else {
+            return invalid(format!("{name} is not a node; only nodes have renewals"));
+        };
+        let path = certificate_path(self.path, name);
+        let key = self.with_certificate(name, |it| {
+            check_issued(&authority, it, name, &path).map(|()| it.public_key().raw.to_vec())
+        })?;
+        let signed = authority.renewals(name, &roles, &hosts, &key, self.now)?;
+        // A revocation must cover them.
+        write(self.earlier_path(name), &(self.earlier(name)? + &signed), Readers::Everyone)?;
+        write(renewals_path(&path), &signed, Readers::Everyone)?;
+        Ok(renewals_path(&path))
+    }
+
+    /// Makes a new key for a server with all roles, and keeps no copy of it. Returns the name and the
+    /// content of each file that the server needs.
+    pub fn server_files(
+        self,
+        name: &str,
+        hosts: Vec<String>,
+    ) -> Result<[(&'static str, String); 4]> {
+        let subject = Subject::Node { roles: NodeRole::ALL.to_vec(), hosts };
+        let (certificate, key) = (certificate_path(self.path, name), key_path(self.path, name));
+        match certificate.exists().then(|| self.subject(name)).transpose()? {
+            Some(Subject::Client(role)) => return invalid(format!("{name} has the role {role}")),
+            Some(Subject::Node { .. }) => self.renew(name, subject, renewals::VALID_DAYS, None)?,
+            None => self.issue(name, subject, renewals::VALID_DAYS)?,
+        };
+        let files = [
+            ("ca.pem", read(&certificate_path(self.path, CA), "")?),
+            ("node.key.pem", read(&key, "")?),
+            ("node.pem", read(&certificate, "")?),
+            ("node.renewals.pem", read(&self.issue_renewals(name)?, "")?),
+        ];
+        fs::remove_file(&key).map_err(|it| AuthorityError::File(key, it))?;
+        Ok(files)
+    }
+
+    /// Writes the [files of a server](Self::server_files) and a new issuer for stations into `dir`.
+    pub fn install_server(
+        self,
+        name: &str,
+        hosts: Vec<String>,
+        dir: &Path,
+    ) -> Result<Vec<PathBuf>> {
+        let files = self.server_files(name, hosts)?;
+        create_directory(dir).map_err(|it| AuthorityError::File(dir.to_owned(), it))?;
+        let mut written = create_station_issuer(dir, self.now)?;
+        for (file, text) in files {
+            let is_key = file.ends_with(".key.pem");
+            write(
+                dir.join(file),
+                &text,
+                if is_key { Readers::OwnerOnly } else { Readers::Everyone },
+            )?;
+            written.push(dir.join(file));
+        }
+        Ok(written)
     }
 
     /// Writes the configuration with which `custos` uses a certificate.
@@ -230,7 +296,7 @@ impl Directory<'_> {
         self.path.join(format!("{name}.earlier"))
     }
 
-    /// Returns the certificates of a name that were replaced, in PEM.
+    /// Returns the certificates of a name that were replaced or signed in advance, in PEM.
     fn earlier(self, name: &str) -> Result<String> {
         let path = self.earlier_path(name);
         if path.exists() { read(&path, "") } else { Ok(String::new()) }
@@ -331,7 +397,7 @@ fn address_of(bytes: &[u8]) -> Option<IpAddr> {
     v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()
 }
 
-fn read(path: &Path, hint: &str) -> Result<String> {
+pub(crate) fn read(path: &Path, hint: &str) -> Result<String> {
     let decode = |bytes: Vec<u8>| text::decode(&bytes).map_err(io::Error::other);
     match fs::read(path).and_then(decode).map(|it| text::tidy(&it)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {

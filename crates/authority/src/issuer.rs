@@ -16,7 +16,7 @@ use rcgen::{
 use sha2::{Digest, Sha256};
 use x509_parser::prelude::Pem;
 
-use crate::AuthorityError;
+use crate::{AuthorityError, renewals};
 
 /// Name of the files of the authority.
 pub const CA: &str = "ca";
@@ -84,7 +84,7 @@ impl Authority {
     pub fn new(key: KeyPair, ca_pem: Option<String>, now: Timestamp) -> Result<Self, Error> {
         let ca_pem = match ca_pem {
             Some(pem) => pem,
-            None => ca_params(&key, now).self_signed(&key)?.pem(),
+            None => ca_params("Custos CA", &key, now).self_signed(&key)?.pem(),
         };
         let is_own = |pem: &Pem| {
             pem.parse_x509()
@@ -112,6 +112,43 @@ impl Authority {
         key: &KeyPair,
         now: Timestamp,
     ) -> Result<Issued, Error> {
+        self.certify(&self.node_params(name, roles, hosts, now)?, key)
+    }
+
+    /// Returns the later certificates of a node in PEM, for a `SubjectPublicKeyInfo`. They overlap,
+    /// and last as long as the authority.
+    pub(crate) fn renewals(
+        &self,
+        name: &str,
+        roles: &[NodeRole],
+        hosts: &[String],
+        key: &[u8],
+        now: Timestamp,
+    ) -> Result<String, Error> {
+        let own = self.own.parse_x509().map_err(|it| Error::X509(it.to_string()))?;
+        let end = renewals::validity(&own).1;
+        let public = rcgen::SubjectPublicKeyInfo::from_der(key)?;
+        let issued = format!("{}{}", NodeIdentity::ISSUED_URI_PREFIX, now.as_millis() / 1000);
+        let days = (0..CA_VALID_DAYS).step_by(renewals::INTERVAL_DAYS as usize);
+        let certify = |start: Timestamp| {
+            let mut params = self.node_params(name, roles, hosts.to_vec(), start)?;
+            params.not_after = params.not_after.min(own.validity().not_after.to_datetime());
+            params.subject_alt_names.push(SanType::URI(issued.as_str().try_into()?));
+            // Browsers reject a second certificate with the same serial number.
+            let hash = Sha256::digest(format!("{key:?} {issued} {start}"));
+            params.serial_number = Some([&[1], &hash[..19]].concat().into());
+            Ok(params.signed_by(&public, &self.issuer)?.pem())
+        };
+        days.map(|it| now.plus_days(it)).filter(|start| *start < end).map(certify).collect()
+    }
+
+    fn node_params(
+        &self,
+        name: &str,
+        roles: &[NodeRole],
+        hosts: Vec<String>,
+        now: Timestamp,
+    ) -> Result<CertificateParams, Error> {
         let mut params = self.leaf_params(name, now);
         params.not_before += BACKDATE;
         params.subject_alt_names = CertificateParams::new(hosts)?.subject_alt_names;
@@ -121,7 +158,7 @@ impl Authority {
             params.subject_alt_names.push(SanType::URI(uri));
         }
         params.insert_extended_key_usage(ExtendedKeyUsagePurpose::ServerAuth);
-        self.certify(&params, key)
+        Ok(params)
     }
 
     /// Issues the certificate of a person or service.
@@ -208,10 +245,10 @@ impl Authority {
 }
 
 /// The name depends on the key only, so that the authority can be restored from its key.
-fn ca_params(key: &KeyPair, now: Timestamp) -> CertificateParams {
+pub(crate) fn ca_params(title: &str, key: &KeyPair, now: Timestamp) -> CertificateParams {
     let tag = HEXLOWER.encode(&Sha256::digest(key.der_bytes())[..4]);
     let mut params = valid_for(CA_VALID_DAYS, now);
-    params.distinguished_name = named(&format!("Custos CA {tag}"));
+    params.distinguished_name = named(&format!("{title} {tag}"));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params

@@ -35,6 +35,12 @@ pub fn is_node_name(name: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(is_valid)
 }
 
+impl NodeIdentity {
+    /// A certificate that was signed before its validity starts has a URI with this prefix, followed
+    /// by the time of signing in seconds since 1970. Revocations compare that time.
+    pub const ISSUED_URI_PREFIX: &str = "urn:custos:issued:";
+}
+
 impl fmt::Display for NodeIdentity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{SCHEME}{}/{}", self.role, self.name)

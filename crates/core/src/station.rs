@@ -29,11 +29,18 @@ pub mod problem {
     pub const NOT_UNDERSTOOD: &str = "not-understood";
     pub const RECORDER_UNREGISTERED: &str = "recorder-unregistered";
     pub const REJECTED: &str = "rejected";
+    pub const RENEWAL_FAILED: &str = "renewal-failed";
     pub const SPACE_LOW: &str = "space-low";
     pub const SPOOL_FULL: &str = "spool-full";
     pub const STATION_CLOCK_WRONG: &str = "station-clock-wrong";
     pub const UNREADABLE: &str = "unreadable";
     pub const WRONG_RECEIPT: &str = "wrong-receipt";
+}
+
+/// Returns what a station signs with its join code to register the key with this ID.
+#[must_use]
+pub fn join_statement(key_id: &str) -> Vec<u8> {
+    format!("custos station join\n{key_id}\n").into_bytes()
 }
 
 /// What a station says about itself. All times are by its own clock.

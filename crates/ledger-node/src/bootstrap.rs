@@ -1,7 +1,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use custos_core::{
-    Actor, ClusterMap, Epoch, ErasureProfile,
+    Actor, ClusterMap, Epoch, ErasureProfile, FailureDomain,
     placement::{PlacementGroupPlan, plan_placement_groups},
 };
 use custos_ledger::{
@@ -14,7 +14,8 @@ use tracing::{info, warn};
 /// Interval at which the cluster map is read.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Creates the first placement groups of a new cluster when its nodes have registered.
+/// Creates the first placement groups of a new cluster when its nodes have registered, and
+/// further ones for a single server that has grown.
 ///
 /// All ledger nodes can run it at the same time: they create the same plan from the same cluster
 /// map, and the ledger executes a plan once.
@@ -78,7 +79,10 @@ impl Bootstrap {
     /// `target` is the planned number of placement groups, if a part of them may exist.
     fn decide(&self, map: &ClusterMap, target: Option<usize>) -> Decision {
         let placement_groups = self.placement_groups_in(map);
-        if placement_groups >= target.unwrap_or(1) {
+        // The only group of a single server would leave most disks of a cluster empty.
+        let has_grown = self.expect_nodes > 1
+            && matches!(&map.placement_groups[..], [only] if only.level == FailureDomain::Disk);
+        if placement_groups >= target.unwrap_or(1) && !has_grown {
             return Decision::Done;
         }
         let nodes: BTreeSet<_> = map.disks_in_service().map(|disk| disk.node_id).collect();

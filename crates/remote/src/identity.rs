@@ -20,7 +20,7 @@ enum Identity {
     Node {
         /// One for each role of the node.
         nodes: Vec<NodeIdentity>,
-        /// Start of the certificate's validity.
+        /// Start of the certificate's validity, or the earlier time at which it was signed.
         issued_at: Timestamp,
     },
 }
@@ -57,6 +57,12 @@ impl Caller {
                 nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
             }
         })
+    }
+
+    /// Returns whether the certificate is that of a station.
+    #[must_use]
+    pub fn is_station(&self) -> bool {
+        matches!(*self.0, Ok(Identity::Actor(Actor { role: Role::Station, .. })))
     }
 
     /// Returns whether the certificate is that of a node of the cluster.
@@ -156,8 +162,7 @@ fn parse(certificate: &[u8]) -> Result<Identity, String> {
     let (_, parsed) = X509Certificate::from_der(certificate).map_err(|_| "cannot be parsed")?;
     let nodes = nodes_in(&parsed)?;
     if !nodes.is_empty() {
-        let seconds = parsed.validity().not_before.timestamp();
-        return Ok(Identity::Node { nodes, issued_at: Timestamp::from_millis(seconds * 1000) });
+        return Ok(Identity::Node { nodes, issued_at: issued_at(&parsed) });
     }
     let subject = parsed.subject();
     let name = subject
@@ -175,6 +180,20 @@ fn parse(certificate: &[u8]) -> Result<Identity, String> {
     let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, parsed.public_key().raw);
     let fingerprint = digest.as_ref().try_into().expect("SHA-256 gives 32 bytes");
     Ok(Identity::Actor(Actor { name: name.to_owned(), role, fingerprint }))
+}
+
+/// A revocation must also cover the renewals that were signed before it.
+fn issued_at(certificate: &X509Certificate<'_>) -> Timestamp {
+    let names = certificate.subject_alternative_name().ok().flatten();
+    let stated =
+        names.iter().flat_map(|it| &it.value.general_names).filter_map(|name| match name {
+            GeneralName::URI(uri) => {
+                uri.strip_prefix(NodeIdentity::ISSUED_URI_PREFIX)?.parse().ok()
+            }
+            _ => None,
+        });
+    let seconds = stated.fold(certificate.validity().not_before.timestamp(), i64::min);
+    Timestamp::from_millis(seconds.max(0) * 1000)
 }
 
 /// Returns the nodes that a certificate names: its URIs that begin with `custos://`.

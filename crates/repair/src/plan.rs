@@ -7,7 +7,8 @@ use std::{
 };
 
 use custos_core::{
-    DiskId, DiskState, ErasureProfile, Fullness, NodeId, PlacementGroupRecord, ShardSlot,
+    DiskId, DiskState, ErasureProfile, FailureDomain, FailureDomainId, Fullness, NodeId,
+    PlacementGroupRecord, ShardSlot,
     health::{FAILS_REPEATEDLY, READ_ONLY},
     placement::check_destination,
     repair::{MoveId, MoveReason, PlannedMove, SlotMove},
@@ -61,6 +62,7 @@ impl Situation<'_> {
         }
         if self.map.placement_groups.iter().all(|group| self.map.absent_slots(group).is_empty()) {
             for profile in ErasureProfile::ALL {
+                planner.spread_over_hosts(profile);
                 while let Some((index, slot, to)) = planner.next_rebalancing(profile) {
                     planner.add(index, slot, to, MoveReason::Rebalance);
                 }
@@ -258,6 +260,8 @@ struct Planner<'a> {
     /// Number of slots that each node and each disk receives.
     node_moves: BTreeMap<NodeId, usize>,
     disk_moves: BTreeMap<DiskId, usize>,
+    /// The profiles whose further moves must not crowd a host.
+    spread: BTreeSet<ErasureProfile>,
     checks: usize,
     plan: Plan,
 }
@@ -297,6 +301,7 @@ impl<'a> Planner<'a> {
             room,
             node_moves,
             disk_moves,
+            spread: BTreeSet::new(),
             checks,
             plan,
         };
@@ -346,6 +351,43 @@ impl<'a> Planner<'a> {
         group.move_of(slot).is_none()
             && self.room.get(&to).is_some_and(|room| *room >= self.situation.slot_bytes(group))
             && check_destination(self.situation.map, group, slot, to).is_ok()
+            && !(self.spread.contains(&group.profile) && self.crowds(group, slot, to))
+    }
+
+    fn host(&self, disk: DiskId) -> FailureDomainId {
+        self.situation.map.domain_of(disk, FailureDomain::Host)
+    }
+
+    /// Returns whether, with the slot on this disk and all moves done, the loss of the disk's host
+    /// would lose evidence.
+    fn crowds(&self, group: &PlacementGroupRecord, slot: ShardSlot, disk: DiskId) -> bool {
+        let others = group.assignments().filter(|(other, _)| *other != slot);
+        let disks = others.map(|(other, at)| group.move_of(other).map_or(at, |it| it.to));
+        group.level == FailureDomain::Disk
+            && disks.filter(|it| self.host(*it) == self.host(disk)).count()
+                >= group.profile.parity()
+    }
+
+    /// Moves slots until each group survives the loss of a host, if there are enough hosts for that.
+    /// The groups of a single server that has grown need this, whatever the sizes of the disks.
+    fn spread_over_hosts(&mut self, profile: ErasureProfile) {
+        let mut disks: BTreeMap<FailureDomainId, usize> = BTreeMap::new();
+        for disk in self.loads.get(&profile).into_iter().flat_map(BTreeMap::keys) {
+            *disks.entry(self.host(*disk)).or_default() += 1;
+        }
+        if disks.values().map(|it| profile.parity().min(*it)).sum::<usize>() < profile.total() {
+            return;
+        }
+        self.spread.insert(profile);
+        let groups = self.situation.map.placement_groups.iter().enumerate();
+        for (index, group) in groups.filter(|(_, it)| it.profile == profile) {
+            for (slot, disk) in group.assignments() {
+                let planned = &self.groups[index];
+                if planned.move_of(slot).is_none() && self.crowds(planned, slot, disk) {
+                    self.place(index, slot, MoveReason::Rebalance);
+                }
+            }
+        }
     }
 
     fn is_preferred(&self, disk: DiskId) -> bool {

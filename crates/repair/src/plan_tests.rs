@@ -255,3 +255,20 @@ fn i1_slots_that_a_change_of_labels_puts_into_one_failure_domain_are_separated()
     world.converge();
     assert!(is_full(&world));
 }
+
+#[test]
+fn i1_the_groups_of_a_single_server_spread_over_three_hosts_even_if_those_have_small_disks() {
+    for disks in [6, 7] {
+        let mut world = World::new(3, disks, 1);
+        world.map.disks[..disks].iter_mut().for_each(|disk| disk.weight *= 1000);
+        world.converge();
+        for group in &world.map.placement_groups {
+            let hosts =
+                group.slots.iter().map(|it| world.map.domain_of(*it, FailureDomain::Host).0);
+            let mut hosts = Vec::from_iter(hosts);
+            hosts.sort();
+            assert_eq!(hosts, ["0", "0", "1", "1", "2", "2"]);
+        }
+        assert_eq!(world.plan(0), Plan::default());
+    }
+}

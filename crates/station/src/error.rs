@@ -26,6 +26,10 @@ pub enum StationError {
          station has uploaded it, dock the camera there"
     )]
     NotReadBack(EvidenceId),
+    #[error("no certificate from {url}: {reason}")]
+    NoCertificate { url: String, kind: ErrorKind, reason: String },
+    #[error("the code was accepted, but no gateway answers; mend this and repeat the command: {0}")]
+    NotConnected(ClientError),
     #[error("the bandwidth schedule permits no uploads now")]
     Paused,
     #[error("the cluster cannot be reached")]
@@ -43,7 +47,8 @@ impl StationError {
             Self::File { source, .. } if source.kind() == io::ErrorKind::StorageFull => {
                 ErrorKind::Exhausted
             }
-            Self::Client(error) => error.kind(),
+            Self::Client(error) | Self::NotConnected(error) => error.kind(),
+            Self::NoCertificate { kind, .. } => *kind,
             Self::WrongReceipt(_) => ErrorKind::Integrity,
             Self::NotReadBack(_) => ErrorKind::PermissionDenied,
             Self::File { .. } | Self::Paused | Self::Offline | Self::Unfinished(_) => {

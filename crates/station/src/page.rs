@@ -121,6 +121,7 @@ fn title(kind: &str) -> &'static str {
         problem::CLOCK_WRONG => "时钟有误 Wrong clock",
         problem::FILE_GROWING => "文件仍在写入 File still growing",
         problem::NAME_COLLISION => "文件重名 Same file names",
+        problem::RENEWAL_FAILED => "证书无法续期 Certificate cannot be renewed",
         problem::RECORDER_UNREGISTERED => "记录仪未登记 Recorder not registered",
         problem::INTERRUPTED => "曾意外中断 Interrupted",
         problem::WRONG_RECEIPT => "回执有误 Wrong receipt",

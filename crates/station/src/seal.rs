@@ -96,7 +96,7 @@ impl Station {
             // The next upload need not wait until the ledger has signed.
             drop(slot);
             let request = GetReceiptRequest { evidence: evidence_id.to_string(), read_back: false };
-            let text = self.client.call(request).await?.signed_receipt;
+            let text = self.client().call(request).await?.signed_receipt;
             self.keep_receipt(text, Sealed { evidence_id, size, blake3, is_read_back: false }).await
         };
         sealed.await.map_err(|it| self.noted(it))
@@ -164,7 +164,7 @@ impl Station {
     /// Returns the keys of the ledger. Without a key file, those of the first contact are saved.
     pub(crate) async fn keys(&self) -> Result<&KeySet, StationError> {
         let fetch = async || {
-            let keys = self.client.signed_checkpoint().await?.keys;
+            let keys = self.client().signed_checkpoint().await?.keys;
             let (path, text) = (self.config.state.join(KEY_FILE), keys.to_string());
             let error = StationError::file(&path);
             info!(log = keys.origin, path = %path.display(), "saving the keys of the ledger");
@@ -236,8 +236,8 @@ impl Station {
     /// Returns whether a second gateway has confirmed the content (ADR 27).
     async fn ask_second_gateway(&self, sealed: Sealed) -> Result<bool, StationError> {
         let config = match self.config.read_back_from.clone() {
-            Some(endpoint) => ClientConfig { endpoint, ..self.client_config.clone() },
-            None if self.client_config.endpoints().count() > 1 => self.client_config.clone(),
+            Some(endpoint) => ClientConfig { endpoint, ..self.client_config() },
+            None if self.client_config().endpoints().count() > 1 => self.client_config(),
             None => return Ok(false),
         };
         match Client::read_back(&config, sealed.evidence_id, sealed.blake3).await {

@@ -70,7 +70,7 @@ impl Station {
         let is_fresh = zones.asked.get(recorder).is_some_and(|it| it.elapsed() < ASK_EVERY);
         if !is_fresh && self.link.is_online() {
             let minutes =
-                ask(&self.client, recorder, &self.name).await.map_err(|it| self.noted(it.into()));
+                ask(&self.client(), recorder, &self.name).await.map_err(|it| self.noted(it.into()));
             match minutes {
                 Ok(minutes) if zones.minutes.len() >= RECORDERS_MAX => return Ok(fixed(minutes)),
                 Ok(minutes) => {

@@ -23,6 +23,7 @@ mod reader;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod unverified;
 mod web;
 mod writer;
 
@@ -35,6 +36,7 @@ pub use payload::WithPayload;
 pub use pieces::{Pieces, PiecesBuilder};
 pub use reader::MessageReader;
 pub use tls::TlsStream;
+pub use unverified::get_unverified;
 pub use web::{WebClient, WebError, WebResponse};
 pub use writer::Encoded;
 

@@ -17,7 +17,11 @@ use hyper_util::{
     client::legacy::{Client, ResponseFuture, connect::HttpConnector},
     rt::TokioExecutor,
 };
-use rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs};
+use rustls::{
+    ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier,
+    crypto::aws_lc_rs,
+    pki_types::{CertificateDer, pem::PemObject},
+};
 use tokio::time::timeout;
 
 use crate::{proxy::proxy_for, proxy_connector::ProxyConnector};
@@ -52,20 +56,38 @@ pub struct WebError {
     pub reason: String,
 }
 
+pub(crate) fn tls_builder() -> ConfigBuilder<ClientConfig, WantsVerifier> {
+    let builder = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
+    builder.with_safe_default_protocol_versions().expect("the default provider")
+}
+
 impl WebClient {
     /// Larger responses are errors.
     #[must_use]
     pub fn new(body_bytes_max: usize) -> Self {
-        let builder = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
-        let builder = builder.with_safe_default_protocol_versions().expect("the default provider");
+        let builder = tls_builder();
         // Without certificates, as in a minimal container, plain HTTP still works.
         let trusting = builder.clone().with_native_roots();
         let tls =
             trusting.unwrap_or_else(|_| builder.with_root_certificates(RootCertStore::empty()));
+        Self::with_tls(tls.with_no_client_auth(), body_bytes_max)
+    }
+
+    /// Trusts only these authorities, instead of those of the operating system.
+    #[must_use]
+    pub fn trusting(authorities_pem: &[u8], body_bytes_max: usize) -> Self {
+        let mut roots = RootCertStore::empty();
+        let certificates = CertificateDer::pem_slice_iter(authorities_pem).map_while(Result::ok);
+        roots.add_parsable_certificates(certificates);
+        let tls = tls_builder().with_root_certificates(roots);
+        Self::with_tls(tls.with_no_client_auth(), body_bytes_max)
+    }
+
+    pub(crate) fn with_tls(tls: ClientConfig, body_bytes_max: usize) -> Self {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        let tls = Arc::new(tls.with_no_client_auth());
+        let tls = Arc::new(tls);
         let direct = HttpsConnector::from((tcp, tls.clone()));
         let proxied = HttpsConnector::from((ProxyConnector(direct.clone()), tls));
         let client = Client::builder(TokioExecutor::new());

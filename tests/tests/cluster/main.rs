@@ -6,6 +6,7 @@ mod copies;
 mod disks;
 mod failover;
 mod founding;
+mod growth;
 mod mounts;
 mod nodes_lost;
 mod repair;

@@ -1,18 +1,17 @@
 //! Servers whose clocks are wrong. libfaketime changes the wall clock of one process.
 
 use std::{
-    env, fs,
+    fs,
     io::{Read, Write},
     net::TcpStream,
-    path::{Path, PathBuf},
     process::Command,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use custos_core::Timestamp;
 use custos_tests::{
-    Agency, Cli, Content, Daemon, DaemonOptions, DevCluster, DevOptions, LedgerGroup, PutReceipt,
-    Scratch, free_address, text, wait_until,
+    Agency, Cli, Content, DaemonOptions, DevCluster, DevOptions, FakeClock, LedgerGroup,
+    PutReceipt, Scratch, free_address, text, wait_until,
 };
 use serde_json::Value;
 
@@ -20,41 +19,6 @@ const LIMIT: Duration = Duration::from_secs(90);
 /// The right time in tests with several processes, so that their new certificates are also valid for
 /// a clock that is behind.
 const BASE: &str = "+20m";
-
-/// A wall clock that can be set while its process runs.
-struct FakeClock {
-    library: String,
-    file: PathBuf,
-}
-
-impl FakeClock {
-    fn new(scratch: &Scratch, name: &str, offset: &str) -> Option<Self> {
-        let library =
-            format!("/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1", env::consts::ARCH);
-        if !Path::new(&library).exists() {
-            custos_testkit::skip("libfaketime is not installed");
-            return None;
-        }
-        Some(Self { library, file: scratch.text_file(name, offset) })
-    }
-
-    fn set(&self, offset: &str) {
-        let draft = self.file.with_extension("new");
-        fs::write(&draft, offset).expect("written");
-        fs::rename(draft, &self.file).expect("renamed");
-    }
-
-    fn restart(&self, daemon: &mut Daemon, mut options: DaemonOptions) {
-        daemon.terminate();
-        options.environment.extend([
-            ("LD_PRELOAD", self.library.clone()),
-            ("FAKETIME_TIMESTAMP_FILE", self.file.display().to_string()),
-            ("FAKETIME_CACHE_DURATION", "1".to_owned()),
-            ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
-        ]);
-        *daemon = options.spawn().expect_ready();
-    }
-}
 
 fn single_server(scratch: &Scratch) -> DevCluster {
     DevCluster::start_with(DevOptions { profile: "2+1", ..DevOptions::new(scratch) })

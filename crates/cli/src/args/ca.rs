@@ -39,6 +39,13 @@ pub(crate) enum CaCommand {
         #[arg(long, value_name = "URL", value_parser = endpoint, conflicts_with = "hosts")]
         endpoint: Option<String>,
     },
+    /// Create an issuer with which gateways can certify stations, and nothing else
+    #[command(after_help = HELP)]
+    StationIssuer {
+        /// Directory for its files
+        #[arg(long)]
+        dir: PathBuf,
+    },
     /// Replace a certificate; a person or service keeps its key
     #[command(after_help = HELP)]
     Renew {
@@ -73,6 +80,10 @@ pub(crate) struct CertificateArgs {
     /// certificate, or NAME]
     #[arg(long = "host", value_name = "HOST", value_delimiter = ',', value_parser = host)]
     pub(crate) hosts: Vec<String>,
+    /// For a node: also write NAME.renewals.pem, with which it renews its certificate by itself
+    /// [default: if that file exists]
+    #[arg(long)]
+    pub(crate) renewals: bool,
 }
 
 fn host(text: &str) -> Result<String, &'static str> {

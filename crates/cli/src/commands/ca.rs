@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
-use custos_authority::{AuthorityError, Directory, Subject};
+use custos_authority::{
+    AuthorityError, Directory, STATION_ISSUER, Subject, certificate_path, create_station_issuer,
+    key_path, renewals_path,
+};
 use custos_core::{NodeRole, Role, Timestamp};
 use rcgen::KeyPair;
 use serde_json::json;
@@ -26,6 +29,13 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
     let mut next = None;
     let files = match command {
         CaCommand::Init { dir } => directory(&dir).init()?,
+        CaCommand::StationIssuer { dir } => {
+            if key_path(&dir, STATION_ISSUER).exists() {
+                return Err(invalid("--dir", "has an issuer; to replace it, delete its two files"));
+            }
+            next = Some("copy them to all gateways, and name them under [stations]");
+            create_station_issuer(&dir, directory(&dir).now)?
+        }
         CaCommand::Issue { args, roles, endpoint } => {
             let (ca, subject) = (directory(&args.dir), subject_of(&roles, args.hosts)?);
             match (&subject, &endpoint) {
@@ -37,7 +47,9 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
                 }
                 _ => {}
             }
+            let renews = has_renewals(ca, &args.name, &subject, args.renewals)?;
             let mut files = ca.issue(&args.name, subject, args.days)?;
+            files.extend(renews.then(|| ca.issue_renewals(&args.name)).transpose()?);
             files.extend(endpoint.map(|it| ca.configure(&args.name, &it)).transpose()?);
             files
         }
@@ -49,7 +61,10 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
                 Subject::Client(_) => return Err(invalid("--host", "is only for a node")),
             };
             let key = new_key.then(KeyPair::generate).transpose().map_err(AuthorityError::from)?;
-            ca.renew(&args.name, subject, args.days, key)?
+            let renews = has_renewals(ca, &args.name, &subject, args.renewals)?;
+            let mut files = ca.renew(&args.name, subject, args.days, key)?;
+            files.extend(renews.then(|| ca.issue_renewals(&args.name)).transpose()?);
+            files
         }
         CaCommand::Revoke { name, dir } => {
             next = Some(match directory(&dir).subject(&name)? {
@@ -66,6 +81,16 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
     let files: Vec<_> = files.iter().map(|it| it.display().to_string()).collect();
     let line = printable::line(&format!("wrote {}", files.join(", ")));
     console.print(&json!({ "files": files }), [line].into_iter().chain(next.map(str::to_owned)))
+}
+
+fn has_renewals(ca: Directory<'_>, name: &str, subject: &Subject, is_asked: bool) -> Result<bool> {
+    match subject {
+        Subject::Client(_) if is_asked => Err(invalid("--renewals", "is only for a node")),
+        Subject::Client(_) => Ok(false),
+        Subject::Node { .. } => {
+            Ok(is_asked || renewals_path(&certificate_path(ca.path, name)).exists())
+        }
+    }
 }
 
 fn subject_of(roles: &[String], hosts: Vec<String>) -> Result<Subject> {

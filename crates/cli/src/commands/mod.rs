@@ -68,6 +68,13 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
             profile,
             station,
         })) => station_agent::check(folder, profile, station.as_deref(), console).await,
+        Command::Records(RecordsCommands::Station(StationCommand::Join {
+            url,
+            code,
+            dir,
+            folders,
+            devices,
+        })) => station_agent::join(&url, &code, dir, (folders, devices), console).await,
         Command::Ca(command) => ca::run(command, console),
         Command::Verify(args) => verify::package(args, console).await,
         Command::Receipt(command) => verify::receipt(command, console, connect).await,

@@ -1,4 +1,4 @@
-//! `custos station run` and `custos station check`.
+//! `custos station join`, `run` and `check`.
 
 use std::{
     collections::BTreeSet,
@@ -7,15 +7,50 @@ use std::{
 
 use custos_client::ClientConfig;
 use custos_core::text;
-use custos_station::{Check, CheckedFile, Config, Plan, Until};
+use custos_station::{CONFIG_DIR, Check, CheckedFile, Config, JoinOptions, Plan, Until};
 
 use crate::{
     args::GlobalArgs,
-    error::Result,
+    error::{CliError, Result},
     output::Console,
     printable,
     table::{self, OrDash, Row, left, right},
 };
+
+pub(super) async fn join(
+    url: &str,
+    code: &str,
+    dir: PathBuf,
+    (folders, devices): (Vec<PathBuf>, Vec<String>),
+    console: &Console,
+) -> Result<()> {
+    let invalid = |argument, reason: &str| CliError::Argument { argument, reason: reason.into() };
+    let url = url.trim_end_matches('/');
+    let is_local =
+        url.strip_prefix("http://localhost:").is_some_and(|it| it.parse::<u16>().is_ok());
+    if !is_local && url.strip_prefix("https://").is_none_or(|it| it.contains('/')) {
+        return Err(invalid(
+            "URL",
+            "must be the address of the console, such as https://HOST:7480",
+        ));
+    }
+    let code = code.parse().map_err(|reason| invalid("CODE", reason))?;
+    let options = JoinOptions { console: url.to_owned(), code, dir, folders, devices };
+    console.set_consequence("repeat the command with the same code");
+    let joined = custos_station::join(&options).await?;
+    let (client, agent) = (joined.client_config.display(), joined.agent_config.display());
+    let mut lines = vec![format!("joined as station {}", joined.station)];
+    lines.extend(joined.sources.iter().map(|it| format!("uploads from {}", it.display())));
+    if !joined.deletes {
+        lines.push(format!("deletes no file until you set `delete = true` in {agent}"));
+    }
+    lines.push("start the agent with:".to_owned());
+    lines.push(match options.dir == Path::new(CONFIG_DIR) {
+        true => "  systemctl enable custos-station && systemctl restart custos-station".to_owned(),
+        false => format!("  custos --config '{client}' station run '{agent}'"),
+    });
+    console.print(&joined, lines.iter().map(|it| printable::line(it)))
+}
 
 pub(super) async fn run(
     file: &Path,

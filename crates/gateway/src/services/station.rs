@@ -3,6 +3,7 @@ use custos_remote::actor_of;
 use custos_wire::{
     ProtoField, parse_field,
     v1::{
+        GetJoinAddressRequest, GetJoinAddressResponse, InviteStationRequest, InviteStationResponse,
         ListStationStatusesRequest, ListStationStatusesResponse, ReportStationRequest,
         ReportStationResponse, station_service_server::StationService,
     },
@@ -13,6 +14,24 @@ use super::{Api, Reply, page_items, page_position, page_token};
 
 #[tonic::async_trait]
 impl StationService for Api {
+    async fn get_join_address(
+        &self,
+        request: Request<GetJoinAddressRequest>,
+    ) -> Reply<GetJoinAddressResponse> {
+        actor_of(&request)?;
+        Ok(Response::new(GetJoinAddressResponse {
+            authorities_pem: self.gateway.authorities_for_stations().await?,
+            console_url: self.gateway.join_url().to_owned(),
+        }))
+    }
+
+    async fn invite_station(
+        &self,
+        request: Request<InviteStationRequest>,
+    ) -> Reply<InviteStationResponse> {
+        self.execute(request).await
+    }
+
     async fn report_station(
         &self,
         request: Request<ReportStationRequest>,

@@ -35,6 +35,8 @@ pub enum MaintenanceCommand {
     ReportStation(custos_core::station::StationReport),
     /// The leader has asked the witnesses and the time-stamp authority. Needs protocol 2.
     ReportEndorsers(EndorserFaults),
+    /// A gateway passes on the code of a station. Needs protocol 2.
+    JoinStation(crate::filing::JoinStation),
 }
 
 impl From<MaintenanceCommand> for Command {

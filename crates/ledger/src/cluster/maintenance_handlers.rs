@@ -39,9 +39,10 @@ const YEAR_10000_MS: i64 = 253_402_300_800_000;
 pub(crate) fn execute(
     kv: &mut impl Kv,
     envelope: &Envelope,
-    now: Timestamp,
+    clock: &clock::Clock,
     command: &MaintenanceCommand,
 ) -> Result<Outcome, Rejection> {
+    let now = clock.time;
     if let MaintenanceCommand::ChargeUpload(it) = command {
         quotas::charge_upload(kv, &envelope.actor, now, it.evidence_id)?;
         return Ok(Outcome::Maintained);
@@ -58,6 +59,9 @@ pub(crate) fn execute(
         }
         MaintenanceCommand::RecordCertificate(it) => record_certificate(kv, envelope, now, it)?,
         MaintenanceCommand::ReportEndorsers(it) => super::alarms::report(kv, envelope, now, it)?,
+        MaintenanceCommand::JoinStation(it) => {
+            crate::filing::joining::join(kv, envelope, clock, it)?
+        }
         _ => rewrap(kv, envelope, now),
     }
     Ok(Outcome::Maintained)

@@ -12,6 +12,7 @@ use crate::{
 
 proto_oneof!(MaintenanceCommand => proto::maintenance_command::Command {
     ReportProcess, RewrapKeys, ChargeUpload, PublishProvider, RecordCertificate, ReportStation, ReportEndorsers,
+    JoinStation,
 });
 proto_message!(RewrapKeys => proto::RewrapKeys {});
 proto_message!(ChargeUpload => proto::ChargeUpload { evidence_id });

@@ -4,6 +4,7 @@
 //! Start at `attribution.rs` and `matching.rs`, which run at the seal. `rules.rs` has the commands.
 
 pub(crate) mod attribution;
+pub(crate) mod joining;
 pub(crate) mod matching;
 pub(crate) mod queries;
 mod rules;
@@ -11,6 +12,7 @@ pub(crate) mod stations;
 pub(crate) mod tasks;
 
 pub use attribution::attributed;
+pub use joining::{JoinStation, JoiningStation};
 pub use queries::{
     CheckLines, FilingQuery, FilingResponse, GetFiling, ListRules, ListStations, RulePage,
     StationPage, Verdicts,

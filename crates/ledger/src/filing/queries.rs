@@ -1,4 +1,5 @@
-//! Queries about filing and stations. All need a reader and protocol 2.
+//! Queries about filing and stations. All need protocol 2, and all but that of a joining station need
+//! a reader.
 
 use custos_core::{
     EvidenceId, Rejection, Timestamp,
@@ -8,7 +9,7 @@ use custos_core::{
 };
 use custos_wire::{proto_message, proto_oneof, v1};
 
-use super::{rules, stations, tasks};
+use super::{JoinStation, JoiningStation, joining, rules, stations, tasks};
 use crate::{
     KvRead, LedgerQuery, Query, QueryResponse,
     access::{principal::Principal, reading::Reader},
@@ -126,6 +127,7 @@ queries! {
     Check(CheckLines) -> Verdicts;
     Rules(ListRules) -> RulePage;
     Stations(ListStations) -> StationPage;
+    Joining(JoinStation) -> JoiningStation;
 }
 
 proto_message!(GetFiling => v1::GetFilingRequest { evidence });
@@ -138,15 +140,20 @@ proto_message!(StationPage => internal::StationPage { statuses, next });
 
 pub(crate) fn respond(
     kv: &impl KvRead,
-    reader: &Reader<'_>,
+    reader: Result<&Reader<'_>, Rejection>,
     query: &FilingQuery,
 ) -> Result<FilingResponse, Rejection> {
-    let principal = Principal::new(kv, reader.actor())?;
+    let principal = || Principal::new(kv, reader.clone()?.actor());
     Ok(match query {
-        FilingQuery::Item(it) => FilingResponse::Item(report(kv, reader, it.evidence)?),
-        FilingQuery::Check(it) => FilingResponse::Check(check(kv, reader, &principal, &it.lines)?),
-        FilingQuery::Rules(it) => FilingResponse::Rules(list_rules(kv, reader, it)?),
-        FilingQuery::Stations(it) => FilingResponse::Stations(stations::list(kv, &principal, it)?),
+        FilingQuery::Item(it) => FilingResponse::Item(report(kv, reader?, it.evidence)?),
+        FilingQuery::Check(it) => {
+            FilingResponse::Check(check(kv, reader.clone()?, &principal()?, &it.lines)?)
+        }
+        FilingQuery::Rules(it) => FilingResponse::Rules(list_rules(kv, reader?, it)?),
+        FilingQuery::Stations(it) => {
+            FilingResponse::Stations(stations::list(kv, &principal()?, it)?)
+        }
+        FilingQuery::Joining(it) => FilingResponse::Joining(joining::respond(kv, it)?),
     })
 }
 

@@ -12,6 +12,10 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, RecoverEvidence,
+    accounts::{
+        AccountCommand, Authenticate, Browser, ChangeCredentials, CredentialChange, Enrol,
+        NewCredential, NewPasskey, NewPassword, PasswordProof, Proof,
+    },
     alarms::{EndorserFault, EndorserFaults},
     maintenance::MaintenanceCommand,
     proofs::{ConfirmReadBack, Endorsement, Publication},
@@ -96,6 +100,9 @@ values!(
     Rule => Self::R29,
     SampleGroup => Self::Officer,
     Stage => Self::Investigation,
+    NewCredential => Self::Password(example(field)),
+    CredentialChange => Self::AddPasskey(example(field)),
+    Proof => Self::Password(example(field)),
     Descriptor => complete(),
     SealedParts => parts(1000),
 );
@@ -112,6 +119,10 @@ macro_rules! structs {
 
 structs! {
     Actor { name, role, fingerprint }
+    Browser { session, key, challenged_at, address }
+    NewPasskey { origin, response }
+    NewPassword { verifier, totp_secret, code }
+    PasswordProof { person, signature, code }
     ByteRange { start, end }
     Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges, layout_sha256 }
     EvidenceFilter {
@@ -153,6 +164,7 @@ pub(crate) fn others() -> Vec<Command> {
     (report.version, report.time) = (example("version"), example("time"));
     (report.waiting_files, report.free_bytes) = (example("waiting_files"), example("free_bytes"));
     let recovered = filled!(RecoverEvidence { upload_key, session, wrapped_key, parts, signature });
+    let account = |it| Account { browser: example("browser"), command: Box::new(it) }.into();
     vec![
         Command::AdvanceClock,
         filled!(Command::RevokeNode { identity, reason }),
@@ -173,6 +185,12 @@ pub(crate) fn others() -> Vec<Command> {
             faults: vec![filled!(EndorserFault { kind, name, error })],
         })
         .into(),
+        MaintenanceCommand::JoinStation(custos_ledger::filing::JoinStation {
+            key: example("key"),
+            code_key: example("code_key"),
+            signature: example("signature"),
+        })
+        .into(),
         MaintenanceCommand::PublishProvider(provider).into(),
         filled!(CreateSignInLink { id, valid_seconds }).into(),
         filled!(SignIn { link, session, key }).into(),
@@ -183,5 +201,10 @@ pub(crate) fn others() -> Vec<Command> {
         filled!(CreateLink { id, target, valid_seconds }).into(),
         filled!(OpenLink { link, code }).into(),
         filled!(RevokeLink { link }).into(),
+        account(AccountCommand::Enrol(filled!(Enrol { secret, name, title, credential }))),
+        account(AccountCommand::Authenticate(Authenticate {
+            proof: Proof::Passkey(example("passkey")),
+        })),
+        account(AccountCommand::ChangeCredentials(filled!(ChangeCredentials { proof, change }))),
     ]
 }

@@ -1,7 +1,9 @@
 //! Tests of commands and queries on a ledger in memory.
 
+mod accounts;
 mod agency;
 mod approvals;
+mod authenticator;
 mod clock;
 mod cluster;
 mod cluster_world;
@@ -23,10 +25,12 @@ mod holdings;
 mod holds;
 mod inspections;
 mod inventories;
+mod joining;
 mod listing;
 mod lists;
 mod maintenance;
 mod merkle_proofs;
+mod proposals;
 mod publish;
 mod quotas;
 mod reading;

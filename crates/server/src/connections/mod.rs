@@ -11,6 +11,7 @@ pub(crate) mod listener;
 pub(crate) mod message_budget;
 pub(crate) mod quota;
 pub(crate) mod sockets;
+pub(crate) mod stations;
 pub(crate) mod strangers;
 pub(crate) mod tiles;
 pub(crate) mod tls;

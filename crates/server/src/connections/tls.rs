@@ -10,9 +10,10 @@ use std::{
     time::Duration,
 };
 
+use custos_authority::{check_station_issuer, current_certificate, renewals_path};
 use custos_core::{ErrorKind, NodeIdentity, NodeRole, Timestamp, keys::ProcessReport, with_causes};
 use custos_remote::{Channels, PeerTls, nodes_in};
-use custos_transport::{TlsError, TlsStream};
+use custos_transport::{Credentials, TlsError, TlsStream};
 use parking_lot::RwLock;
 use rustls::{
     CertificateError,
@@ -26,7 +27,7 @@ use x509_parser::prelude::{CertificateRevocationList, FromDer, Pem, X509Certific
 use crate::{
     ServerError,
     config::{ServerConfig, TlsFiles},
-    connections::used_certificates::UsedCertificates,
+    connections::{stations::WithStations, used_certificates::UsedCertificates},
     durable_file,
     metrics::CertificateMetrics,
 };
@@ -50,6 +51,7 @@ struct Acceptor {
     config: Arc<rustls::ServerConfig>,
     verifier: Arc<dyn ClientCertVerifier>,
     crl_pem: String,
+    station_issuer: Option<String>,
 }
 
 impl Certificates {
@@ -58,7 +60,8 @@ impl Certificates {
         metrics: CertificateMetrics,
     ) -> Result<Arc<Self>, ServerError> {
         let pem = peer_tls(&config.tls)?;
-        let acceptor = acceptor(&config.tls, &pem, read_lists(&config.tls)?)?;
+        let acceptor =
+            acceptor(&config.tls, &pem, read_lists(&config.tls)?, read_issuer(config, &pem)?)?;
         if let Err(error) = verify(&pem, &acceptor) {
             tracing::warn!(%error, "other processes will probably reject the certificate of this one");
         }
@@ -150,10 +153,12 @@ impl Certificates {
         let pem = peer_tls(files)?;
         let crl_pem = read_lists(files)?;
         let has_new_lists = crl_pem != self.acceptor.read().crl_pem;
-        if pem == *self.pem.borrow() && !has_new_lists {
+        let issuer = read_issuer(&self.config, &pem)?;
+        let has_new_issuer = issuer != self.acceptor.read().station_issuer;
+        if pem == *self.pem.borrow() && !has_new_lists && !has_new_issuer {
             return Ok(());
         }
-        let acceptor = acceptor(files, &pem, crl_pem)?;
+        let acceptor = acceptor(files, &pem, crl_pem, issuer)?;
         check_identity_in(&self.config, &pem.certificate_pem)?;
         verify(&pem, &acceptor).map_err(|error| invalid(files, &error))?;
         check_hosts(&self.config, &pem).map_err(|error| invalid(files, &error))?;
@@ -199,12 +204,40 @@ pub(crate) fn install_crypto_provider() {
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
 }
 
-/// Requires client certificates that the cluster's authority signed.
-fn acceptor(files: &TlsFiles, pem: &PeerTls, crl_pem: String) -> Result<Acceptor, ServerError> {
-    let verifier = pem.credentials().client_verifier(crl_pem.as_bytes());
-    let verifier = verifier.map_err(|error| invalid(files, &error))?;
-    let config = pem.credentials().server_config_with(verifier.clone());
-    Ok(Acceptor { config: config.map_err(|error| invalid(files, &error))?, verifier, crl_pem })
+/// Requires client certificates that the cluster's authority or its issuer for stations signed.
+fn acceptor(
+    files: &TlsFiles,
+    pem: &PeerTls,
+    crl_pem: String,
+    station_issuer: Option<String>,
+) -> Result<Acceptor, ServerError> {
+    let (own, invalid) = (pem.credentials(), |error| invalid(files, &error));
+    let mut verifier = own.client_verifier(crl_pem.as_bytes()).map_err(invalid)?;
+    if let Some(issuer) = &station_issuer {
+        let stations = Credentials { ca_pem: issuer.as_bytes(), ..own }.client_verifier(b"");
+        verifier = Arc::new(WithStations::new(verifier, stations.map_err(invalid)?));
+    }
+    let config = own.server_config_with(verifier.clone()).map_err(invalid)?;
+    Ok(Acceptor { config, verifier, crl_pem, station_issuer })
+}
+
+fn read_issuer(config: &ServerConfig, pem: &PeerTls) -> Result<Option<String>, ServerError> {
+    let Some(path) = config.stations().map(|it| &it.issuer) else { return Ok(None) };
+    let issuer = read(path)?;
+    check_station_issuer(&issuer, &pem.ca_pem).map_err(|reason| {
+        ServerError::new(ErrorKind::Invalid, format!("stations.issuer {} {reason}", path.display()))
+    })?;
+    Ok(Some(issuer))
+}
+
+/// Reads a certificate, or the one of its renewals whose time has come.
+fn read_current(path: &Path) -> Result<String, ServerError> {
+    let installed = read(path)?;
+    let Some(renewals) = durable_file::read_copied(&renewals_path(path))? else {
+        return Ok(installed);
+    };
+    let now = Timestamp::from_millis(UnixTime::now().as_secs().cast_signed() * 1000);
+    Ok(current_certificate(&installed, &renewals, now).to_owned())
 }
 
 /// A file without a list is an error, because it would revive all revoked certificates.
@@ -272,7 +305,7 @@ fn check_hosts(config: &ServerConfig, tls: &PeerTls) -> Result<(), TlsError> {
 
 /// Reads a certificate and its key for browsers, which have no certificate of their own.
 pub(crate) fn browser_acceptor(certificate: &Path, key: &Path) -> Result<TlsAcceptor, ServerError> {
-    let (chain, key_pem) = (read(certificate)?, read(key)?);
+    let (chain, key_pem) = (read_current(certificate)?, read(key)?);
     let config = || -> Result<_, TlsError> {
         let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes())?;
         let builder = rustls::ServerConfig::builder().with_no_client_auth();
@@ -288,10 +321,10 @@ pub(crate) fn browser_acceptor(certificate: &Path, key: &Path) -> Result<TlsAcce
 }
 
 /// Reads the files with which this process connects to the rest of its cluster.
-fn peer_tls(files: &TlsFiles) -> Result<PeerTls, ServerError> {
+pub(crate) fn peer_tls(files: &TlsFiles) -> Result<PeerTls, ServerError> {
     Ok(PeerTls {
         ca_pem: read(&files.ca)?,
-        certificate_pem: read(&files.certificate)?,
+        certificate_pem: read_current(&files.certificate)?,
         key_pem: read(&files.key)?,
     })
 }
@@ -364,7 +397,39 @@ fn nodes_of(pem: &str) -> Result<Vec<NodeIdentity>, String> {
 
 #[cfg(test)]
 mod tests {
+    use custos_authority::{CRL_FILE, Directory};
+    use custos_core::{ClusterMap, RevokedNode};
+    use custos_remote::{Caller, check_not_revoked};
+
     use super::*;
+
+    #[test]
+    fn i8_both_kinds_of_revocation_cover_the_renewals_that_are_not_valid_yet() {
+        let dir = tempfile::tempdir().expect("tempdir");
+        let ca = Directory { path: dir.path(), now: Timestamp::from_millis(1 << 40) };
+        let files = ca.init().and_then(|_| ca.server_files("a", Vec::new())).expect("issued");
+        let [authority, _, first, renewals] = files.map(|it| it.1);
+        let later = ca.now.plus_days(2000);
+        let renewal = &certificates(current_certificate(&first, &renewals, later)).expect("PEM")[0];
+
+        let mut caller = tonic::Extensions::new();
+        caller.insert(Caller::of(Some(renewal)));
+        for (revoked_at, is_valid) in [(Timestamp::from_millis(0), true), (ca.now, false)] {
+            let identity = "custos://ledger/a".parse().expect("valid");
+            let revoked_nodes = vec![RevokedNode { identity, revoked_at }];
+            let map = ClusterMap { revoked_nodes, ..ClusterMap::default() };
+            assert_eq!(check_not_revoked(&caller, &map).is_ok(), is_valid);
+        }
+
+        ca.revoke("a").expect("revoked");
+        let trust =
+            Credentials { ca_pem: authority.as_bytes(), certificate_pem: b"", key_pem: b"" };
+        let list = read(&ca.path.join(CRL_FILE)).expect("read");
+        let verifier = trust.client_verifier(list.as_bytes()).expect("valid");
+        let then = UnixTime::since_unix_epoch(Duration::from_millis(later.as_millis() as u64));
+        let verdict = verifier.verify_client_cert(renewal, &[], then);
+        assert_eq!(verdict.err(), Some(CertificateError::Revoked.into()));
+    }
 
     #[test]
     fn a_certificate_must_name_the_node_in_each_of_its_roles() {
