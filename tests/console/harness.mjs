@@ -10,7 +10,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
-const [custosd, custosProgram, drivers, apiPort, consolePort, sparePortText] = process.argv.slice(2);
+const [custosd, custosProgram, drivers = process.env.CUSTOS_BROWSER_DIR, apiPort, consolePort, sparePortText] = process.argv.slice(2);
 export const driver = createRequire(path.join(drivers, 'package.json'));
 export const origin = `http://localhost:${consolePort}`;
 export const sparePort = Number(sparePortText);

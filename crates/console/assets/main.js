@@ -1,7 +1,7 @@
 // Starts what a page needs.
 
 import { refresh, showFailure, startForms } from './forms.js';
-import { beginSignOn, completeSignOn, keepProven, prove, signIn } from './session.js';
+import { beginSignOn, completeSignOn, keepProven, leaveWhenSignedOut, prove, signIn } from './session.js';
 import { localize } from './times.js';
 
 const element = (id) => document.getElementById(id);
@@ -16,7 +16,7 @@ function startSignIn(form) {
     event.preventDefault();
     try {
       await (link ? signIn(link) : completeSignOn(response));
-      location.replace('/search');
+      location.replace('/');
     } catch (failure) {
       showFailure(form, failure);
       element('signing-in').hidden = true;
@@ -85,6 +85,9 @@ document.addEventListener('keydown', moveInTable);
 keepProven();
 setInterval(keepProven, 15_000);
 if (element('sign-in')) startSignIn(element('sign-in'));
+if (document.body.dataset.csrf) leaveWhenSignedOut();
+if (element('SIGNED_OUT') && location.pathname === '/') location.replace('/sign-in');
+element('to-sign-in')?.addEventListener('click', () => sessionStorage.setItem('wanted', location.pathname + location.search));
 if (element('PROOF_MISSING')) resume();
 if (element('selection')) startSelection(element('selection'));
 if (element('outdated')) {

@@ -2,31 +2,16 @@
 
 import { canPlay, feed } from './playlist.js';
 import { act, request } from './session.js';
+import { startVerification } from './verification.js';
 
 // The browser has data for minutes ahead, so only the page can stop it when the access ends.
 const CHECK_MS = 400;
-const WORKER_WAIT_MS = 5000;
 // Errors at one position after which the recording counts as damaged.
 const ERRORS_MAX = 3;
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-// Resolves to whether a service worker verifies the requests of this page.
-const hasWorker = Promise.race([startWorker().catch(() => false), sleep(WORKER_WAIT_MS)]);
-
-async function startWorker() {
-  const workers = navigator.serviceWorker;
-  if (!workers) return false;
-  const controlled = new Promise((resolve) => workers.addEventListener('controllerchange', resolve));
-  const registering = workers.register('/worker.js');
-  if (workers.controller) {
-    registering.catch(() => {});
-  } else {
-    (await registering).active?.postMessage('claim');
-    await controlled;
-  }
-  return true;
-}
+const verification = startVerification();
 
 // The state is `closed`, `loading`, `ready` or `stopped`.
 export class Screen {
@@ -129,7 +114,8 @@ export class Screen {
         await sleep(CHECK_MS);
       }
     }
-    this.isVerified = Boolean(await hasWorker);
+    this.element.dataset.worker = await verification;
+    this.isVerified = this.element.dataset.worker === 'running';
     if (this.state !== 'loading') return;
     this.element.dataset.verified = this.isVerified;
     const base = this.isVerified ? `/verified/${this.blake3}/${this.secret}/` : `/links/${this.secret}/`;

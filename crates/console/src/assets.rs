@@ -14,7 +14,7 @@ macro_rules! assets {
     ($($name:literal),+ $(,)?) => { [$(($name, include_str!(concat!("../assets/", $name)))),+] };
 }
 
-const ASSETS: [(&str, &str); 13] = assets![
+const ASSETS: &[(&str, &str)] = &assets![
     "console.css",
     "icon.svg",
     "check.js",
@@ -28,6 +28,18 @@ const ASSETS: [(&str, &str); 13] = assets![
     "playlist.js",
     "still.js",
     "track.js",
+    "sign_outside.js",
+    "account.css",
+    "account.js",
+    "blake3.js",
+    "directory.js",
+    "elements.js",
+    "hash.js",
+    "hash_worker.js",
+    "transfer.js",
+    "trust.js",
+    "upload.js",
+    "verification.js",
 ];
 /// Older browsers run no modules in a service worker.
 const WORKER: &str =

@@ -11,7 +11,7 @@ use custos_gateway::GatewayError;
 use custos_wire::{FieldError, WireError};
 use serde_json::json;
 
-use crate::{language::Language, page::Page};
+use crate::{explanations, language::Language, page::Page};
 
 /// Why a request has failed. Its response has no body until [`Failure::describe`] adds one.
 #[derive(Debug, Clone)]
@@ -24,6 +24,11 @@ pub(crate) enum Failure {
     CrossSite,
     /// The link is not valid. Its holder may not learn why.
     LinkEnded,
+    /// The console itself rejects a field, with a text in English and in Chinese.
+    Said {
+        field: &'static str,
+        texts: (&'static str, &'static str),
+    },
     Error(WireError),
 }
 
@@ -39,6 +44,10 @@ struct FailurePage<'a> {
 impl Failure {
     pub(crate) fn not_found() -> Self {
         Self::Error(WireError::new(ErrorKind::NotFound, ""))
+    }
+
+    pub(crate) fn said(field: &'static str, english: &'static str, chinese: &'static str) -> Self {
+        Self::Said { field, texts: (english, chinese) }
     }
 
     pub(crate) fn is(&self, code: RejectionCode) -> bool {
@@ -66,6 +75,7 @@ impl Failure {
         match self {
             Self::SignedOut | Self::ProofMissing => StatusCode::UNAUTHORIZED,
             Self::CrossSite | Self::LinkEnded => StatusCode::FORBIDDEN,
+            Self::Said { .. } => StatusCode::BAD_REQUEST,
             _ if self.is(RejectionCode::CodeRequired) => StatusCode::UNAUTHORIZED,
             _ if self.is(RejectionCode::GrantScopeExceeded) => StatusCode::FORBIDDEN,
             Self::Error(error) => match error.kind {
@@ -87,14 +97,23 @@ impl Failure {
             Self::ProofMissing => "PROOF_MISSING",
             Self::CrossSite => "CROSS_SITE",
             Self::LinkEnded => "LINK_ENDED",
+            Self::Said { .. } => RejectionCode::InvalidValue.name(),
             Self::Error(error) => error.code.map_or(error.kind.name(), RejectionCode::name),
+        }
+    }
+
+    fn explanation(&self) -> Option<(&'static str, &'static str)> {
+        match self {
+            Self::Error(error) => explanations::of(error),
+            _ => None,
         }
     }
 
     /// Says what has happened. The ledger explains it in English only.
     pub(crate) fn message(&self, language: Language) -> &'static str {
         use {ErrorKind as Kind, RejectionCode as Code};
-        let (english, chinese) = match self {
+        let general = match self {
+            Self::Said { texts, .. } => *texts,
             Self::SignedOut | Self::ProofMissing => ("You are not signed in.", "您尚未登录。"),
             Self::CrossSite => ("Reload the page and try again.", "请刷新页面后重试。"),
             Self::LinkEnded => (
@@ -157,6 +176,7 @@ impl Failure {
                 (_, Kind::Internal) => ("Custos has an internal error.", "Custos 发生内部错误。"),
             },
         };
+        let (english, chinese) = self.explanation().unwrap_or(general);
         language.choose(english, chinese)
     }
 
@@ -171,6 +191,7 @@ impl Failure {
         let (code, message) = (self.code(), self.message(page.language));
         let (detail, field) = match &self {
             Self::Error(error) => (error.message.as_str(), error.field.as_deref()),
+            Self::Said { field, .. } => ("", Some(*field)),
             _ => ("", None),
         };
         let detail = &*custos_core::text::printable::line(detail);
@@ -181,8 +202,10 @@ impl Failure {
             let html = crate::page::html(&FailurePage { page, code, message, detail });
             ("text/html; charset=utf-8", html)
         } else if accept.contains("application/json") {
-            let object =
-                json!({ "code": code, "message": message, "detail": detail, "field": field });
+            let object = json!({
+                "code": code, "message": message, "detail": detail, "field": field,
+                "is_explained": self.explanation().is_some(),
+            });
             ("application/json", object.to_string())
         } else {
             (

@@ -104,7 +104,7 @@ const CHINESE: &str = "
     leader=领导者 follower=跟随者 candidate=候选者 learner=学习者 stopped=已停止
     error=故障 notice=提示
     witness-split=见证方发现日志分叉 witness-silent=见证方未联署 time-stamp-silent=时间戳服务未签发
-    station-silent=采集站失联 station-behind=采集站上传积压
+    station-silent=采集站失联 station-behind=采集站上传积压 backup-stale=备份未完成 alarms-undelivered=告警未送达
 
     no-location=无地点 no-officers=无执法人员 no-copy=无副本 check-failed=介质检测不合格 check-due=检测到期
     ambiguous=匹配多个案件 not-permitted=签署人无权归案 rule-withdrawn=规则已撤回

@@ -5,10 +5,13 @@
 //!
 //! Start reading at [`Console::router`].
 
+mod account;
 mod actions;
 mod assets;
+mod explanations;
 mod failure;
 mod form;
+mod joining;
 mod language;
 mod links;
 mod page;
@@ -16,8 +19,13 @@ mod pages;
 mod range;
 mod session;
 mod sign_on;
+mod signing;
+mod table;
+mod tabs;
 mod throttles;
 mod throughput;
+mod uploads;
+mod wording;
 
 use std::{
     path::PathBuf,
@@ -29,7 +37,7 @@ use axum::{
     extract::{DefaultBodyLimit, Request, State},
     http::{HeaderName, HeaderValue, StatusCode, header},
     middleware::{Next, from_fn_with_state},
-    response::{Redirect, Response},
+    response::Response,
     routing::{get, post},
 };
 use custos_core::{
@@ -42,7 +50,7 @@ use custos_transport::WebClient;
 pub use crate::throttles::{ClientAddress, Throttles};
 use crate::{failure::Failure, page::Page, throughput::Throughput};
 
-/// Longest body of a request. A note can have 12 KiB in the encoding of forms.
+/// Longest body of a form. A note can have 12 KiB in the encoding of forms.
 const BODY_BYTES_MAX: usize = 32 << 10;
 
 /// Options of the console.
@@ -50,6 +58,8 @@ const BODY_BYTES_MAX: usize = 32 << 10;
 pub struct ConsoleOptions {
     /// Where browsers reach it: scheme, host and port.
     pub url: String,
+    /// Has the certificates of the cluster's authority, if browsers must trust it.
+    pub authority: Option<PathBuf>,
     /// URL of map tiles with `{z}`, `{x}` and `{y}`. Without it, a GPS track has no background.
     pub tile_url: Option<String>,
     /// Has the secret of the client at the provider of single sign-on, if that needs one.
@@ -88,7 +98,16 @@ impl Console {
     /// Returns the handler of all requests. Each must have its [`ClientAddress`].
     pub fn router(self) -> Router {
         let signed_in = Router::new()
-            .route("/", get(async || Redirect::to("/search")))
+            .route("/", get(pages::first_steps::home))
+            .route("/first-steps", get(pages::first_steps::show))
+            .route("/agency", post(pages::units::save_agency))
+            .route("/units", get(pages::units::show).post(pages::units::save))
+            .route("/people", get(pages::people::show).post(pages::people::save))
+            .route("/people/invite", post(pages::people::invite))
+            .route("/people/uninvite", post(pages::people::uninvite))
+            .route("/people/block", post(pages::people::block))
+            .route("/upload", get(pages::upload::show).post(uploads::open).put(uploads::receive))
+            .route("/upload/cancel", post(uploads::cancel))
             .route("/tasks", get(pages::tasks::show))
             .route("/search", get(pages::search::show))
             .route("/evidence/{id}", get(pages::evidence::show))
@@ -103,9 +122,12 @@ impl Console {
             .route("/statistics", get(pages::statistics::show))
             .route("/statistics/records", get(pages::statistics::records))
             .route("/assessment", get(pages::statistics::assessment))
-            .route("/stations", get(pages::stations::show))
+            .route("/stations", get(pages::stations::show).post(pages::stations::save))
+            .route("/stations/invite", post(pages::stations::invite))
             .route("/cluster", get(pages::cluster::show))
+            .merge(pages::approvals::routes())
             .route("/actions/{name}", post(actions::perform))
+            .merge(account::signed_in_routes())
             .route_layer(from_fn_with_state(self.clone(), session::require));
         Router::new()
             .route("/sign-in", get(session::sign_in_page).post(session::sign_in))
@@ -115,6 +137,11 @@ impl Console {
             .route("/links/{secret}/{resource}", get(links::serve))
             .route("/assets/{version}/{name}", get(assets::serve))
             .route("/worker.js", get(assets::worker))
+            .route("/trust", get(pages::trust::show))
+            .route("/trust/custos-ca.crt", get(pages::trust::download))
+            .route("/stations/authority", get(joining::authority))
+            .route("/stations/certificate", post(joining::certificate))
+            .merge(account::public_routes())
             .merge(signed_in)
             .fallback(async || Failure::not_found())
             .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
@@ -148,7 +175,7 @@ impl Console {
 
 /// Gives each request its [`Page`], formats failures, and adds the headers of all responses.
 async fn frame(State(console): State<Console>, mut request: Request, next: Next) -> Response {
-    let page = Page::new(&console, request.headers());
+    let page = Page::new(&console, request.uri().path(), request.headers());
     let accept = request.headers().get(header::ACCEPT).cloned();
     request.extensions_mut().insert(page.clone());
     let mut response = next.run(request).await;

@@ -8,11 +8,12 @@ use axum::{
     response::{Html, IntoResponse, Response},
 };
 use custos_core::{
-    LogIndex, Rule, Timestamp,
+    LogIndex, Role, Rule, Timestamp,
     media::Position,
     records::{DoubtfulTimes, MissingItem, Requirement},
     text,
 };
+use custos_ledger::tokens::Permission;
 
 use crate::{
     Console, assets,
@@ -31,10 +32,11 @@ pub(crate) struct Page {
     /// Empty on pages that need no session.
     pub(crate) doubtful: DoubtfulTimes,
     pub(crate) proof_cookie: String,
+    pub(crate) path: String,
 }
 
 impl Page {
-    pub(crate) fn new(console: &Console, headers: &HeaderMap) -> Self {
+    pub(crate) fn new(console: &Console, path: &str, headers: &HeaderMap) -> Self {
         let accepted = headers.get(ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
         let tags = session::cookie(headers, "custos-language").or(accepted);
         Self {
@@ -44,6 +46,7 @@ impl Page {
             now: console.gateway.cluster_time(),
             doubtful: DoubtfulTimes::default(),
             proof_cookie: console.cookie_name("proof"),
+            path: path.to_owned(),
         }
     }
 
@@ -53,6 +56,28 @@ impl Page {
 
     pub(crate) fn name(&self, value: impl Display) -> String {
         self.language.name(&value.to_string())
+    }
+
+    /// Returns the options of a `choice` in a form: each value with its name.
+    pub(crate) fn options(&self, values: &[impl Display]) -> Vec<(String, String)> {
+        values.iter().map(|it| (it.to_string(), self.name(it))).collect()
+    }
+
+    pub(crate) fn role(&self) -> Option<Role> {
+        self.viewer.as_ref().map(|it| it.actor.role)
+    }
+
+    pub(crate) fn is_for_administrator(&self) -> bool {
+        self.role() == Some(Role::Administrator)
+    }
+
+    /// Returns whether the viewer has a permission in any unit.
+    pub(crate) fn may(&self, permission: Permission) -> bool {
+        self.role().is_some_and(|it| permission.is_held_by(it))
+    }
+
+    pub(crate) fn may_upload(&self) -> bool {
+        self.may(Permission::Upload)
     }
 
     /// Says what a rule demands, for the rules that reviewers apply.

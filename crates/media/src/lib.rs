@@ -16,6 +16,7 @@ mod avi;
 mod codec;
 mod dav;
 mod exif;
+mod extensions;
 mod fields;
 mod gps;
 mod jpeg;
@@ -38,6 +39,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use custos_core::media::{FileProperties, Format, MediaInfo, TimeSource};
 use custos_core::{EvidenceKind, Timestamp};
 
+pub use crate::extensions::{kind_of_name, likely_kind};
 pub use crate::other_content::other_content;
 pub use crate::playback::{ClipError, ClipFile, Playlist, clip, clip_v1, gps_track, playlist};
 use crate::reader::Reader;

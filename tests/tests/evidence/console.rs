@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Command};
 
-use custos_tests::{Scratch, free_address, program, tool_dir};
+use custos_tests::{Scratch, SingleServer, free_address, program, tool_dir};
 
 fn run(script: &str) {
     let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
@@ -14,6 +14,29 @@ fn run(script: &str) {
         .current_dir(scratch.path())
         .status();
     assert!(status.expect("node starts").success());
+}
+
+#[test]
+fn a_new_office_gets_from_the_link_of_init_to_a_verified_video_in_the_console() {
+    let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
+    let scratch = Scratch::new("console-first-steps");
+    let server = SingleServer::start_with(&scratch, &["--host", "127.0.0.1"]);
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let status = Command::new("node")
+        .arg(tests.join("console/first_steps.mjs"))
+        .env("CUSTOS_LINK", &server.link)
+        .env("CUSTOS_VIDEO", tests.join("../crates/media/tests/files/clip.mp4"))
+        .env("CUSTOS_BROWSER_DIR", drivers)
+        .env("CUSTOS_FINGERPRINT", server.report["fingerprint"].as_str().expect("printed"))
+        .env("CUSTOS_PROGRAM", program("custos"))
+        .current_dir(scratch.path())
+        .status();
+    assert!(status.expect("node starts").success());
+}
+
+#[test]
+fn i2_uploads_continue_and_are_compared_with_their_receipts_in_the_console() {
+    run("upload");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use custos_core::{
     details::CaseRecording,
     records::{
         Case, CaseName, CaseReport, CaseState, Hold, HoldReason, LegalOpinion, ListPage,
-        MissingItem, Record, RecordKind, RecordList,
+        MissingItem, Record, RecordKind, RecordList, Requirement,
     },
     search::SearchFilter,
 };
@@ -59,6 +59,30 @@ struct CaseScreen {
 impl CaseScreen {
     fn missing_in(&self, stage: &Stage) -> Vec<&MissingItem> {
         self.report.missing_items.iter().filter(|it| it.stage == *stage).collect()
+    }
+
+    fn takes_uploads(&self) -> bool {
+        self.permissions.has(Permission::Upload) && self.case.state != CaseState::Archived
+    }
+
+    fn query(&self) -> form_urlencoded::Serializer<'static, String> {
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        query.append_pair("case", &self.case.id);
+        query
+    }
+
+    /// Returns the form that uploads what is missing, if a file can supply it.
+    fn upload_url(&self, item: &MissingItem) -> Option<String> {
+        let mut query = self.query();
+        query.append_pair("stage", item.stage.name());
+        match (item.requirement, item.names.first()) {
+            (Requirement::Document | Requirement::Signature, Some(name)) => {
+                query.append_pair("document", name);
+            }
+            (Requirement::Evidence | Requirement::AudioVisual, None) => {}
+            _ => return None,
+        }
+        self.takes_uploads().then(|| format!("/upload?{}", query.finish()))
     }
 
     fn ends_of(&self, CaseRecording { ends, .. }: &CaseRecording) -> &'static str {

@@ -1,29 +1,40 @@
 //! The screens: one handler and one template for each.
 
+mod approval_keys;
+pub(crate) mod approvals;
 pub(crate) mod case;
 pub(crate) mod cluster;
+mod directory;
 mod entry;
 pub(crate) mod evidence;
 pub(crate) mod findings;
+pub(crate) mod first_steps;
 pub(crate) mod grants;
 mod item;
+pub(crate) mod people;
 pub(crate) mod reviews;
+mod roles;
 pub(crate) mod search;
 pub(crate) mod share;
 pub(crate) mod side_by_side;
 pub(crate) mod stations;
 pub(crate) mod statistics;
+mod submission;
 pub(crate) mod tasks;
+pub(crate) mod trust;
+pub(crate) mod units;
+pub(crate) mod upload;
 
 use axum::{extract::FromRequestParts, http::request::Parts};
 use custos_core::{
-    Actor, EvidenceId,
+    Actor, ErrorKind, EvidenceId,
     records::{ListPage, RecordKind, RecordList, RecordPage},
 };
 use custos_ledger::{
     LedgerQuery,
     tokens::{GetPermissions, Permission},
 };
+use custos_wire::WireError;
 
 use crate::{Console, failure::Failure, form::Form, page::Page, session::Viewer};
 
@@ -55,6 +66,14 @@ impl Visit {
     /// Reads the first records of a kind whose IDs start with `prefix`.
     async fn all(&self, kind: RecordKind, prefix: Option<String>) -> Result<RecordPage, Failure> {
         self.read(ListPage { kind: Some(kind), prefix, ..list(RecordList::All, 1000) }).await
+    }
+
+    /// Keeps a screen from a viewer who can use none of its forms.
+    fn require(&self, permission: Permission) -> Result<(), Failure> {
+        match self.page.may(permission) {
+            true => Ok(()),
+            false => Err(WireError::new(ErrorKind::PermissionDenied, "").into()),
+        }
     }
 
     async fn permissions_in(&self, org_unit: Option<String>) -> Result<Permissions, Failure> {

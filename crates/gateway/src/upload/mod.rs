@@ -4,6 +4,7 @@ mod abort;
 mod active;
 mod cleanup;
 mod fanout;
+mod file;
 mod finish;
 mod hashing;
 mod holdings;
@@ -167,7 +168,8 @@ impl Gateway {
         let is_resumed = session.evidence_id != evidence_id;
         let mut upload = Upload {
             gateway: self.clone(),
-            session,
+            // The key that has opened the upload can have ended since, as that of a session does.
+            session: UploadSession { actor: actor.clone(), ..session },
             upload_key: open.upload_key,
             merge: recognition.and_then(|it| it.merge),
             details: None,

@@ -103,6 +103,12 @@ permissions!(
 );
 
 impl Permission {
+    /// Returns whether a role has this permission in any unit.
+    #[must_use]
+    pub fn is_held_by(self, role: Role) -> bool {
+        self.scope(role) != PermissionScope::Nothing
+    }
+
     /// Returns whether the command counts as signing, which rule R7 forbids to auxiliaries.
     pub(super) fn is_signing(self) -> bool {
         matches!(self, Self::RunCase | Self::Assign | Self::Note | Self::Hold | Self::Apply)

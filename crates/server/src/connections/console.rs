@@ -69,6 +69,10 @@ impl ConsoleServer {
             listener,
             options: ConsoleOptions {
                 url,
+                authority: tls
+                    .iter()
+                    .any(|it| it.certificate == own.certificate)
+                    .then(|| own.ca.clone()),
                 tile_url: config.tile_url.clone(),
                 client_secret_file: config.client_secret_file.clone(),
             },

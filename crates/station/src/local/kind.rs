@@ -8,6 +8,7 @@ use std::{
 
 use custos_core::EvidenceKind;
 use custos_media::BLOCK_BYTES;
+pub use custos_media::kind_of_name as of_name;
 
 /// Returns the kind of evidence that the content of a file shows, or else that its name indicates.
 pub fn of_file(path: &Path) -> EvidenceKind {
@@ -16,8 +17,7 @@ pub fn of_file(path: &Path) -> EvidenceKind {
         // Scanners write TIFF.
         (Some(EvidenceKind::Photo), Some("tif" | "tiff")) => EvidenceKind::Document,
         (Some(kind), _) => kind,
-        (None, Some("264" | "265" | "dav" | "mjpeg" | "mjpg")) => EvidenceKind::Video,
-        (None, _) => of_name(path),
+        (None, _) => custos_media::likely_kind(path),
     }
 }
 
@@ -41,43 +41,4 @@ fn of_content(path: &Path) -> Option<EvidenceKind> {
         return Some(EvidenceKind::Document);
     }
     custos_media::kind_of(size, &mut read_block)
-}
-
-/// Returns the kind that a file extension indicates. Upload keys depend on this table, so further
-/// extensions belong in [`of_file`].
-pub fn of_name(path: &Path) -> EvidenceKind {
-    let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
-    match extension.to_ascii_lowercase().as_str() {
-        "3gp" | "asf" | "avi" | "flv" | "h264" | "h265" | "hevc" | "m2ts" | "m4v" | "mkv"
-        | "mov" | "mp4" | "mpeg" | "mpg" | "mts" | "mxf" | "ogv" | "ts" | "vob" | "webm"
-        | "wmv" => EvidenceKind::Video,
-        "aac" | "aif" | "aiff" | "amr" | "flac" | "m4a" | "mp3" | "oga" | "ogg" | "opus"
-        | "wav" | "wma" => EvidenceKind::Audio,
-        "arw" | "avif" | "bmp" | "cr2" | "cr3" | "dng" | "gif" | "heic" | "heif" | "jpeg"
-        | "jpg" | "nef" | "png" | "raw" | "webp" => EvidenceKind::Photo,
-        "doc" | "docx" | "odt" | "ofd" | "pdf" | "rtf" | "tif" | "tiff" | "wps" => {
-            EvidenceKind::Document
-        }
-        _ => EvidenceKind::Electronic,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_extension_determines_the_kind() {
-        for (name, kind) in [
-            ("CLIP.MP4", EvidenceKind::Video),
-            ("a/b.c/call.wav", EvidenceKind::Audio),
-            ("gate.jpeg", EvidenceKind::Photo),
-            ("decision.pdf", EvidenceKind::Document),
-            ("mail.eml", EvidenceKind::Electronic),
-            ("mp4", EvidenceKind::Electronic),
-            (".mp4", EvidenceKind::Electronic),
-        ] {
-            assert_eq!(of_name(Path::new(name)), kind, "{name}");
-        }
-    }
 }

@@ -1,0 +1,147 @@
+//! The agency and its units.
+
+use askama::Template;
+use axum::response::Response;
+use custos_core::{
+    limits::ID_BYTES_MAX,
+    media::UtcOffset,
+    records::{OrgUnit, Record, RecordKind, RecordsPolicy, UpdateOrgUnit, UpdatePolicy},
+};
+use custos_ledger::{accounts::FIRST_UNIT, tokens::Permission};
+
+use super::{
+    Visit,
+    directory::{Units, inactive, name_in_use},
+    submission::Submission,
+};
+use crate::{
+    failure::Failure,
+    page::{Page, render},
+    table::{Button, Cell, Table, Tone},
+};
+
+/// The zones in use that are not whole hours from UTC, in minutes.
+const ODD_ZONES: [i32; 11] = [-570, -210, 210, 270, 330, 345, 390, 525, 570, 630, 765];
+
+#[derive(Template)]
+#[template(path = "units.html")]
+struct UnitsScreen {
+    page: Page,
+    units: Units,
+    agency: Agency,
+    table: Table,
+    has_pending: bool,
+}
+
+/// The viewer's agency, as its form shows it.
+pub(super) struct Agency {
+    pub(super) id: String,
+    /// Empty while the agency has the name that the ledger gave it.
+    pub(super) title: String,
+    pub(super) zone: UtcOffset,
+}
+
+impl Agency {
+    pub(super) async fn read(visit: &Visit, units: &Units) -> Result<Self, Failure> {
+        let Visit { console, actor, .. } = visit;
+        let unit = match console
+            .gateway
+            .record(actor, RecordKind::Person, &actor.name)
+            .await
+            .map(|it| it.record)
+        {
+            Ok(Record::Person(own)) => units.path(&own.org_unit).first().copied(),
+            _ => units.active().next(),
+        };
+        let is_untouched = units.tree().iter().any(|(it, revision)| {
+            Some(it) == unit && it.title.eq_ignore_ascii_case(FIRST_UNIT) && *revision == 1
+        });
+        Ok(Self {
+            id: unit.map_or(FIRST_UNIT, |it| &it.id).to_owned(),
+            title: unit.filter(|_| !is_untouched).map(|it| it.title.clone()).unwrap_or_default(),
+            zone: UtcOffset(console.policy(actor).await?.supervision.utc_offset_minutes),
+        })
+    }
+
+    pub(super) fn zones(&self, page: &Page) -> Vec<(String, String)> {
+        let is_offered = |it: &i32| it % 60 == 0 || ODD_ZONES.contains(it) || *it == self.zone.0;
+        let option = |minutes: i32| {
+            let place =
+                if minutes == 480 { page.t(" (Beijing)", "（北京时间）") } else { "" };
+            (minutes.to_string(), format!("{}{place}", UtcOffset(minutes)))
+        };
+        (-720..=840).filter(is_offered).map(option).collect()
+    }
+}
+
+fn table(page: &Page, units: &Units) -> Table {
+    let row = |(unit, revision): &(OrgUnit, u32)| {
+        let parent = unit.parent.as_deref().unwrap_or_default();
+        let state = match unit.active {
+            true => Cell::tag(Tone::Good, page.t("Active", "启用")),
+            false => inactive(page),
+        };
+        let edit = Button::opens("edit-unit", page.t("Edit", "编辑"))
+            .with("id", &unit.id)
+            .with("revision", revision)
+            .with("parent", parent)
+            .with("title", &unit.title)
+            .with("active", unit.active);
+        ([Cell::text(&unit.title), Cell::text(units.title(parent)), state], vec![edit])
+    };
+    let headings = [page.t("Unit", "部门"), page.t("Part of", "上级"), page.t("State", "状态")];
+    Table::new(page, headings, units.tree().into_iter().map(row))
+}
+
+pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+    visit.require(Permission::Register)?;
+    let units = Units::read(&visit).await?;
+    let (agency, has_pending) =
+        (Agency::read(&visit, &units).await?, visit.has_pending_changes().await?);
+    let table = table(&visit.page, &units);
+    Ok(render(&UnitsScreen { page: visit.page, units, agency, table, has_pending }))
+}
+
+pub(crate) async fn save(sent: Submission) -> Result<Response, Failure> {
+    let (title, parent) = (sent.form.text("title"), sent.form.optional("parent"));
+    let id = match sent.form.optional("id") {
+        Some(id) => id,
+        None => new_id(&Units::read(&sent.visit).await?, &title, parent.as_deref())?,
+    };
+    let active = sent.form.parse("active")?.unwrap_or(true);
+    sent.save(UpdateOrgUnit { org_unit: OrgUnit { id, title, parent, active } }).await
+}
+
+/// Derives the ID of a new unit from its title. Units in different places can have the same title.
+fn new_id(units: &Units, title: &str, parent: Option<&str>) -> Result<String, Failure> {
+    let units = units.tree();
+    if units.iter().any(|(it, _)| it.title == title && it.parent.as_deref() == parent) {
+        return Err(name_in_use("title"));
+    }
+    let title = title.to_lowercase();
+    let words = title.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty());
+    let stem = Vec::from_iter(words).join("-");
+    let stem = &stem[..stem.floor_char_boundary(ID_BYTES_MAX - "-100000".len())];
+    let mut ids = (1..=units.len() + 1)
+        .map(|it| if it == 1 { stem.to_owned() } else { format!("{stem}-{it}") });
+    ids.find(|id| units.iter().all(|(it, _)| it.id != *id)).ok_or_else(|| name_in_use("title"))
+}
+
+/// Saves what has changed of the agency's name and the policy's time zone.
+pub(crate) async fn save_agency(sent: Submission) -> Result<Response, Failure> {
+    let Submission { visit, form } = &sent;
+    let agency = Agency::read(visit, &Units::read(visit).await?).await?;
+    let (title, minutes) = (form.text("title"), form.required("zone")?);
+    let mut commands = Vec::new();
+    let current =
+        visit.console.gateway.record(&visit.actor, RecordKind::Policy, RecordsPolicy::ID).await?;
+    if title != agency.title || title.is_empty() {
+        let org_unit = OrgUnit { id: agency.id, title, parent: None, active: true };
+        commands.push((UpdateOrgUnit { org_unit }.into(), None));
+    }
+    if let (Record::Policy(mut policy), true) = (current.record, minutes != agency.zone.0) {
+        policy.supervision.utc_offset_minutes = minutes;
+        commands.push((UpdatePolicy { policy }.into(), Some(current.version)));
+    }
+    sent.save_all(commands).await
+}
