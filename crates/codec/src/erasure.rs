@@ -4,9 +4,11 @@
 use std::{ops::Range, sync::OnceLock};
 
 use custos_core::{ErasureProfile, ShardSlot};
-use reed_solomon_erasure::galois_8::{self, ReedSolomon};
+use reed_solomon_erasure::Field;
 
-use crate::OpenError;
+use crate::{OpenError, field::Gf256};
+
+type ReedSolomon = reed_solomon_erasure::ReedSolomon<Gf256>;
 
 /// Bytes of each shard that are processed at a time. k + m such blocks fit a second-level cache.
 const BLOCK_BYTES: usize = 64 << 10;
@@ -134,7 +136,7 @@ pub fn encode_shard(
     for block in blocks(shard_len) {
         for (i, data) in sealed_data.chunks_exact(shard_len).enumerate() {
             let (input, output) = (&data[block.clone()], &mut shard[block.clone()]);
-            galois_8::mul_slice_xor(matrix[index * k + i], input, output);
+            Gf256::mul_slice_add(matrix[index * k + i], input, output);
         }
     }
     shard

@@ -17,6 +17,7 @@ mod data_key;
 mod decoder;
 mod encoder;
 mod erasure;
+mod field;
 mod field_reader;
 mod format_error;
 pub mod kek;

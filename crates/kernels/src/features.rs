@@ -13,6 +13,8 @@ const AWS_LC_MASK: &str = "OPENSSL_ia32cap";
 pub struct Features {
     pub(crate) sha: bool,
     pub(crate) avx2: bool,
+    /// The other instructions that came with AVX2. A hypervisor can hide each of them.
+    haswell: bool,
     pub(crate) vaes: bool,
     pub(crate) avx512: bool,
 }
@@ -42,6 +44,7 @@ impl Features {
             Self {
                 sha: has!("sha") && has!("sse4.1"),
                 avx2: has!("avx2"),
+                haswell: has!("bmi1") && has!("bmi2") && has!("lzcnt") && has!("movbe"),
                 vaes: has!("avx2") && has!("vaes") && has!("vpclmulqdq"),
                 avx512: has!("avx512vl") && has!("avx512bw") && has!("avx512dq"),
             }
@@ -58,13 +61,20 @@ impl Features {
         for name in mask.split([',', ' ']).filter(|name| !name.is_empty()) {
             match name.to_ascii_lowercase().as_str() {
                 "sha" => self.sha = false,
-                "avx2" => (self.avx2, self.vaes, self.avx512) = (false, false, false),
+                "avx2" => self = Self { sha: self.sha, ..Self::default() },
                 "vaes" => self.vaes = false,
                 "avx512" => self.avx512 = false,
                 _ => return Err(MaskError(name.to_owned())),
             }
         }
         Ok(self)
+    }
+
+    /// Returns whether the kernel of `reed-solomon-erasure` may run. On x86-64 it is compiled for
+    /// Haswell, and on aarch64 for NEON, which every such processor has.
+    #[must_use]
+    pub fn has_vector_parity(self) -> bool {
+        cfg!(target_arch = "aarch64") || (self.avx2 && self.haswell)
     }
 
     /// The bits of these features in EBX and ECX of the seventh leaf of `cpuid`.
@@ -105,7 +115,8 @@ pub fn paths() -> String {
         (true, false) => "VAES with AVX2",
         (false, _) => "assembly of aws-lc",
     };
-    format!("SHA-256: {sha256}{lanes}; AES-GCM: {aes_gcm}")
+    let parity = if features.has_vector_parity() { "vector instructions" } else { "tables" };
+    format!("SHA-256: {sha256}{lanes}; AES-GCM: {aes_gcm}; parity: {parity}")
 }
 
 #[cfg(test)]
@@ -114,7 +125,7 @@ mod tests {
 
     #[test]
     fn a_mask_only_removes_features() {
-        let all = Features { sha: true, avx2: true, vaes: true, avx512: true };
+        let all = Features { sha: true, avx2: true, haswell: true, vaes: true, avx512: true };
         assert_eq!(all.without(""), Ok(all));
         assert_eq!(all.without("SHA, vaes,"), Ok(Features { sha: false, vaes: false, ..all }));
         assert_eq!(all.without("avx2,sha"), Ok(Features::default()));
