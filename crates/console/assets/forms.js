@@ -26,14 +26,30 @@ export async function refresh(options) {
   document.dispatchEvent(new Event('refreshed'));
 }
 
+function clearFailure(form) {
+  form.querySelector('.failure')?.replaceChildren();
+  for (const field of form.querySelectorAll('[aria-invalid]')) field.removeAttribute('aria-invalid');
+}
+
+// The ledger explains in English. Where the message suffices, that is one click away.
+function folded(detail, failure) {
+  if (!detail.textContent || (document.documentElement.lang === 'en' && !failure.isExplained)) return detail;
+  const details = document.createElement('details');
+  details.append(Object.assign(document.createElement('summary'), { textContent: text('details') }), detail);
+  return details;
+}
+
 export function showFailure(form, failure) {
+  clearFailure(form);
+  if (failure.name === 'AbortError' && !failure.message) return;
   const output = form.querySelector('.failure');
   const detail = document.createElement('small');
   const label = form.elements[failure.field]?.labels?.[0]?.firstChild.textContent;
   const textContent = (failure.detail ?? '').replace(`${failure.field}:`, (name) => (label ? `${label}:` : name));
   Object.assign(detail, { lang: 'en', textContent });
-  if (output) output.replaceChildren(failure.message, detail);
+  if (output) output.replaceChildren(failure.message, folded(detail, failure));
   else notify(`${failure.message} ${detail.textContent}`);
+  form.elements[failure.field]?.setAttribute?.('aria-invalid', 'true');
   form.elements[failure.field]?.focus?.();
 }
 
@@ -41,7 +57,7 @@ export function openDialog(id, values = {}) {
   const dialog = document.getElementById(id);
   const form = dialog.querySelector('form');
   form.reset();
-  form.querySelector('.failure')?.replaceChildren();
+  clearFailure(form);
   delete form.dataset.requestId;
   for (const input of form.querySelectorAll('[data-days-ahead]')) {
     input.value = inputValue(new Date(Date.now() + input.dataset.daysAhead * DAY_MS));
@@ -65,41 +81,60 @@ function fieldsOf(form, submitter) {
   return fields;
 }
 
+// Sends the fields to an action or a path, with the signatures that its commands need.
+export function send(action, fields) {
+  const all = new URLSearchParams(fields);
+  if (!all.has('request_id')) all.set('request_id', crypto.randomUUID());
+  return act(action, all, async (...args) => (await import('./sign_outside.js')).signOutside(...args, showFailure));
+}
+
+function newSecret() {
+  const base64 = btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
+  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
 async function perform(form, submitter) {
   if (form.ariaBusy === 'true') return;
   const { action } = form.dataset;
+  if (!form.dataset.requestId) {
+    for (const input of form.querySelectorAll('input[data-secret]')) input.value = newSecret();
+  }
   const fields = fieldsOf(form, submitter);
   // If the outcome is unknown, the next attempt has the same ID and no second effect.
   fields.set('request_id', form.dataset.requestId ??= crypto.randomUUID());
   form.ariaBusy = 'true';
   let result;
   try {
-    result = await act(action, fields);
+    result = await send(action, fields);
   } catch (failure) {
     if (failure.isFinal) delete form.dataset.requestId;
     showFailure(form, failure);
+    // Of several commands, the first ones can have taken effect.
+    if (form.querySelector('[data-refreshes]')) refresh().catch(() => {});
     return;
   } finally {
     form.ariaBusy = 'false';
   }
   delete form.dataset.requestId;
-  form.querySelector('.failure')?.replaceChildren();
-  if (form.dataset.next) {
+  clearFailure(form);
+  const next = result.next ?? form.dataset.next;
+  if (next) {
     form.ariaBusy = 'true';
-    sessionStorage.setItem('notice', result.message);
+    sessionStorage.setItem('notice', result.message ?? '');
     sessionStorage.setItem('continues', true);
-    location.replace(form.dataset.next);
+    location.replace(next);
     return;
   }
   form.closest('dialog')?.close();
   form.reset();
-  form.dispatchEvent(new Event('performed'));
+  form.dispatchEvent(new CustomEvent('performed', { detail: { result, fields } }));
   if (action === 'sign-out') {
     sessionStorage.clear();
     location.assign('/');
     return;
   }
-  if (result.url) openDialog(result.code ? 'shared-link' : 'player-link', result);
+  if (result.dialog) openDialog(result.dialog, result);
+  else if (result.url) openDialog(result.code ? 'shared-link' : 'player-link', result);
   else notify(result.message);
   await refresh().catch((failure) => notify(failure.message));
 }

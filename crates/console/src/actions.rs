@@ -10,17 +10,17 @@ use custos_core::{
     Actor, Calendar, Timestamp,
     media::Position,
     records::{
-        AnyCommand, ApproveGrant, AssignEvidence, AssignVolume, Clip, CloseFinding, CreateFinding,
-        CreateGrant, CreateHold, CreateLegalReview, CreateNote, CreateReview, CreateSample,
-        DeclineHold, DenyGrant, DismissMatch, EvidenceFilter, ExternalParty, GrantScope,
-        MarkCaseMajor, Record, RecordGrantArrival, ReleaseHold, ReplyToFinding, ReviewHold,
-        RevokeGrant,
+        AnyCommand, ApproveDisposition, ApproveGrant, AssignEvidence, AssignVolume,
+        CancelDisposition, Clip, CloseFinding, ConfirmClock, CreateFinding, CreateGrant,
+        CreateHold, CreateLegalReview, CreateNote, CreateReview, CreateSample, DeclineHold,
+        DenyGrant, DismissMatch, EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record,
+        RecordGrantArrival, RejectChange, ReleaseHold, ReplyToFinding, ReviewHold, RevokeGrant,
     },
     search::{Search, SearchFilter},
     when::Direction,
 };
 use custos_ledger::tokens::{LinkTarget, RevokeLink, SignOut};
-use custos_wire::{AnyCommandParts, WireError, parse_request_id, statement};
+use custos_wire::{WireError, statement};
 use serde_json::json;
 
 use crate::{
@@ -30,22 +30,18 @@ use crate::{
     links::to_json,
     page::Page,
     session::Viewer,
+    signing::{self, Submitted},
 };
 
 pub(crate) async fn perform(
     State(console): State<Console>,
     Extension(page): Extension<Page>,
-    Extension(Viewer { actor, session, key, .. }): Extension<Viewer>,
+    Extension(viewer): Extension<Viewer>,
     Path(name): Path<String>,
     body: Bytes,
 ) -> Result<Response, Failure> {
-    let form = Form::decode(&body);
+    let (form, Viewer { actor, session, key, .. }) = (Form::decode(&body), viewer.clone());
     let gateway = console.gateway.with_signature(form.optional("signature").as_deref());
-    // The page first asks what it must sign, and then repeats the request.
-    let to_sign = async |statement| {
-        let input = gateway.signing_input(&key, &statement).await?;
-        Ok(to_json(&json!({ "sign": input })))
-    };
     let result = match name.as_str() {
         // A link for the player of this session, or for any player.
         "view" | "link" => {
@@ -58,13 +54,14 @@ pub(crate) async fn perform(
                 code: None,
             };
             if form.has("sign") {
-                return to_sign(statement::create_link(
+                let statement = statement::create_link(
                     target.evidence_id,
                     target.grant.as_deref(),
                     &target.purpose,
                     0,
-                ))
-                .await;
+                );
+                let input = gateway.signing_input(&key, &statement).await?;
+                return Ok(to_json(&json!({ "sign": input })));
             }
             let link = gateway.create_link(&actor, target, 0).await?;
             json!({ "secret": link.secret, "url": link.url, "code": link.code })
@@ -81,16 +78,14 @@ pub(crate) async fn perform(
         _ => {
             let calendar = console.policy(&actor).await?.supervision.calendar();
             let command = command(&name, &form, calendar, page.now)?;
-            if let Some(statement) = statement::to_sign(&command, None).filter(|_| form.has("sign"))
-            {
-                return to_sign(statement).await;
-            }
-            let request_id = parse_request_id(&form.text("request_id"))?;
-            let parts = AnyCommandParts { request_id, expected_revision: None, command };
-            let (_, revision) = gateway.execute(&actor, parts).await?;
-            let mut message = revision.as_ref().map(|it| confirmation(&page, &name, &it.record));
-            if let ("hold", Some(message), Some(hold)) = (name.as_str(), &mut message, &revision) {
-                *message += &coverage(&console, &page, &actor, hold.record.id()).await;
+            let records = match console.submit(&viewer, &form, vec![command]).await? {
+                Submitted::NeedsSignatures(response) => return Ok(response),
+                Submitted::Done(records) => records,
+            };
+            let special = records.first().and_then(|it| confirmation(&page, &name, it));
+            let mut message = special.unwrap_or_else(|| signing::confirmation(&page, &records));
+            if let ("hold", Some(hold)) = (name.as_str(), records.first()) {
+                message += &coverage(&console, &page, &actor, hold.id()).await;
             }
             json!({ "message": message })
         }
@@ -175,7 +170,7 @@ fn command(
         .into(),
         "decline-hold" => DeclineHold { evidence: form.required("evidence")?, reason }.into(),
         "dismiss-match" => DismissMatch { evidence: form.required("evidence")?, reason }.into(),
-        "review-hold" => {
+        "review-hold" | "keep-hold" => {
             ReviewHold { hold: form.text("hold"), review_at: expiry("review_at")?, reason }.into()
         }
         "arrival" => {
@@ -184,6 +179,14 @@ fn command(
             RecordGrantArrival { grant, arrived_at: time.since }.into()
         }
         "release" => ReleaseHold { hold: form.text("hold"), reason }.into(),
+        "approve-disposition" => {
+            ApproveDisposition { disposition: form.text("disposition"), reason }.into()
+        }
+        "cancel-disposition" => {
+            CancelDisposition { disposition: form.text("disposition"), reason }.into()
+        }
+        "reject-change" => RejectChange { change: form.text("change"), reason }.into(),
+        "confirm-clock" => ConfirmClock { reason }.into(),
         "apply" => CreateGrant {
             external_party: form.has("external").then(|| ExternalParty {
                 name: form.text("name"),
@@ -250,17 +253,28 @@ fn command(
 }
 
 /// Says what a command has changed, and what happens next.
-fn confirmation(page: &Page, action: &str, record: &Record) -> String {
+fn confirmation(page: &Page, action: &str, record: &Record) -> Option<String> {
     let text = match record {
         _ if action == "review-hold" => page.t("The review of hold {} is recorded.", "已记录保全 {} 的复核。"),
         _ if action == "arrival" => page.t("The deadline of {} runs from its arrival.", "申请 {} 的期限已自收到时起算。"),
+        _ if action == "keep-hold" => page.t("Hold {} stays in place.", "保全 {} 继续有效。"),
+        Record::Disposition(it) if it.cancelled.is_some() => {
+            page.t("Destruction {} is cancelled.", "销毁 {} 已取消。")
+        }
+        Record::Disposition(it) if it.grace_until.is_some() => page.t(
+            "Destruction {} is approved. It can be cancelled until its grace period ends.",
+            "销毁 {} 已批准，宽限期内仍可取消。",
+        ),
+        Record::Disposition(_) => {
+            page.t("Destruction {} waits for its second approval.", "销毁 {} 等待第二人批准。")
+        }
         Record::Note(_) => page.t("The note is saved.", "备注已保存。"),
         Record::Hold(it) if it.released.is_some() => {
             page.t("Hold {} is released.", "保全 {} 已解除。")
         }
         Record::Hold(it) if it.release_requested.is_some() => page.t(
-            "The release of hold {} is requested. It needs `custos approve`, by a second person if the policy says so.",
-            "已申请解除保全 {}，还须以 custos approve 命令确认；规则要求时须由第二人确认。",
+            "The release of hold {} is requested. It must be confirmed under Approvals, by a second person if the policy says so.",
+            "已申请解除保全 {}，还须在“审批”中确认；规则要求时须由第二人确认。",
         ),
         Record::Hold(_) => page.t("Hold {} is placed.", "已设置保全 {}。"),
         Record::Grant(it) if it.decided.is_none() && it.revoked.is_none() => page.t(
@@ -270,7 +284,7 @@ fn confirmation(page: &Page, action: &str, record: &Record) -> String {
         Record::Sample(_) => page.t("Sample {} is drawn.", "已抽取样本 {}。"),
         Record::Review(it) => match &it.finding {
             Some(id) => {
-                return page.t("Finding {} is opened.", "已记录问题 {}。").replace("{}", id);
+                return Some(page.t("Finding {} is opened.", "已记录问题 {}。").replace("{}", id));
             }
             None => page.t("Recorded: no faults.", "已记录：无问题。"),
         },
@@ -280,8 +294,8 @@ fn confirmation(page: &Page, action: &str, record: &Record) -> String {
         Record::Finding(it) if it.replies.is_empty() => {
             page.t("Finding {} is opened.", "已记录问题 {}。")
         }
-        Record::Grant(it) => return format!("{}: {}", it.id, page.name(it.state)),
-        _ => page.t("The change is saved.", "更改已保存。"),
+        Record::Grant(it) => return Some(format!("{}: {}", it.id, page.name(it.state))),
+        _ => return None,
     };
-    text.replace("{}", record.id())
+    Some(text.replace("{}", record.id()))
 }

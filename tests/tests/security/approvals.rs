@@ -3,7 +3,7 @@
 
 use std::{path::Path, process::Command};
 
-use custos_tests::{Scratch, free_address, program, tool_dir};
+use custos_tests::{FakeClock, Scratch, SingleServer, free_address, program, tool_dir};
 
 fn play(name: &str) {
     let Some(python) = tool_dir("CUSTOS_PYTHON_DIR") else { return };
@@ -38,4 +38,25 @@ fn keys_rotate_under_load_and_quotas_and_single_sign_on_work() {
 #[test]
 fn outside_services_work_as_documented_and_through_a_proxy() {
     play("providers");
+}
+
+#[test]
+fn i8_people_approve_in_the_console_and_on_the_approval_page() {
+    let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
+    let scratch = Scratch::new("approval-page");
+    let Some(clock) = FakeClock::new(&scratch, "clock", "+0") else { return };
+    let mut server = SingleServer::start(&scratch);
+    if custos_testkit::short_or_long(false, true) {
+        clock.attach(&mut server.daemon);
+    }
+    let status = Command::new("node")
+        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("console/approvals.mjs"))
+        .args([program("custosd"), program("custos"), drivers])
+        .env("CUSTOS_LINK", &server.link)
+        .env("KEEP", server.keep())
+        .env("ENDPOINT", server.endpoint())
+        .env("CLOCK", serde_json::json!(clock.environment()).to_string())
+        .current_dir(scratch.path())
+        .status();
+    assert!(status.expect("node starts").success());
 }

@@ -43,12 +43,16 @@ settings! {
         "An original leaves only if it is in a verified package on a medium that has not failed.";
     MediaCheckDays = "media_check_days", R12, Values::Number { default: 365, range: 1..=3660 },
         "A medium with copies is due for its next check after this many days.";
+    ConsoleApprovals = "console_approvals", I8, Values::Switch,
+        "On a single server, people sign all approvals in the console. A second server turns it off.";
 }
 
 enum Values {
     /// A switch that rejects requests which an earlier release accepts. It is off by default, and
     /// the status recommends it.
     Safeguard,
+    /// Any other switch. It is off by default.
+    Switch,
     Number {
         default: u32,
         range: RangeInclusive<u32>,
@@ -64,15 +68,15 @@ impl Setting {
 
     fn default_value(self) -> SettingValue {
         match self.values() {
-            Values::Safeguard => SettingValue::Switch(false),
+            Values::Safeguard | Values::Switch => SettingValue::Switch(false),
             Values::Number { default, .. } => SettingValue::Number(default),
         }
     }
 
     fn check(self, value: SettingValue) -> Result<(), Rejection> {
         let expected = match (self.values(), value) {
-            (Values::Safeguard, SettingValue::Switch(_)) => return Ok(()),
-            (Values::Safeguard, _) => "true or false".to_owned(),
+            (Values::Safeguard | Values::Switch, SettingValue::Switch(_)) => return Ok(()),
+            (Values::Safeguard | Values::Switch, _) => "true or false".to_owned(),
             (Values::Number { range, .. }, SettingValue::Number(it)) if range.contains(&it) => {
                 return Ok(());
             }

@@ -10,7 +10,12 @@ use custos_core::{
 use custos_verify::approval::{self, Approval};
 use custos_wire::statement::{self, Statement};
 
-use super::keys::{self, Credential};
+use super::{
+    facts,
+    keys::{self, Credential},
+    principal::Principal,
+    single_server,
+};
 use crate::{
     Command, Envelope, Kv, KvRead,
     apply::{
@@ -20,7 +25,12 @@ use crate::{
     maintenance::{MaintenanceCommand, PROTOCOL_2},
     repair::RepairCommand,
     retention::settings,
-    stored::{clock::Clock, cluster, signatures, uploads},
+    stored::{
+        clock::Clock,
+        cluster,
+        evidence::{self, EvidenceLifecycle},
+        signatures, uploads,
+    },
     tokens::{CreateLink, TokenCommand},
 };
 
@@ -51,6 +61,7 @@ impl Command {
             Self::Maintenance(command) => match **command {
                 MaintenanceCommand::ReportProcess(_)
                 | MaintenanceCommand::ReportStation(_)
+                | MaintenanceCommand::JoinStation(_)
                 | MaintenanceCommand::RewrapKeys(_)
                 | MaintenanceCommand::ChargeUpload(_)
                 | MaintenanceCommand::PublishProvider(_)
@@ -59,6 +70,7 @@ impl Command {
             },
             Self::Token(
                 TokenCommand::SignIn(_)
+                | TokenCommand::Account(_)
                 | TokenCommand::SignOn(_)
                 | TokenCommand::EndSignOn(_)
                 | TokenCommand::RenewSession(_)
@@ -122,6 +134,11 @@ impl Command {
         matches!(self, Self::RecordView(_) | Self::Token(TokenCommand::CreateLink(_)))
             || self.records().is_some_and(|it| it.rules().signature.accepts_browser())
     }
+
+    /// Even on a single server, a session cannot prolong itself with a new sign-in link.
+    fn accepts_browser_of_single_server(&self) -> bool {
+        matches!(self, Self::Records { .. } | Self::AbortUpload { .. })
+    }
 }
 
 /// Checks the actor's key and signature. A valid signature is used up, also if the command is then
@@ -166,9 +183,13 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     match credential {
         Credential::Certificate => {}
         Credential::Session if command.accepts_browser() => {}
-        _ => return required("must be by the key of a certificate; use the command line"),
+        Credential::Session
+            if command.accepts_browser_of_single_server() && single_server::sessions_sign(kv) => {}
+        Credential::Session if aborts_upload_of_session(kv, envelope) => {}
+        _ => return required("must be by the key of a certificate, or made on the approval page"),
     }
     if approval.request != statement
+        && !covers_facts(kv, envelope, &statement, &approval.request)
         && Some(&approval.request) != variant(kv, command, &approval.request).as_ref()
     {
         if Some(&approval.request) != approval::digest(&statement).as_ref() {
@@ -201,6 +222,27 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
         return Err(invalid("was used before".to_owned()));
     }
     Ok(())
+}
+
+/// The gateway could drop such an upload anyway, but not one that the person has opened elsewhere.
+fn aborts_upload_of_session(kv: &impl KvRead, envelope: &Envelope) -> bool {
+    let Command::AbortUpload { evidence_id, .. } = envelope.command else { return false };
+    cluster::protocol(kv) >= PROTOCOL_2
+        && matches!(evidence::load(kv, evidence_id), Some(EvidenceLifecycle::Open(it)) if it.actor == envelope.actor)
+}
+
+/// Returns whether the actor has signed the statement together with its true [`facts`].
+fn covers_facts(
+    kv: &impl KvRead,
+    envelope: &Envelope,
+    statement: &Statement,
+    signed: &Statement,
+) -> bool {
+    let command = envelope.command.records().filter(|_| cluster::protocol(kv) >= PROTOCOL_2);
+    command
+        .and_then(|it| facts::current(kv, &Principal::new(kv, &envelope.actor).ok()?, it))
+        .map(|it| facts::bind(statement.clone(), &it))
+        .is_some_and(|it| it == *signed || approval::digest(&it).as_ref() == Some(signed))
 }
 
 /// Rejects an unsigned command if the policy requires signatures, also in development mode.

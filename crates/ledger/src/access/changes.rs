@@ -3,12 +3,15 @@
 
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    records::{AnyCommand, ApproveChange, Change, ChangeState, Record, RecordKind, RejectChange},
+    records::{
+        AnyCommand, ApproveChange, Change, ChangeState, Record, RecordKind, RecordName,
+        RejectChange,
+    },
 };
 use custos_wire::{ProtoField, statement};
 use prost::Message;
 
-use super::keys;
+use super::{keys, rehearsal};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -17,8 +20,9 @@ use crate::{
         dispatch::{self, RecordsContext, handlers},
     },
     cluster::maintenance_handlers,
+    maintenance::PROTOCOL_2,
     proto,
-    stored::{clock::Clock, revisions},
+    stored::{clock::Clock, cluster, proposals, revisions},
 };
 
 handlers! {
@@ -29,10 +33,11 @@ handlers! {
 /// Numbers the entry of an approval, after those of the approved command.
 const APPROVAL_PART: u32 = u32::MAX;
 
-/// Most of its content is checked at the approval, because it can depend on other pending changes.
+/// With protocol 1, most of its content is checked only at the approval.
 pub(crate) fn propose(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
+    clock: &Clock,
     command: &AnyCommand,
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
@@ -50,11 +55,11 @@ pub(crate) fn propose(
     }
     // The approval must not undo what has changed since.
     let expected_revision =
-        record.map(|it| revisions::load(kv, it.kind, &it.id).map_or(0, |it| it.version));
+        record.as_ref().map(|it| revisions::load(kv, it.kind, &it.id).map_or(0, |it| it.version));
     let stored = proto::RecordsCommand { command: Some(command.to_proto()), expected_revision };
     let request = statement::of_command(command, context.expected_revision).expect("it is signed");
-    let change = Change {
-        id: revisions::next_id(kv, RecordKind::Change),
+    let mut change = Change {
+        id: String::new(),
         request: request.to_string(),
         command: stored.encode_to_vec(),
         proposed: context.attribution(name),
@@ -62,8 +67,33 @@ pub(crate) fn propose(
         state: ChangeState::Pending,
         decided: None,
     };
+    let rehearsed = record.filter(|_| cluster::protocol(kv) >= PROTOCOL_2);
+    if rehearsed.is_some() {
+        rehearsal::check(kv, context.envelope, clock, &change)?;
+    }
+    change.id = revisions::next_id(kv, RecordKind::Change);
+    if let Some(record) = rehearsed {
+        proposals::add(kv, &record.id, &change.id);
+    }
     let parameters = Parameters::default().with(ParameterKey::Command, name);
     Ok(context.save_part(kv, CustodyAction::ChangeProposed, parameters, Record::Change(change), 0))
+}
+
+/// Returns the command of a change, and the revision that its record had at the proposal.
+pub(super) fn command_of(change: &Change) -> (AnyCommand, Option<u32>) {
+    let stored = proto::RecordsCommand::decode(&change.command[..]).expect("a stored command");
+    let command = stored.command.and_then(|it| AnyCommand::from_proto(it).ok());
+    (command.expect("a stored command"), stored.expected_revision)
+}
+
+pub(super) fn record_of(change: &Change) -> Option<RecordName> {
+    dispatch::attempted(&command_of(change).0).2
+}
+
+fn end_proposal(kv: &mut impl Kv, change: &Change) {
+    if let Some(record) = record_of(change) {
+        proposals::delete(kv, &record.id, &change.id);
+    }
 }
 
 fn pending(kv: &impl KvRead, context: &RecordsContext<'_>, id: &str) -> Result<Change, Rejection> {
@@ -95,16 +125,17 @@ fn approve(
             format!("is not that of {id}"),
         );
     }
-    if find_key(kv, &change.key).is_none_or(|it| it.revoked.is_some()) {
+    // The key of a session is not registered.
+    let is_withdrawn = || keys::is_withdrawn(kv, &change.proposed);
+    if find_key(kv, &change.key).map_or_else(is_withdrawn, |it| it.revoked.is_some()) {
         let reason = format!("{proposer} proposed it with a key that is revoked now");
         return reject(RejectionCode::InvalidState, Rule::I8, "change", reason);
     }
-    let stored = proto::RecordsCommand::decode(&change.command[..]).expect("a stored command");
-    let command = stored.command.and_then(|it| AnyCommand::from_proto(it).ok());
-    let command = command.expect("a stored command");
+    let (command, expected_revision) = command_of(&change);
     let mut approved = CommandContext::new(kv, context.envelope, clock)?;
-    (approved.expected_revision, approved.is_approved) = (stored.expected_revision, true);
+    (approved.expected_revision, approved.is_approved) = (expected_revision, true);
     dispatch::dispatch(kv, &approved, clock, &command)?;
+    end_proposal(kv, &change);
 
     let parameters = Parameters::default()
         .with(ParameterKey::Command, &change.proposed.reason)
@@ -121,6 +152,7 @@ fn reject_change(
 ) -> Result<Outcome, Rejection> {
     let change = pending(kv, context, change)?;
     check_reason(reason)?;
+    end_proposal(kv, &change);
     let (state, decided) = (ChangeState::Rejected, Some(context.attribution(reason)));
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);
     let record = Record::Change(Change { state, decided, ..change });

@@ -5,12 +5,19 @@ use std::collections::BTreeSet;
 
 use custos_core::{
     Actor, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
-    records::{AddKey, Attribution, ClusterMode, Key, Record, RecordKind, RecoverKey, RevokeKey},
+    limits::PAGE_ITEMS_MAX,
+    records::{
+        AddKey, Attribution, ClusterMode, Key, Record, RecordKind, RecordPage, RecoverKey,
+        Revision, RevokeKey,
+    },
 };
 use custos_verify::note::is_signature;
 use custos_wire::statement;
 
-use super::{sign_on_handlers, token_handlers::delete_of_owner};
+use super::{
+    account_handlers, reading::Reader, sign_on_handlers, single_server,
+    token_handlers::delete_of_owner,
+};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -42,7 +49,7 @@ const RECOVERY_DAYS: u32 = 3;
 /// What the key of an actor belongs to.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Credential {
-    /// A certificate, or anything in development mode.
+    /// A certificate or an approval key, or anything in development mode.
     Certificate,
     /// The session of a browser.
     Session,
@@ -114,19 +121,59 @@ fn add(
     context.check_permission(kv, None)?;
     let key = new_key(kv, key, holder, *role)?;
     let outcome = context.save(kv, parameters(&key), Record::Key(key))?;
-    if cluster::mode(kv) == ClusterMode::Setup && *role == Role::Administrator {
-        let keys = revisions::page(kv, RecordKind::Key, "", None, usize::MAX).into_iter();
-        let administrators = keys.filter_map(|it| match it.record {
-            Record::Key(Key { holder, role: Some(Role::Administrator), revoked: None, .. }) => {
-                Some(holder)
-            }
-            _ => None,
-        });
-        if administrators.collect::<BTreeSet<_>>().len() >= 2 {
-            cluster::end_setup(kv);
-        }
+    if *role == Role::Administrator {
+        end_setup_if_ready(kv);
     }
     Ok(outcome)
+}
+
+/// Ends the setup once two administrators can sign changes.
+pub(crate) fn end_setup_if_ready(kv: &mut impl Kv) {
+    if cluster::mode(kv) == ClusterMode::Setup
+        && count_administrators(kv, |key| single_server::sessions_sign(kv) || can_sign(kv, key))
+            >= 2
+    {
+        cluster::end_setup(kv);
+    }
+}
+
+/// The key of an account only stands for its sign-ins.
+pub(super) fn can_sign(kv: &impl KvRead, key: &Key) -> bool {
+    !account_handlers::is_account(kv, &key.id)
+}
+
+/// Returns the selected keys that are not revoked.
+fn valid(kv: &impl KvRead, is_selected: impl Fn(&Key) -> bool) -> Vec<Revision> {
+    let mut all = revisions::page(kv, RecordKind::Key, "", None, usize::MAX);
+    all.retain(
+        |it| matches!(&it.record, Record::Key(it) if it.revoked.is_none() && is_selected(it)),
+    );
+    all
+}
+
+fn administrator(key: &Revision) -> Option<&str> {
+    match &key.record {
+        Record::Key(Key { holder, role: Some(Role::Administrator), .. }) => Some(holder),
+        _ => None,
+    }
+}
+
+/// Counts the administrators who have a selected key.
+pub(super) fn count_administrators(kv: &impl KvRead, is_selected: impl Fn(&Key) -> bool) -> usize {
+    valid(kv, is_selected).iter().filter_map(administrator).collect::<BTreeSet<_>>().len()
+}
+
+/// Requests one page of the keys with which people can sign outside the console: those of
+/// certificates and of the approval page. Administrators come first. Needs protocol 2.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ListApprovalKeys;
+
+pub(crate) fn approval_keys(kv: &impl KvRead, reader: Option<&Reader<'_>>) -> RecordPage {
+    let mut items = valid(kv, |key| key.role.is_some_and(Role::is_person) && can_sign(kv, key));
+    items.retain(|it| reader.is_none_or(|reader| reader.check_record(kv, &it.record).is_ok()));
+    items.sort_by_key(|it| (administrator(it).is_none(), it.log_index));
+    items.truncate(PAGE_ITEMS_MAX);
+    RecordPage { items, next: None }
 }
 
 pub(super) fn check_new(kv: &impl KvRead, id: &str) -> Result<(), Rejection> {
@@ -139,7 +186,12 @@ pub(super) fn check_new(kv: &impl KvRead, id: &str) -> Result<(), Rejection> {
     reject(RejectionCode::AlreadyExists, Rule::I8, "key", reason)
 }
 
-fn new_key(kv: &impl KvRead, id: &str, holder: &str, role: Role) -> Result<Key, Rejection> {
+pub(crate) fn new_key(
+    kv: &impl KvRead,
+    id: &str,
+    holder: &str,
+    role: Role,
+) -> Result<Key, Rejection> {
     check_new(kv, id)?;
     check_id("holder", holder, ID_BYTES_MAX)?;
     let is_known = match role {
@@ -165,7 +217,7 @@ fn new_key(kv: &impl KvRead, id: &str, holder: &str, role: Role) -> Result<Key, 
     Ok(Key { id, holder, role: Some(role), valid_from: None, revoked: None })
 }
 
-fn parameters(key: &Key) -> Parameters {
+pub(crate) fn parameters(key: &Key) -> Parameters {
     Parameters::default()
         .with(ParameterKey::KeyId, &key.id)
         .with_all(ParameterKey::Holder, key.role.map(|_| &key.holder))
@@ -234,7 +286,7 @@ fn revoke(
     Ok(outcome)
 }
 
-fn withdraw_approvals(kv: &mut impl Kv, context: &CommandContext<'_>, holder: &str) {
+pub(super) fn withdraw_approvals(kv: &mut impl Kv, context: &CommandContext<'_>, holder: &str) {
     cluster::save_last_revocation(kv, holder, revocation_time(kv, holder, context.now));
     sign_on_handlers::void_tokens(kv, context, holder);
     dispositions::cancel_all(kv, context, "key-revoked", |it| {

@@ -9,7 +9,7 @@ use custos_core::{
     reference::ReferenceKind,
 };
 
-use super::keys;
+use super::{keys, single_server};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -91,10 +91,13 @@ fn update_person(
         .with(ParameterKey::OrgUnit, &person.org_unit)
         .with(ParameterKey::Clearance, person.clearance)
         .with(ParameterKey::Active, person.active);
-    let record = Record::Person(person.clone());
+    let (before, record) = (find_person(kv, &person.id), Record::Person(person.clone()));
     let outcome = context.save(kv, parameters, record)?;
     let is_lost = |role: Role| role.is_person() && !(person.active && role == person.role);
     keys::revoke_all(kv, context, &person.id, is_lost);
+    if before.is_some_and(|it| is_lost(it.role)) && single_server::sessions_may_have_signed(kv) {
+        keys::withdraw_approvals(kv, context, &person.id);
+    }
     Ok(outcome)
 }
 
@@ -193,6 +196,7 @@ fn update_station(
     let record = Record::Station(station.clone());
     let outcome = context.save(kv, parameters, record)?;
     if !station.active {
+        crate::stored::join_codes::delete_if(kv, |it| it.station == station.id);
         keys::revoke_all(kv, context, &station.id, |role| role == Role::Station);
     }
     Ok(outcome)

@@ -142,7 +142,7 @@ pub(crate) fn execute(
     command: &AnyCommand,
 ) -> Result<Outcome, Rejection> {
     if command.rules().approval != Approval::None && cluster::mode(kv) == ClusterMode::Production {
-        return changes::propose(kv, &RecordsContext::new(context, command), command);
+        return changes::propose(kv, &RecordsContext::new(context, command), clock, command);
     }
     let result = dispatch(kv, context, clock, command);
     if let Err(rejection) = &result

@@ -1,8 +1,6 @@
 //! Tells what the commands of an import would do. It runs their real handlers on a state that is
 //! then thrown away, so no rule has a second implementation.
 
-use std::collections::BTreeMap;
-
 use custos_core::{
     Actor, Rejection,
     records::{AnyCommand, Record},
@@ -13,8 +11,9 @@ use custos_wire::{
 };
 
 use crate::{
-    Command, Envelope, Kv, KvRead, Outcome,
+    Command, Envelope, KvRead, Outcome,
     apply::{checks::check_count, context::CommandContext, dispatch, restore},
+    kv::Overlay,
     stored::clock,
 };
 
@@ -54,8 +53,7 @@ pub(crate) fn respond(
         let (code, rule) = (custos_core::RejectionCode::InvalidState, custos_core::Rule::R10);
         return Err(Rejection::new(code, rule, "cluster", "is not initialized"));
     };
-    let [mut executed, mut approved] =
-        [kv; 2].map(|base| Overlay { base, changes: BTreeMap::new() });
+    let [mut executed, mut approved] = [kv; 2].map(Overlay::new);
     let mut judge = |command: &AnyCommand| {
         let envelope = Envelope {
             request_id: [0; 16],
@@ -78,46 +76,6 @@ pub(crate) fn respond(
     };
     let rejected = |rejection| Verdict { proposed: false, rejection: Some(rejection) };
     Ok(Preview { verdicts: commands.iter().map(|it| judge(it).unwrap_or_else(rejected)).collect() })
-}
-
-/// A state whose changes stay in memory.
-struct Overlay<'a> {
-    base: &'a dyn KvRead,
-    /// `None` for a deleted key.
-    changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
-}
-
-impl KvRead for Overlay<'_> {
-    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        self.changes.get(key).cloned().unwrap_or_else(|| self.base.get(key))
-    }
-
-    fn scan(&self, start: &[u8], end: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        if start >= end {
-            return Vec::new();
-        }
-        let changes = self.changes.range(start.to_vec()..end.to_vec());
-        let deleted = changes.clone().filter(|(_, value)| value.is_none()).count();
-        let mut found =
-            BTreeMap::from_iter(self.base.scan(start, end, limit.saturating_add(deleted)));
-        for (key, value) in changes {
-            match value {
-                Some(value) => found.insert(key.clone(), value.clone()),
-                None => found.remove(key),
-            };
-        }
-        found.into_iter().take(limit).collect()
-    }
-}
-
-impl Kv for Overlay<'_> {
-    fn put(&mut self, key: &[u8], value: Vec<u8>) {
-        self.changes.insert(key.to_vec(), Some(value));
-    }
-
-    fn delete(&mut self, key: &[u8]) {
-        self.changes.insert(key.to_vec(), None);
-    }
 }
 
 macro_rules! import_commands {
@@ -173,30 +131,5 @@ impl ProtoField<v1::ImportVerdict> for Verdict {
             _ => Err(FieldError::new("has an unknown reason or rule").in_field("rejection")),
         };
         Ok(Self { proposed: sent.proposed, rejection: sent.rejection.map(parse).transpose()? })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::MemoryKv;
-
-    #[test]
-    fn an_overlay_reads_as_a_changed_copy_does() {
-        let base: MemoryKv = (0..8).step_by(2).map(|key| (vec![key], vec![])).collect();
-        let mut copy = base.clone();
-        let mut overlay = Overlay { base: &base, changes: BTreeMap::new() };
-        for step in 0..24 {
-            let key = [step * 5 % 8];
-            for kv in [&mut copy as &mut dyn Kv, &mut overlay] {
-                if step % 3 == 1 { kv.put(&key, vec![step]) } else { kv.delete(&key) }
-            }
-            for (start, limit) in
-                (0..8).flat_map(|start| [1, 2, usize::MAX].map(|it| ([start], it)))
-            {
-                assert_eq!(overlay.scan(&start, &[7], limit), copy.scan(&start, &[7], limit));
-                assert_eq!(overlay.get(&start), KvRead::get(&copy, &start));
-            }
-        }
     }
 }

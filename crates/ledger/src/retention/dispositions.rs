@@ -42,7 +42,7 @@ handlers! {
 }
 
 /// Most evidence items of a disposition.
-const ITEMS_MAX: usize = 256;
+pub(crate) const ITEMS_MAX: usize = 256;
 /// Approvals that a disposition needs, none of them by its proposer.
 const APPROVALS: usize = 2;
 /// States in which a disposition can be cancelled.

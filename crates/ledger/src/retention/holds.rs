@@ -11,7 +11,10 @@ use custos_core::{
 use super::retention_status::FILTER_HOLDS_MAX;
 use crate::{
     Kv, KvRead, Outcome,
-    access::keys::{self, Credential},
+    access::{
+        keys::{self, Credential},
+        single_server,
+    },
     apply::{
         checks::{REASON_BYTES_MAX, TITLE_BYTES_MAX, check_optional, check_reason, reject},
         context::{agency_of, find_hold, known, known_case, known_unit, metadata_of, sealed},
@@ -95,7 +98,8 @@ fn review(
         .with(ParameterKey::PreviousUntil, hold.review_at)
         .with(ParameterKey::Until, review_at)
         .with(ParameterKey::Reason, reason);
-    context.save(kv, parameters, Record::Hold(Hold { review_at, ..hold }))
+    // The decision to continue a hold rejects a request to release it.
+    context.save(kv, parameters, Record::Hold(Hold { review_at, release_requested: None, ..hold }))
 }
 
 /// A hold only protects, so it accepts any spelling that can mean only one case or unit.
@@ -211,10 +215,13 @@ fn release(
     check_changeable(context, &hold, "release")?;
     let needs_two = context.policy.dual_approval_reasons.contains(&hold.reason);
     hold.release_requested.take_if(|it| keys::is_withdrawn(kv, it));
-    let is_in_browser = keys::check(kv, context.principal.actor)? != Credential::Certificate;
+    let is_in_browser = keys::check(kv, context.principal.actor)? != Credential::Certificate
+        && !single_server::sessions_sign(kv);
     let action = match &hold.release_requested {
         Some(_) if is_in_browser => {
-            let reason = format!("must be by the key of a certificate; run `custos approve {id}`");
+            let reason = format!(
+                "must be by the key of a certificate or of the approval page; use that page, or run `custos approve {id}`"
+            );
             return reject(RejectionCode::SignatureRequired, Rule::I8, "signature", reason);
         }
         None if needs_two || is_in_browser => {

@@ -8,6 +8,7 @@ use custos_core::{
 use super::policy;
 use crate::{
     Kv, KvRead, Outcome,
+    access::single_server,
     apply::{
         checks::reject,
         dispatch::{RecordsContext, handlers},
@@ -41,11 +42,13 @@ fn update(
         return reject(RejectionCode::FieldRequired, Rule::R10, "settings", "is empty");
     }
     changes.check()?;
+    let after = settings::load(kv).changed_by(changes);
+    single_server::check_settings(kv, &after)?;
     policy.iter().try_for_each(|it| policy::check_replacement(kv, context, it))?;
     let named = changes.iter().map(|(name, value)| format!("{name}={value}"));
     let parameters = Parameters::default().with_all(ParameterKey::Rule, named);
     let outcome =
         policy::save(kv, context, policy.as_ref().unwrap_or(&context.policy), parameters)?;
-    settings::save(kv, &settings::load(kv).changed_by(changes));
+    settings::save(kv, &after);
     Ok(outcome)
 }

@@ -1,0 +1,265 @@
+//! What waits for approval, and the decisions on it.
+
+use askama::Template;
+use axum::{
+    Extension, Router,
+    extract::{DefaultBodyLimit, State},
+    response::Response,
+    routing::get,
+};
+use bytes::Bytes;
+use custos_core::{
+    Role, Timestamp,
+    records::{
+        AnyCommand, ApproveChange, ApproveDisposition, Attribution, Change, ClockQuery, ClockState,
+        Disposition, DispositionState, Hold, ListPage, Record, RecordKind, RecordList, RecordName,
+        RecordsPolicy, ReleaseHold,
+    },
+};
+use custos_ledger::tokens::Permission;
+use serde_json::{Value, json};
+
+use super::{Visit, approval_keys, list};
+use crate::{
+    Console,
+    failure::Failure,
+    form::Form,
+    page::{Page, render},
+    session::Viewer,
+    signing,
+    wording::{Line, Wording},
+};
+
+/// Most requests of each kind on the screen. The others move up as these are decided.
+const SHOWN_MAX: usize = 50;
+
+pub(crate) fn routes() -> Router<Console> {
+    let signatures = DefaultBodyLimit::max(SHOWN_MAX * custos_verify::approval::BYTES_MAX);
+    Router::new()
+        .route("/approvals", get(show).post(approve_changes).layer(signatures))
+        .route("/approvals/dialog", get(signing::dialog))
+        .route("/approvals/keys", get(approval_keys::show).post(approval_keys::change))
+}
+
+#[derive(Template)]
+#[template(path = "approvals.html")]
+struct ApprovalsScreen {
+    page: Page,
+    /// If it is unconfirmed, and the viewer may confirm it.
+    clock: Option<ClockState>,
+    requests: Vec<Waiting>,
+    /// The changes that the viewer can approve.
+    changes: Vec<String>,
+    has_more: bool,
+}
+
+struct Waiting {
+    kind: RecordKind,
+    id: String,
+    title: String,
+    warning: Option<&'static str>,
+    proposed: Attribution,
+    lines: Vec<Line>,
+    /// The ID and a description of each item that is concerned.
+    items: Vec<(String, String)>,
+    approved_by: Vec<Attribution>,
+    grace_until: Option<Timestamp>,
+    may_approve: bool,
+    may_reject: bool,
+}
+
+impl Waiting {
+    fn new(
+        visit: &Visit,
+        kind: RecordKind,
+        id: &str,
+        command: &str,
+        proposed: &Attribution,
+    ) -> Self {
+        let wording = Wording(visit.page.language);
+        Self {
+            kind,
+            id: id.to_owned(),
+            title: wording.title(command),
+            warning: wording.warning(command),
+            proposed: proposed.clone(),
+            lines: Vec::new(),
+            items: Vec::new(),
+            approved_by: Vec::new(),
+            grace_until: None,
+            may_approve: false,
+            may_reject: false,
+        }
+    }
+
+    /// Adds what the approval page would show for a command.
+    async fn with_facts(mut self, visit: &Visit, command: AnyCommand) -> Result<Self, Failure> {
+        let facts = Failure::unless_rejected(visit.console.facts(&visit.actor, &command).await)?;
+        let mut facts = facts.flatten().unwrap_or_default();
+        for item in facts["items"].take().as_array().into_iter().flatten() {
+            let id = item["evidence"].as_str().unwrap_or_default();
+            let names = [item["file_name"].as_str().or(Some(id)), item["case"].as_str()];
+            self.items
+                .push((id.to_owned(), Vec::from_iter(names.into_iter().flatten()).join(" · ")));
+        }
+        for shown_otherwise in ["/requested_by", "/placed_at", "/target/evidence"] {
+            facts.pointer_mut(shown_otherwise).map(Value::take);
+        }
+        Ok(Self { lines: Wording(visit.page.language).lines(&facts, &Value::Null), ..self })
+    }
+}
+
+async fn show(visit: Visit) -> Result<Response, Failure> {
+    let (policy, permissions) =
+        (visit.console.policy(&visit.actor).await?, visit.permissions_in(None).await?);
+    let (mut requests, mut has_more) = (Vec::new(), false);
+    for name in
+        [RecordList::DispositionsPending, RecordList::HoldsToReview, RecordList::ChangesPending]
+    {
+        let records = waiting_in(&visit, name).await?;
+        has_more |= records.len() > SHOWN_MAX;
+        for record in records.iter().take(SHOWN_MAX) {
+            requests.push(match record {
+                Record::Disposition(it) => destruction(&visit, it).await?,
+                Record::Hold(it @ Hold { release_requested: Some(request), .. }) => {
+                    release(&visit, &policy, it, request).await?
+                }
+                Record::Change(it) => {
+                    change(&visit, it, permissions.has(Permission::Register)).await?
+                }
+                _ => continue,
+            });
+        }
+    }
+    requests.sort_by_key(|it| !it.may_approve);
+    let changes = requests.iter().filter(|it| it.kind == RecordKind::Change && it.may_approve);
+    let changes = changes.map(|it| it.id.clone()).collect();
+    let clock = Some(visit.read(ClockQuery { limit: 0 }).await?).filter(|it| {
+        permissions.has(Permission::ConfirmClock)
+            && (it.restored.is_some() || it.proposed_time.is_some() || it.unconfirmed_ms > 0)
+    });
+    Ok(render(&ApprovalsScreen { page: visit.page, clock, requests, changes, has_more }))
+}
+
+/// Returns the records of a list that wait. Those that can only be cancelled come last.
+async fn waiting_in(visit: &Visit, name: RecordList) -> Result<Vec<Record>, Failure> {
+    let (mut undecided, mut approved, mut after) = (Vec::new(), Vec::new(), None);
+    loop {
+        let page = visit.read(ListPage { after, ..list(name, 1000) }).await?;
+        for record in page.items.into_iter().map(|it| it.record) {
+            match &record {
+                Record::Disposition(it) if it.state == DispositionState::Approved => {
+                    approved.push(record)
+                }
+                Record::Disposition(it) if it.state != DispositionState::Proposed => {}
+                Record::Hold(it) if it.release_requested.is_none() => {}
+                _ => undecided.push(record),
+            }
+        }
+        after = page.next;
+        if after.is_none() || undecided.len() > SHOWN_MAX {
+            undecided.append(&mut approved);
+            return Ok(undecided);
+        }
+    }
+}
+
+async fn destruction(visit: &Visit, it: &Disposition) -> Result<Waiting, Failure> {
+    let permissions = visit.permissions_in(it.org_unit.clone()).await?;
+    let has_approved = it.approvals.iter().any(|it| it.role == visit.actor.role);
+    let command =
+        AnyCommand::from(ApproveDisposition { disposition: it.id.clone(), reason: String::new() });
+    let waiting = Waiting {
+        approved_by: it.approvals.clone(),
+        grace_until: it.grace_until,
+        may_approve: permissions.has(Permission::Approve)
+            && it.grace_until.is_none()
+            && !has_approved,
+        may_reject: permissions.has(Permission::CancelDisposition),
+        ..Waiting::new(visit, RecordKind::Disposition, &it.id, command.name(), &it.proposed)
+    };
+    waiting.with_facts(visit, command).await
+}
+
+async fn release(
+    visit: &Visit,
+    policy: &RecordsPolicy,
+    hold: &Hold,
+    request: &Attribution,
+) -> Result<Waiting, Failure> {
+    let permissions = visit.permissions_in(hold.org_unit.clone()).await?;
+    let may_decide = hold.placed.role != Role::Auditor || visit.actor.role == Role::Auditor;
+    let needs_another =
+        request.actor == visit.actor.name && policy.dual_approval_reasons.contains(&hold.reason);
+    let command = AnyCommand::from(ReleaseHold { hold: hold.id.clone(), reason: String::new() });
+    let waiting = Waiting {
+        may_approve: may_decide && permissions.has(Permission::Release) && !needs_another,
+        may_reject: may_decide && permissions.has(Permission::ReviewHold),
+        ..Waiting::new(visit, RecordKind::Hold, &hold.id, command.name(), request)
+    };
+    waiting.with_facts(visit, command).await
+}
+
+async fn change(visit: &Visit, change: &Change, may_decide: bool) -> Result<Waiting, Failure> {
+    let mut request: Value = serde_json::from_str(&change.request).unwrap_or_default();
+    if request["check_code"].is_string() {
+        // Nobody has or compares the key of an account.
+        request["key"].take();
+    }
+    let before = before(visit, &request).await?;
+    let mut lines = Wording(visit.page.language).lines(&request, &before);
+    if request["policy"].is_object() {
+        lines.retain(|it| it.before.is_some());
+    }
+    let command = request["command"].as_str().unwrap_or_default();
+    Ok(Waiting {
+        lines,
+        may_approve: may_decide && change.proposed.actor != visit.actor.name,
+        may_reject: may_decide,
+        ..Waiting::new(visit, RecordKind::Change, &change.id, command, &change.proposed)
+    })
+}
+
+/// Returns a request with the current values in place of the new ones, or null if there are none.
+async fn before(visit: &Visit, request: &Value) -> Result<Value, Failure> {
+    let mut before = request.clone();
+    for (member, kind) in [
+        ("person", RecordKind::Person),
+        ("org_unit", RecordKind::OrgUnit),
+        ("station", RecordKind::Station),
+        ("policy", RecordKind::Policy),
+    ] {
+        if request[member].is_object() {
+            let id = request[member]["id"].as_str().unwrap_or(RecordsPolicy::ID).to_owned();
+            let found = Failure::unless_rejected(visit.read(RecordName { kind, id }).await)?;
+            before[member] = match found.flatten().map(|it| it.record) {
+                Some(Record::Person(it)) => json!(it),
+                Some(Record::OrgUnit(it)) => json!(it),
+                Some(Record::Station(it)) => json!(it),
+                Some(Record::Policy(it)) => json!(it),
+                _ => return Ok(Value::Null),
+            };
+        }
+    }
+    if let Some(named) = before["settings"].as_object_mut() {
+        let current = json!(visit.console.gateway.settings().await?);
+        named.iter_mut().for_each(|(name, value)| *value = current[name].clone());
+    }
+    Ok(before)
+}
+
+async fn approve_changes(
+    State(console): State<Console>,
+    Extension(page): Extension<Page>,
+    Extension(viewer): Extension<Viewer>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    let form = Form::decode(&body);
+    let (ids, mut commands) = (form.required::<String>("changes")?, Vec::new());
+    for id in ids.split_whitespace().take(SHOWN_MAX) {
+        let found = console.gateway.record(&viewer.actor, RecordKind::Change, id).await?;
+        let Record::Change(it) = found.record else { return Err(Failure::not_found()) };
+        commands.push(ApproveChange { change: it.id, request: it.request }.into());
+    }
+    console.submit_and_confirm(&page, &viewer, &form, commands).await
+}
