@@ -6,6 +6,7 @@
 //! trusted: [`VerifiedStream`] returns only content that it has verified against the hash of the
 //! evidence. Start at [`Client::connect`].
 
+mod accounts;
 pub mod audit;
 mod backup;
 mod config;

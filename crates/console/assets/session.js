@@ -1,15 +1,17 @@
 // The key of this browser, and requests that prove its possession.
 
 const PROOF_RENEWAL_MS = 60_000;
+const IDLE_MS = 30 * 60_000;
+const signOuts = new BroadcastChannel('sign-out');
 const { now, proofCookie, csrf } = document.body.dataset;
 let clockOffset = Number(now) - Date.now();
 let provenAt = -Infinity;
 
 // A failed request. `code` is absent if the server did not respond.
 export class Failure extends Error {
-  constructor({ code, message, detail, field }, status) {
+  constructor({ code, message, detail, field, is_explained: isExplained }, status) {
     super(message ?? text('offline'));
-    Object.assign(this, { code, detail, field, isFinal: status < 500 && status !== 429 });
+    Object.assign(this, { code, detail, field, isExplained, isFinal: status < 500 && status !== 429 });
   }
 }
 
@@ -64,12 +66,12 @@ export async function keepProven() {
   if (csrf && Math.abs(Date.now() - provenAt) > PROOF_RENEWAL_MS) await prove();
 }
 
-function base64url(buffer) {
+export function base64url(buffer) {
   const base64 = btoa(String.fromCharCode(...new Uint8Array(buffer)));
   return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-function newPair() {
+export function newPair() {
   return crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign']);
 }
 
@@ -101,12 +103,29 @@ export async function completeSignOn(response) {
   await startSession(begun.pair, { code: response.get('code'), verifier: begun.verifier });
 }
 
-async function startSession(pair, fields) {
-  const key = hex(await crypto.subtle.exportKey('raw', pair.publicKey));
-  await post('/sign-in', { ...fields, key, proof: await proofBy(pair.privateKey) });
+export async function publicKeyOf(pair) {
+  return hex(await crypto.subtle.exportKey('raw', pair.publicKey));
+}
+
+export async function startSession(pair, fields, path = '/sign-in') {
+  const result = await post(path, { ...fields, key: await publicKeyOf(pair), proof: await proofBy(pair.privateKey) });
+  // An enrolment that waits for approval has no session.
+  if (result.check_code) return result;
   await keys((store) => store.put(pair.privateKey, 'session'));
   await prove();
   sessionStorage.clear();
+  return result;
+}
+
+// On a shared computer, no tab may go on showing records after its session has ended.
+export function leaveWhenSignedOut() {
+  const leave = () => location.replace('/sign-in');
+  const check = () => request('/account', { isBackground: true }).catch(({ code }) => code === 'SIGNED_OUT' && leave());
+  signOuts.onmessage = leave;
+  addEventListener('pageshow', (event) => event.persisted && check());
+  let usedAt = Date.now();
+  for (const name of ['pointerdown', 'keydown']) addEventListener(name, () => { usedAt = Date.now(); });
+  setInterval(() => Date.now() - usedAt > IDLE_MS && check(), 60_000);
 }
 
 // Returns a successful response, or throws a `Failure`. A request in the background does not keep
@@ -139,16 +158,24 @@ async function attempt(url, { isBackground, headers, timeout = 60_000, ...option
   throw failure ? new Failure(failure, response.status) : new Failure({});
 }
 
-async function post(url, fields) {
+export async function post(url, fields) {
   const headers = { 'x-custos-csrf': csrf ?? 'none' };
   return (await request(url, { method: 'POST', headers, body: new URLSearchParams(fields) })).json();
 }
 
-// Performs an action. If it needs a signature, the server first returns the text to sign.
-export async function act(name, fields) {
-  const send = (field) => post(`/actions/${name}`, [...new URLSearchParams(fields), field]);
-  const result = await send(['sign', '1']);
+// Performs an action, or posts to a path. If that needs signatures, the server first returns the texts
+// to sign. Forms also pass `signOutside`, which gets those that a session may not make.
+export async function act(name, fields, signOutside) {
+  const url = name.startsWith('/') ? name : `/actions/${name}`;
+  const send = (field) => post(url, [...new URLSearchParams(fields), field]);
+  const result = await send(['sign', signOutside ? 'anywhere' : '1']);
+  if (name === 'sign-out') {
+    await keys((store) => store.delete('session'));
+    signOuts.postMessage(null);
+  }
+  if (result.sign_outside) return signOutside(result.sign_outside, (text) => send(['approval', text]));
   if (!result.sign) return result;
-  const signature = await sign(await keys((store) => store.get('session')), result.sign);
-  return send(['signature', `${result.sign}.${base64url(signature)}`]);
+  const key = await keys((store) => store.get('session'));
+  const signed = result.sign.split(' ').map(async (text) => `${text}.${base64url(await sign(key, text))}`);
+  return send(['signature', (await Promise.all(signed)).join(' ')]);
 }

@@ -95,6 +95,30 @@ impl Console {
         Ok(())
     }
 
+    /// Returns the key of a browser that asks for a session.
+    pub(crate) fn new_key(
+        &self,
+        headers: &HeaderMap,
+        form: &Form,
+    ) -> Result<[u8; SESSION_KEY_BYTES], Failure> {
+        if !headers.contains_key(CSRF_HEADER) {
+            return Err(Failure::CrossSite);
+        }
+        let key = key_in(form)?;
+        // A key that cannot sign must not use up a link.
+        verify_proof(&form.text("proof"), &key, self.gateway.now()).ok_or(Failure::ProofMissing)?;
+        Ok(key)
+    }
+
+    /// Gives a browser the secret of its new session, and ends the one that it had.
+    pub(crate) async fn replace_session(&self, headers: &HeaderMap, secret: &str) -> Response {
+        if let Ok((old, _)) = self.session(headers).await {
+            // If this fails, the old session ends when it is idle.
+            let _ = self.gateway.change_token(&old.owner, SignOut { session: Some(old.id) }).await;
+        }
+        (StatusCode::OK, [(SET_COOKIE, self.set_cookie("session", secret))], "{}").into_response()
+    }
+
     /// Returns the token of the session cookie, without a check of the proof.
     async fn session(&self, headers: &HeaderMap) -> Result<(Token, String), Failure> {
         let secret = cookie(headers, &self.cookie_name("session")).ok_or(Failure::SignedOut)?;
@@ -103,6 +127,12 @@ impl Console {
             Err(error) => Err(Failure::from(error).rejected_as(Failure::SignedOut)),
         }
     }
+}
+
+pub(crate) fn key_in(form: &Form) -> Result<[u8; SESSION_KEY_BYTES], WireError> {
+    let key = HEXLOWER.decode(form.text("key").as_bytes()).ok();
+    key.and_then(|it| it.try_into().ok())
+        .ok_or_else(|| WireError::invalid("key", "is not a public key"))
 }
 
 /// A proof is `TIME.SIGNATURE`: milliseconds since 1970, and hexadecimal digits.
@@ -168,16 +198,8 @@ pub(crate) async fn sign_in(
     headers: HeaderMap,
     body: Bytes,
 ) -> Result<Response, Failure> {
-    if !headers.contains_key(CSRF_HEADER) {
-        return Err(Failure::CrossSite);
-    }
     let form = Form::decode(&body);
-    let key = HEXLOWER.decode(form.text("key").as_bytes()).ok();
-    let key: [u8; SESSION_KEY_BYTES] = key
-        .and_then(|it| it.try_into().ok())
-        .ok_or_else(|| WireError::invalid("key", "is not a public key"))?;
-    // A key that cannot sign must not use up the link.
-    verify_proof(&form.text("proof"), &key, console.gateway.now()).ok_or(Failure::ProofMissing)?;
+    let key = console.new_key(&headers, &form)?;
     let secret = match form.optional("code") {
         Some(code) => {
             let id_token = console.id_token(&code, &form.text("verifier")).await?;
@@ -188,12 +210,7 @@ pub(crate) async fn sign_in(
             secret.map_err(|it| Failure::from(it).rejected_as(Failure::LinkEnded))?
         }
     };
-    if let Ok((old, _)) = console.session(&headers).await {
-        // If this fails, the old session ends when it is idle.
-        let _ = console.gateway.change_token(&old.owner, SignOut { session: Some(old.id) }).await;
-    }
-    let cookie = [(SET_COOKIE, console.set_cookie("session", &secret))];
-    Ok((StatusCode::OK, cookie, "{}").into_response())
+    Ok(console.replace_session(&headers, &secret).await)
 }
 
 #[cfg(test)]

@@ -30,7 +30,7 @@ pub struct ClientAddress(pub IpAddr);
 
 impl ClientAddress {
     /// One machine can use all addresses of an IPv6 network.
-    fn network(self) -> String {
+    pub(crate) fn network(self) -> String {
         match self.0.to_canonical() {
             IpAddr::V4(it) => it.to_string(),
             IpAddr::V6(it) => format!("{}/64", Ipv6Addr::from_bits(it.to_bits() >> 64 << 64)),

@@ -8,6 +8,7 @@
 
 #![allow(missing_docs, reason = "fields and variants whose names are sufficient have no comment")]
 
+pub mod accounts;
 mod actor;
 mod cluster;
 pub mod continuity;

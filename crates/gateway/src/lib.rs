@@ -8,6 +8,7 @@
 //! Start reading at [`upload`] for writes, [`playback`] for reads and [`services`] for the gRPC
 //! API.
 
+mod accounts;
 mod alarms;
 mod assigned_disks;
 mod buffers;
@@ -17,6 +18,7 @@ mod delayed_destructions;
 mod disposition_controller;
 mod error;
 mod filing;
+mod joining;
 mod key_ring;
 mod ledger_admin;
 mod metrics;
@@ -41,6 +43,7 @@ mod watch;
 
 pub use context::{Gateway, GatewayDeps, GatewayOptions};
 pub use error::GatewayError;
+pub use joining::NewJoinCode;
 pub use key_ring::{KeyRing, KeyRingError};
 pub use ledger_admin::LedgerAdmin;
 pub use metrics::GatewayMetrics;

@@ -230,7 +230,9 @@ impl Gateway {
         })
     }
 
-    fn new_secret(&self) -> String {
+    /// Returns a random secret for a session or a link.
+    #[must_use]
+    pub fn new_secret(&self) -> String {
         BASE64URL_NOPAD.encode(&self.inner.deps.entropy.array::<SECRET_BYTES>())
     }
 

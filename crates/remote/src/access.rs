@@ -154,9 +154,12 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Preview(_)
         | Query::Maintenance
         | Query::Settings
+        | Query::ApprovalKeys
         | Query::Tasks(_)
         | Query::Alarms(_)
         | Query::CopyFailures(_)
+        | Query::Accounts(_)
+        | Query::Invitation(_)
         | Query::SignOn
         | Query::Permissions(_)
         | Query::References(_)

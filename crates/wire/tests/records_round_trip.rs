@@ -31,6 +31,8 @@ fn check_command<C: PublicCommand + Into<AnyCommand>>(command: C) {
         "ConfirmClock",
         "ReportInvalidPolicy",
         "AddKey",
+        "CancelInvitation",
+        "InviteFirstAdministrator",
         "RevokeKey",
         "RotateKek",
         "RecoverKey",
@@ -50,6 +52,9 @@ fn check_command<C: PublicCommand + Into<AnyCommand>>(command: C) {
 macro_rules! check_if_public {
     // Not in the public API, and the start of a stream.
     (CompleteDestruction) => {
+        drop
+    };
+    (ConfirmEnrolment) => {
         drop
     };
     (RecordInspection) => {

@@ -66,7 +66,7 @@ pub(crate) struct LinkCreateArgs {
     pub(crate) valid_for: Option<u32>,
 }
 
-fn seconds(text: &str) -> Result<u32, &'static str> {
+pub(super) fn seconds(text: &str) -> Result<u32, &'static str> {
     let seconds = u32::try_from(amounts::time_span(text)?.as_secs()).unwrap_or(u32::MAX);
     Some(seconds).filter(|it| *it > 0).ok_or("must be at least 1s")
 }

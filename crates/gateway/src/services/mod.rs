@@ -1,5 +1,6 @@
 //! The public gRPC API: one file for each service of `custos.v1`.
 
+mod account;
 mod approval;
 mod case;
 mod cluster;
@@ -40,6 +41,7 @@ use custos_wire::{
     CommandRequest, FieldError, GetRequest, ListRequest, PartialUpdate, ProtoField, Resource,
     WireError, statement,
     v1::{
+        account_service_server::AccountServiceServer,
         approval_service_server::ApprovalServiceServer, case_service_server::CaseServiceServer,
         cluster_service_server::ClusterServiceServer, copy_service_server::CopyServiceServer,
         custody_log_service_server::CustodyLogServiceServer,
@@ -90,6 +92,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         )+};
     }
     add!(
+        AccountServiceServer,
         ApprovalServiceServer,
         CaseServiceServer,
         ClusterServiceServer,

@@ -5,7 +5,7 @@ use custos_core::{
     records::{Grant, GrantState, Record, RecordKind},
 };
 
-use super::token_handlers;
+use super::{invitations, token_handlers};
 use crate::{
     Kv, KvRead,
     apply::context::find_grant,
@@ -37,8 +37,10 @@ pub(crate) fn move_tokens_forward(kv: &mut impl Kv, tracking: &mut Tracking, ste
 }
 
 /// Takes the tokens along on a step back, except those that end with a grant that stays. The grants
-/// must be moved first.
+/// must be moved first. Invitations go along too.
 pub(crate) fn move_tokens_back(kv: &mut impl Kv, step_ms: i64) {
+    crate::stored::join_codes::move_all(kv, step_ms);
+    invitations::move_ends(kv, step_ms);
     for token in tokens::all(kv) {
         if !ends_with_grant(kv, &token) {
             move_token(kv, token, step_ms);
@@ -48,6 +50,7 @@ pub(crate) fn move_tokens_back(kv: &mut impl Kv, step_ms: i64) {
 
 /// Deletes the tokens that are not valid at a time.
 pub(crate) fn end_tokens(kv: &mut impl Kv, time: Timestamp) {
+    crate::stored::join_codes::delete_if(kv, |it| it.expires_at <= time);
     for token in tokens::all(kv).iter().filter(|it| token_handlers::has_expired(it, time)) {
         tokens::delete(kv, token.id);
     }

@@ -9,7 +9,7 @@ use custos_core::{
 };
 use sha2::{Digest, Sha256};
 
-use super::{permissions::Permission, principal::Principal, sign_on_handlers};
+use super::{account_handlers, permissions::Permission, principal::Principal, sign_on_handlers};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -18,7 +18,7 @@ use crate::{
     },
     evidence::views,
     stored::{
-        clock,
+        clock::{self, Clock},
         tokens::{self, TokenClass},
     },
     tokens::{
@@ -40,6 +40,7 @@ fn tokens_max(class: TokenClass) -> usize {
 pub(crate) fn execute(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
+    clock: &mut Clock,
     command: &TokenCommand,
 ) -> Result<Outcome, Rejection> {
     let log_index = match command {
@@ -61,6 +62,7 @@ pub(crate) fn execute(
             tokens::save(kv, &Token { kind, ..token });
             return Ok(Outcome::TokenSaved);
         }
+        TokenCommand::Account(it) => return account_handlers::execute(kv, context, clock, it),
         TokenCommand::SignIn(it) => sign_in(kv, context, it)?,
         TokenCommand::SignOn(it) => sign_on_handlers::start(kv, context, it)?,
         TokenCommand::EndSignOn(it) => sign_on_handlers::end(kv, context, it)?,
@@ -331,7 +333,7 @@ fn own(kv: &impl KvRead, context: &CommandContext<'_>, id: TokenId) -> Result<To
     if is_same(&token.owner, &context.envelope.actor) { Ok(token) } else { invalid() }
 }
 
-fn own_session(
+pub(super) fn own_session(
     kv: &impl KvRead,
     context: &CommandContext<'_>,
     id: TokenId,

@@ -10,6 +10,7 @@ use custos_core::{
 use sha2::{Digest, Sha256};
 
 pub use crate::access::permissions::Permission;
+use crate::accounts::{AccountCommand, Browser};
 
 /// Longest validity of a session and of a sign-in link: 12 hours.
 pub const SESSION_SECONDS_MAX: u32 = 12 * 3600;
@@ -166,6 +167,14 @@ token_commands! {
     EndSignOn {
         /// Names the account.
         logout_token: String,
+    }
+
+    /// Enrols, signs in with a credential, or changes credentials. Needs protocol 2.
+    Account {
+        /// Where the request comes from.
+        browser: Browser,
+        /// The request.
+        command: Box<AccountCommand>,
     }
 
     /// Records that a session is in use.

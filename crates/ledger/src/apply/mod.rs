@@ -21,7 +21,7 @@ use sha2::{Digest, Sha256};
 use self::{checks::reject, context::CommandContext, repeat::Repeat};
 use crate::{
     Command, Envelope, Kv, Outcome, Stamp,
-    access::{approvals, token_handlers, withholding},
+    access::{approvals, single_server, token_handlers, withholding},
     cluster::{
         damage, disks, founding, ledger_members, maintenance_handlers, operation, placement_groups,
         register_node, repair_handlers, revoke_node,
@@ -106,13 +106,12 @@ fn apply_once<K: Kv>(
     result
 }
 
-/// Calls the handler of a command.
+/// Makes the checks that all commands share, and calls the handler.
 fn execute<K: Kv>(
     kv: &mut K,
     envelope: &Envelope,
     clock: &mut Clock,
 ) -> Result<Outcome, Rejection> {
-    let now = clock.time;
     checks::check_actor(&envelope.actor)?;
     if !matches!(envelope.command, Command::InitCluster { .. }) && origin(kv).is_none() {
         let reason = "is not initialized; initialize it first";
@@ -120,6 +119,16 @@ fn execute<K: Kv>(
     }
     approvals::check(kv, envelope, clock)?;
     restore::check_confirmed(kv, clock, &envelope.command)?;
+    let ends_console_approvals = single_server::check_growth(kv, envelope)?;
+    let outcome = handle(kv, envelope, clock)?;
+    if ends_console_approvals {
+        single_server::end(kv, envelope, clock);
+    }
+    Ok(outcome)
+}
+
+fn handle<K: Kv>(kv: &mut K, envelope: &Envelope, clock: &mut Clock) -> Result<Outcome, Rejection> {
+    let now = clock.time;
     match &envelope.command {
         Command::InitCluster { origin, policy, production, protocol } => {
             founding::init_cluster(kv, envelope, now, origin, policy, *production, *protocol)
@@ -178,9 +187,11 @@ fn execute<K: Kv>(
         }
         Command::Repair(command) => repair_handlers::execute(kv, envelope, now, command),
         Command::Token(command) => {
-            token_handlers::execute(kv, &CommandContext::new(kv, envelope, clock)?, command)
+            token_handlers::execute(kv, &CommandContext::new(kv, envelope, clock)?, clock, command)
         }
-        Command::Maintenance(command) => maintenance_handlers::execute(kv, envelope, now, command),
+        Command::Maintenance(command) => {
+            maintenance_handlers::execute(kv, envelope, clock, command)
+        }
         Command::AdvanceClock => {
             operation::check_operator(&envelope.actor)?;
             if let Ok(context) = CommandContext::new(kv, envelope, clock) {

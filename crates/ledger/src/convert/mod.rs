@@ -24,6 +24,7 @@ macro_rules! stored_enum {
     };
 }
 
+mod accounts;
 mod cluster;
 mod command;
 mod custody;

@@ -107,9 +107,12 @@ impl ProtoField<LedgerQuery> for Query {
             }
             Self::CaseRecordings(it) => Sent::CaseRecordings(it.clone()),
             Self::Filing(it) => Sent::Filing(internal::FilingQuery { query: Some(it.to_proto()) }),
+            Self::ApprovalKeys => Sent::ApprovalKeys(Nothing {}),
             Self::Settings => Sent::Settings(Nothing {}),
             Self::Tasks(it) => Sent::Tasks(it.to_proto()),
             Self::Alarms(now) => Sent::Alarms(now.to_proto()),
+            Self::Accounts(it) => Sent::Accounts(it.to_proto()),
+            Self::Invitation(it) => Sent::Invitation(it.to_proto()),
             Self::CopyFailures(it) => {
                 Sent::CopyFailures(custos_wire::v1::GetCopyFailuresRequest { copies: it.clone() })
             }
@@ -156,9 +159,12 @@ impl ProtoField<LedgerQuery> for Query {
             Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
             Sent::CaseRecordings(it) => Self::CaseRecordings(it),
             Sent::Filing(it) => Self::Filing(required("query", it.query)?),
+            Sent::ApprovalKeys(Nothing {}) => Self::ApprovalKeys,
             Sent::Settings(Nothing {}) => Self::Settings,
             Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
             Sent::Alarms(it) => Self::Alarms(field("alarms", it)?),
+            Sent::Accounts(it) => Self::Accounts(field("accounts", it)?),
+            Sent::Invitation(it) => Self::Invitation(field("invitation", it)?),
             Sent::CopyFailures(it) => Self::CopyFailures(it.copies),
             Sent::Zone(it) => Self::Zone(field("zone", it)?),
             Sent::Links(Nothing {}) => Self::Links,

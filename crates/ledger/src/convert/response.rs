@@ -100,9 +100,12 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::Filing(it) => {
                 Sent::Filing(internal::FilingResponse { response: Some(it.to_proto()) })
             }
+            Self::ApprovalKeys(it) => Sent::ApprovalKeys(it.to_proto()),
             Self::Settings(it) => Sent::Settings(it.to_proto()),
             Self::Tasks(it) => Sent::Tasks(it.to_proto()),
             Self::Alarms(it) => Sent::Alarms(internal::Alarms { alarms: it.to_proto() }),
+            Self::Accounts(it) => Sent::Accounts(it.to_proto()),
+            Self::Invitation(it) => Sent::Invitation(it.to_proto()),
             Self::CopyFailures(it) => {
                 Sent::CopyFailures(custos_wire::v1::GetCopyFailuresResponse {
                     failures: it.to_proto(),
@@ -157,9 +160,12 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
             Sent::CaseRecordings(it) => Self::CaseRecordings(field("recordings", it.recordings)?),
             Sent::Filing(it) => Self::Filing(required("response", it.response)?),
+            Sent::ApprovalKeys(it) => Self::ApprovalKeys(field("approval_keys", it)?),
             Sent::Settings(it) => Self::Settings(field("settings", it)?),
             Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
             Sent::Alarms(it) => Self::Alarms(field("alarms", it.alarms)?),
+            Sent::Accounts(it) => Self::Accounts(field("accounts", it)?),
+            Sent::Invitation(it) => Self::Invitation(field("invitation", it)?),
             Sent::CopyFailures(it) => Self::CopyFailures(field("failures", it.failures)?),
             Sent::Zone(it) => Self::Zone(field("zone", it)?),
             Sent::Links(it) => Self::Links(field("links", it.links)?),

@@ -24,7 +24,7 @@ proto_message!(LinkTarget => proto::LinkTarget {
 
 proto_oneof!(TokenCommand => proto::token_command::Command {
     CreateSignInLink, SignIn, RenewSession, SignOut, CreateLink, OpenLink, RevokeLink, SignOn,
-    EndSignOn,
+    EndSignOn, Account,
 });
 proto_message!(SignOn => proto::SignOn { id_token, session, key });
 proto_message!(EndSignOn => proto::EndSignOn { logout_token });

@@ -21,7 +21,9 @@ use prost::Message;
 
 use crate::{
     ClusterInfo, KvRead, Query, QueryResponse,
-    access::{reading::Reader, sign_on_handlers, token_handlers},
+    access::{
+        account_handlers, invitations, keys, reading::Reader, sign_on_handlers, token_handlers,
+    },
     apply::checks::reject,
     cases::recordings,
     cluster::{
@@ -123,12 +125,17 @@ fn respond(
         }
         Query::Changes(page) => QueryResponse::Changes(feed::batch(kv, required_reader()?, page)?),
         Query::Maintenance => QueryResponse::Maintenance(maintenance_handlers::status(kv)),
+        Query::ApprovalKeys => QueryResponse::ApprovalKeys(keys::approval_keys(kv, reader)),
         Query::Settings => QueryResponse::Settings(settings::current(kv)),
         Query::Tasks(query) => QueryResponse::Tasks(tasks::list(kv, required_reader()?, query)?),
         Query::Alarms(now) => QueryResponse::Alarms(alarms::all(kv, *now)),
         Query::CopyFailures(ids) => {
             QueryResponse::CopyFailures(copies::failures(kv, required_reader()?, ids)?)
         }
+        Query::Accounts(query) => {
+            QueryResponse::Accounts(account_handlers::list(kv, required_reader()?.actor(), query))
+        }
+        Query::Invitation(query) => QueryResponse::Invitation(invitations::describe(kv, query)),
         Query::SignOn => QueryResponse::SignOn(Box::new(sign_on_handlers::state(kv))),
         Query::Preview(query) => {
             QueryResponse::Preview(preview::respond(kv, required_reader()?.actor(), query)?)
@@ -144,7 +151,7 @@ fn respond(
         }
         Query::Zone(name) => QueryResponse::Zone(zones::of_device(kv, required_reader()?, name)?),
         Query::Filing(query) => {
-            QueryResponse::Filing(crate::filing::queries::respond(kv, required_reader()?, query)?)
+            QueryResponse::Filing(crate::filing::queries::respond(kv, required_reader(), query)?)
         }
         Query::Links => {
             QueryResponse::Links(token_handlers::links_of(kv, required_reader()?.actor()))

@@ -21,7 +21,8 @@ use custos_core::{
 };
 
 use crate::{
-    GetCopyFailures, GetSettings,
+    GetCopyFailures, GetSettings, ListApprovalKeys,
+    accounts::{AccountPage, GetInvitation, Invited, ListAccounts},
     alarms::GetAlarms,
     details::{GetCaseRecordings, GetDetails},
     feed::Position,
@@ -99,9 +100,12 @@ ledger_queries! {
     GetDetails => Details(Vec<DescriptorDetails>) = |it| Query::Details(it.0);
     GetCaseRecordings => CaseRecordings(Vec<CaseRecording>) = |it| Query::CaseRecordings(it.0);
     GetZone => Zone(Zone) = |it| Query::Zone(it.0);
+    ListApprovalKeys => ApprovalKeys(RecordPage) = |ListApprovalKeys| Query::ApprovalKeys;
     GetSettings => Settings(PolicySettings) = |GetSettings| Query::Settings;
     ListTasks => Tasks(TaskPage) = Query::Tasks;
     GetAlarms => Alarms(Vec<ClusterAlarm>) = |it| Query::Alarms(it.now);
+    ListAccounts => Accounts(AccountPage) = Query::Accounts;
+    GetInvitation => Invitation(Invited) = Query::Invitation;
     GetCopyFailures => CopyFailures(Vec<CopyFailure>) = |it| Query::CopyFailures(it.0);
     GetSignOn => SignOn(Box<SignOnState>) = |GetSignOn| Query::SignOn;
     PreviewImport => Preview(Preview) = Query::Preview;
@@ -429,12 +433,18 @@ pub enum Query {
     Token(GetToken),
     /// See [`GetMaintenance`].
     Maintenance,
+    /// See [`ListApprovalKeys`].
+    ApprovalKeys,
     /// See [`GetSettings`].
     Settings,
     /// See [`ListTasks`].
     Tasks(ListTasks),
     /// See [`GetAlarms`].
     Alarms(Timestamp),
+    /// See [`ListAccounts`].
+    Accounts(ListAccounts),
+    /// See [`GetInvitation`].
+    Invitation(GetInvitation),
     /// See [`GetCopyFailures`].
     CopyFailures(Vec<String>),
     /// See [`GetSignOn`].
@@ -516,12 +526,18 @@ pub enum QueryResponse {
     Token(Box<TokenAccess>),
     /// For [`Query::Maintenance`].
     Maintenance(MaintenanceStatus),
+    /// For [`Query::ApprovalKeys`].
+    ApprovalKeys(RecordPage),
     /// For [`Query::Settings`].
     Settings(PolicySettings),
     /// For [`Query::Tasks`].
     Tasks(TaskPage),
     /// For [`Query::Alarms`].
     Alarms(Vec<ClusterAlarm>),
+    /// For [`Query::Accounts`].
+    Accounts(AccountPage),
+    /// For [`Query::Invitation`].
+    Invitation(Invited),
     /// For [`Query::CopyFailures`].
     CopyFailures(Vec<CopyFailure>),
     /// For [`Query::SignOn`].

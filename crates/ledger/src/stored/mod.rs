@@ -8,6 +8,7 @@
 //! Only this crate writes these values, and the store verifies their checksums. Reading a value
 //! that does not decode therefore panics, which stops the replica before it applies anything wrong.
 
+pub(crate) mod accounts;
 pub(crate) mod clock;
 pub(crate) mod clock_errors;
 pub(crate) mod clock_tracking;
@@ -25,10 +26,12 @@ pub(crate) mod filing;
 pub(crate) mod group_items;
 pub(crate) mod inspections;
 pub(crate) mod inventories;
+pub(crate) mod join_codes;
 pub(crate) mod ledger_member;
 pub(crate) mod listing;
 pub(crate) mod maintenance;
 pub(crate) mod medium_failures;
+pub(crate) mod proposals;
 pub(crate) mod reach;
 pub(crate) mod record_index;
 pub(crate) mod recorder_seen;
@@ -132,6 +135,12 @@ mod prefix {
     pub(super) const SETTINGS: u8 = 0xa0;
     pub(super) const ENDORSER_FAULTS: u8 = 0xa1;
     pub(super) const MEDIUM_FAILURE: u8 = 0xa2;
+    pub(super) const CONSOLE_ACCOUNT: u8 = 0xb0;
+    pub(super) const ACCOUNT_HANDLE: u8 = 0xb1;
+    pub(super) const SIGN_IN_FAILURES: u8 = 0xb2;
+    pub(super) const PROPOSAL: u8 = 0xb8;
+    pub(super) const JOIN_CODE: u8 = 0xbc;
+    pub(super) const JOINED_KEY: u8 = 0xbd;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

@@ -197,6 +197,9 @@ impl<K: KvRead> States<'_, K> {
             | prefix::INCOMPLETE_ITEM
             | prefix::INCOMPLETE_TOTAL
             | prefix::GROUP_USAGE
+            | prefix::CONSOLE_ACCOUNT
+            | prefix::ACCOUNT_HANDLE
+            | prefix::SIGN_IN_FAILURES
             | prefix::TOKEN
             | prefix::TOKEN_OF_OWNER
             | prefix::DAMAGE_COUNT

@@ -360,6 +360,8 @@ command!(CreateDispatchRules(CreateDispatchRulesRequest) -> CreateDispatchRulesR
 proto_message!(WithdrawDispatchRule => v1::WithdrawDispatchRuleRequest { rule, reason } header { request_id });
 command!(WithdrawDispatchRule(WithdrawDispatchRuleRequest) -> WithdrawDispatchRuleResponse {});
 
+proto_message!(InviteStation => v1::InviteStationRequest { station, org_unit, code_key } header { request_id, etag });
+command!(InviteStation(InviteStationRequest [etag]) -> InviteStationResponse { station: Station, change: Change });
 proto_message!(AllowDispatch => v1::AllowDispatchRequest { integration, allowed } header { request_id, etag });
 command!(AllowDispatch(AllowDispatchRequest [etag]) -> AllowDispatchResponse { person: Person, change: Change });
 
@@ -374,3 +376,12 @@ command!(UpdatePolicySettings(UpdatePolicySettingsRequest [etag]) -> UpdatePolic
 
 proto_message!(RecordMediumFailure => v1::RecordMediumFailureRequest { copy, reason } header { request_id });
 command!(RecordMediumFailure(RecordMediumFailureRequest) -> RecordMediumFailureResponse {});
+
+proto_message!(InvitePerson => v1::InvitePersonRequest { invitation, valid_seconds } required { person } header { request_id, etag });
+command!(InvitePerson(InvitePersonRequest [etag]) -> InvitePersonResponse {});
+
+proto_message!(InviteFirstAdministrator => v1::InviteFirstAdministratorRequest { invitation } header { request_id });
+command!(InviteFirstAdministrator(InviteFirstAdministratorRequest) -> InviteFirstAdministratorResponse {});
+
+proto_message!(CancelInvitation => v1::CancelInvitationRequest { person } header { request_id });
+command!(CancelInvitation(CancelInvitationRequest) -> CancelInvitationResponse {});

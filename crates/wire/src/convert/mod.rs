@@ -1,5 +1,6 @@
 //! Conversions between domain types and messages, one file for each topic.
 
+mod accounts;
 mod commands;
 mod evidence;
 mod filing;

@@ -30,7 +30,7 @@ pub(crate) use hold::{HoldCommand, HoldPlaceArgs};
 pub(crate) use kek::KekCommand;
 pub(crate) use policy::PolicyCommand;
 pub(crate) use register::{
-    PersonCommand, PersonSetArgs, RecorderCommand, StationCommand, UnitCommand,
+    PersonCommand, PersonInviteArgs, PersonSetArgs, RecorderCommand, StationCommand, UnitCommand,
 };
 pub(crate) use review::{
     FindingCommand, ReviewCommand, SampleCommand, SampleDrawArgs, VolumeCommand,

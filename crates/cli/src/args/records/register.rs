@@ -66,6 +66,15 @@ pub(crate) enum PersonCommand {
     /// Change the given fields of a person
     #[command(after_help = PERSON_HELP)]
     Set(PersonSetArgs),
+    /// Print a link with which a person sets up a passkey or a password for the console
+    #[command(after_help = INVITE_HELP)]
+    Invite(PersonInviteArgs),
+    /// Cancel the invitation of a person
+    #[command(after_help = INVITE_HELP)]
+    Uninvite(RecordArgs),
+    /// List who can sign in to the console, and who is invited
+    #[command(after_help = INVITE_HELP)]
+    Accounts,
     /// List people
     #[command(after_help = PERSON_HELP)]
     Ls(RecordLsArgs),
@@ -75,6 +84,38 @@ pub(crate) enum PersonCommand {
     /// List every revision of a person
     #[command(after_help = PERSON_HELP)]
     History(RecordArgs),
+}
+
+const INVITE_HELP: &str = help!(
+    "custos person invite zhao.min --role officer --unit traffic --certificate-no 110421",
+    "custos person invite li.na --valid-for 1d",
+    "custos person uninvite li.na",
+    "custos person accounts",
+);
+
+#[derive(Debug, Args)]
+pub(crate) struct PersonInviteArgs {
+    /// User name of a new person, or of one who has no credentials or has lost them
+    #[arg(value_name = "NAME")]
+    pub(crate) id: String,
+    /// Role; required for a new person
+    #[arg(long, value_parser = named(PERSON_ROLES, Role::name))]
+    pub(crate) role: Option<Role>,
+    /// Organizational unit; required for a new person
+    #[arg(long = "unit", value_name = "UNIT")]
+    pub(crate) org_unit: Option<String>,
+    /// Number of the law-enforcement certificate; required for officers (rule R7)
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) certificate_no: Option<String>,
+    /// Highest classification that the person may read [default: ordinary]
+    #[arg(long, value_parser = named(Classification::ALL, Classification::name))]
+    pub(crate) clearance: Option<Classification>,
+    /// Display name
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) title: Option<String>,
+    /// Validity of the link, at most 30d [default: 7d]
+    #[arg(long, value_name = "TIME", value_parser = crate::args::link::seconds)]
+    pub(crate) valid_for: Option<u32>,
 }
 
 #[derive(Debug, Args)]
@@ -239,6 +280,11 @@ const AGENT_HELP: &str = help!(
     "custos --config dock-1.toml station run station.toml",
 );
 
+const JOIN_HELP: &str = help!(
+    "custos station invite dock-1 --unit traffic",
+    "custos station join https://evidence.example:7480 CODE --folder /srv/footage",
+);
+
 /// The commands of `custos station`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum StationCommand {
@@ -263,6 +309,34 @@ pub(crate) enum StationCommand {
         /// Configuration of an agent, for its profiles and its zone
         #[arg(long, value_name = "FILE")]
         station: Option<PathBuf>,
+    },
+    /// Add a station, and print the command with which it joins
+    #[command(after_help = JOIN_HELP)]
+    Invite {
+        /// Name of the station
+        #[arg(value_name = "NAME")]
+        id: String,
+        /// Organizational unit [default: the one that the station has]
+        #[arg(long = "unit", value_name = "UNIT")]
+        org_unit: Option<String>,
+    },
+    /// Make this machine a station: create its key, and configure its agent
+    #[command(after_help = JOIN_HELP)]
+    Join {
+        /// Address of the console
+        url: String,
+        /// The one-time code from the console or from `custos station invite`
+        code: String,
+        /// Directory for the key and the configuration
+        #[arg(long, default_value = custos_station::CONFIG_DIR)]
+        dir: PathBuf,
+        /// Upload the files of this folder; can be repeated [default: /srv/custos-inbox, or `inbox`
+        /// in another --dir]
+        #[arg(long = "folder", value_name = "PATH")]
+        folders: Vec<PathBuf>,
+        /// Mount the cameras that appear as these devices, such as `/dev/disk/by-path/*-usb-*`
+        #[arg(long, value_name = "PATTERN")]
+        devices: Vec<String>,
     },
     /// Add a station; with --out, also create a key and a certificate
     #[command(after_help = STATION_HELP)]

@@ -70,6 +70,11 @@ pub(super) async fn person(session: &Session<'_>, command: PersonCommand) -> Res
             let record = Record::Person(person.clone());
             session.add::<GetPersonRequest>(record, UpdatePerson { person }, identity).await
         }
+        PersonCommand::Invite(args) => super::account::invite(session, args).await,
+        PersonCommand::Uninvite(args) => {
+            session.execute(custos_core::records::CancelInvitation { person: args.id }).await
+        }
+        PersonCommand::Accounts => super::account::list(session).await,
         PersonCommand::Set(args) => update_person(session, args).await,
         PersonCommand::Ls(args) => {
             let request = ListPersonsRequest {
@@ -151,8 +156,11 @@ async fn update_recorder(
 
 pub(super) async fn station(session: &Session<'_>, command: StationCommand) -> Result<()> {
     match command {
-        StationCommand::Run { .. } | StationCommand::Check { .. } => {
+        StationCommand::Run { .. } | StationCommand::Check { .. } | StationCommand::Join { .. } => {
             unreachable!("they run without a session")
+        }
+        StationCommand::Invite { id, org_unit } => {
+            super::station_invitation::run(session, id, org_unit).await
         }
         StationCommand::Add { id, org_unit, config } => {
             let station = Station { id, org_unit, active: true };

@@ -199,4 +199,77 @@ topic! {
         action: CustodyAction::DamageFound,
         subject: Subject::record(RecordKind::MediaCopy, &it.copy),
     }
+
+    /// Invites a person to enrol a credential for the console. The second administrator approves the
+    /// enrolment, which changes the directory.
+    InvitePerson = "invite_person" {
+        person: Person,
+        /// SHA-256 of the secret of the link.
+        invitation: crate::Sha256Hash,
+        /// At most 30 days. 0 stands for 7 days.
+        valid_seconds: u32,
+    } => |it| {
+        permission: Register,
+        signature: Signature::Certificate,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::DirectoryChanged,
+        subject: Subject::record(RecordKind::Person, &it.person.id),
+    }
+
+    /// During the setup, invites an administrator who chooses the own name.
+    InviteFirstAdministrator = "invite_first_administrator" {
+        /// SHA-256 of the secret of the link.
+        invitation: crate::Sha256Hash,
+    } => |_| {
+        permission: Register,
+        signature: Signature::Certificate,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::DirectoryChanged,
+        subject: Subject::NONE,
+    }
+
+    /// Ends the invitation of a person.
+    CancelInvitation = "cancel_invitation" {
+        person: String,
+    } => |it| {
+        permission: Register,
+        signature: Signature::None,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::DirectoryChanged,
+        subject: Subject::record(RecordKind::Person, &it.person),
+    }
+
+    /// Activates an enrolled account, and revokes the earlier one. An enrolment proposes it.
+    ConfirmEnrolment = "confirm_enrolment" {
+        person: Person,
+        /// ID of the key that stands for the account.
+        key: String,
+        /// What the enrolling browser has shown.
+        check_code: String,
+    } => |it| {
+        permission: Register,
+        signature: Signature::Certificate,
+        approval: Approval::SecondAdministrator,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::DirectoryChanged,
+        subject: Subject::record(RecordKind::Person, &it.person.id),
+    }
+
+    /// Adds or activates a station, and lets the holder of a code register one key for it.
+    InviteStation = "invite_station" {
+        station: String,
+        org_unit: String,
+        /// The Ed25519 key that is derived from the code, in hexadecimal digits.
+        code_key: String,
+    } => |it| {
+        permission: Register,
+        signature: Signature::Certificate,
+        approval: Approval::SecondAdministrator,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::DirectoryChanged,
+        subject: Subject::record(RecordKind::Station, &it.station),
+    }
 }
