@@ -34,6 +34,7 @@ use crate::{
         clock::Clock,
         custody_log, duplicates as content_index,
         evidence::{self, EvidenceLifecycle},
+        filing::FilingState,
         listing::{self, Listing},
         record_index, recorder_seen, revisions, uploads,
     },
@@ -166,7 +167,7 @@ pub(crate) fn complete(
     };
     let filing = attribution::decide(kv, &policy, &record, stored.properties);
     let holder = filing.as_ref().and_then(|it| it.filing.attributed_to.as_deref());
-    let sampling = assign(kv, &policy, &record);
+    let sampling = assign(kv, &policy, &record, filing.as_ref());
     enter(kv, envelope, clock.time, &record, sampling, (recorder_key, holder), stored);
     inspections::save_first(kv, &policy, &record, stored.properties);
     if !stored.details.is_empty() {
@@ -244,11 +245,13 @@ pub(super) fn check_parts(parts: &SealedParts) -> Result<(), Rejection> {
 
 /// Assigns sealed evidence to the case and stage of its descriptor, if the case is registered and
 /// not archived. Other evidence belongs to the unit of its uploader or recorder, and is unassigned
-/// unless it is routine. Returns what the custody log publishes of this.
+/// unless it is routine. Returns what the custody log publishes of this, or of the case to which a
+/// dispatch rule is about to assign it.
 fn assign(
     kv: &mut impl Kv,
     policy: &RecordsPolicy,
     record: &EvidenceRecord,
+    filing: Option<&FilingState>,
 ) -> Option<SamplingUnit> {
     let descriptor = &record.descriptor;
     let recorder = descriptor.recorder.as_deref().and_then(|it| find_recorder(kv, it));
@@ -280,7 +283,14 @@ fn assign(
     if case_type.is_none() {
         record_index::set_unassigned(kv, record.evidence_id, true);
     }
-    let sampling = samples::sampling_unit(kv, policy, record, &metadata, case_type);
+    let sampling = match filing.and_then(|it| matching::destination(kv, record, &metadata, it)) {
+        Some((case, stage)) => {
+            let mut filed = metadata.clone();
+            (filed.org_unit, filed.stage) = (Some(case.org_unit), stage);
+            samples::sampling_unit(kv, policy, record, &filed, Some(case.case_type))
+        }
+        None => samples::sampling_unit(kv, policy, record, &metadata, case_type),
+    };
     if metadata.org_unit.is_some() {
         let by = custody::actor_name(&record.actor);
         revisions::save(kv, Record::Evidence(metadata), record.sealed_at, by, record.seal_index);

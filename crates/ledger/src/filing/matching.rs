@@ -1,7 +1,8 @@
 //! Compares evidence with dispatch rules, whichever arrives last, and assigns it or makes it a task.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Role, Timestamp,
+    Actor, CustodyAction, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Role, Stage,
+    Timestamp,
     details::DescriptorDetails,
     filing::{DispatchRule, Doubt, Unattributed},
     records::{Case, CaseState, EvidenceMetadata, Record, RecordKind, RecordName},
@@ -38,6 +39,21 @@ const CANDIDATES_MAX: usize = 8;
 pub(crate) struct Occasion<'a> {
     pub(crate) envelope: &'a Envelope,
     pub(crate) now: Timestamp,
+}
+
+/// Returns the case and stage to which [`after_seal`] will assign new evidence. The entry of the seal
+/// comes first, and publishes the unit and weight that follow from them.
+pub(crate) fn destination(
+    kv: &impl KvRead,
+    record: &EvidenceRecord,
+    metadata: &EvidenceMetadata,
+    state: &FilingState,
+) -> Option<(Case, Option<Stage>)> {
+    let rules = matching_rules(kv, record, state, &near_rules(kv, state));
+    let [only] = one_for_each_place(&rules)[..] else { return None };
+    let case = find_case(kv, &only.line.case)?;
+    let stage = acting_rule(kv, &rules, &case, metadata, state).ok()?.line.stage;
+    Some((case, stage))
 }
 
 /// Saves the first state of evidence that was just sealed, and applies the rules to it.
@@ -122,6 +138,31 @@ fn note_recording(
     !rules.is_empty()
 }
 
+fn matching_rules(
+    kv: &impl KvRead,
+    record: &EvidenceRecord,
+    state: &FilingState,
+    near: &[(Span, String)],
+) -> Vec<DispatchRule> {
+    let mut ids = by_time(state.span(), near);
+    if let Some(recording) = record.descriptor.recording.as_ref().filter(|_| ids.is_empty()) {
+        ids.extend(
+            near.iter().map(|it| &it.1).filter(|it| filing::has_recording(kv, it, recording)),
+        );
+    }
+    ids.into_iter().filter_map(|it| filing::rule(kv, it)).collect()
+}
+
+/// Returns one rule for each case and stage.
+fn one_for_each_place<'a>(
+    rules: impl IntoIterator<Item = &'a DispatchRule>,
+) -> Vec<&'a DispatchRule> {
+    let mut distinct = Vec::from_iter(rules);
+    distinct.sort_by_key(|&it| (&it.line.case, it.line.stage));
+    distinct.dedup_by_key(|&mut it| (&it.line.case, it.line.stage));
+    distinct
+}
+
 fn decide(
     kv: &mut impl Kv,
     occasion: Occasion<'_>,
@@ -129,18 +170,9 @@ fn decide(
     state: &mut FilingState,
     near: &[(Span, String)],
 ) {
-    let mut ids = by_time(state.span(), near);
-    if let Some(recording) = record.descriptor.recording.as_ref().filter(|_| ids.is_empty()) {
-        ids.extend(
-            near.iter().map(|it| &it.1).filter(|it| filing::has_recording(kv, it, recording)),
-        );
-    }
-    let matching: Vec<_> = ids.into_iter().filter_map(|it| filing::rule(kv, it)).collect();
+    let matching = matching_rules(kv, record, state, near);
     let filed = state.filing.rule.as_ref().and_then(|it| filing::rule(kv, it));
-    // One rule for each case and stage.
-    let mut distinct: Vec<_> = filed.iter().chain(&matching).collect();
-    distinct.sort_by_key(|&it| (&it.line.case, it.line.stage));
-    distinct.dedup_by_key(|&mut it| (&it.line.case, it.line.stage));
+    let distinct = one_for_each_place(filed.iter().chain(&matching));
     let doubt = match &filed {
         Some(rule) if rule.withdrawn.is_some() && (matching.is_empty() || distinct.len() > 1) => {
             Some(Doubt::RuleWithdrawn)
@@ -166,11 +198,9 @@ fn file(
     if metadata.disposition.is_some() {
         return None;
     }
-    if case.state == CaseState::Archived {
-        return Some(Doubt::CaseArchived);
-    }
-    let Some(rule) = rules.iter().find(|it| is_permitted(kv, it, &case, &metadata, state)) else {
-        return Some(Doubt::NotPermitted);
+    let rule = match acting_rule(kv, rules, &case, &metadata, state) {
+        Ok(rule) => rule,
+        Err(doubt) => return Some(doubt),
     };
     let (id, line, signer) =
         (record.evidence_id, &rule.line, custody::actor_name(&signer_of(rule)));
@@ -198,6 +228,19 @@ fn file(
     revisions::save(kv, Record::Evidence(metadata), occasion.now, signer, index);
     state.filing.rule = Some(rule.id.clone());
     None
+}
+
+fn acting_rule<'a>(
+    kv: &impl KvRead,
+    rules: &'a [DispatchRule],
+    case: &Case,
+    metadata: &EvidenceMetadata,
+    state: &FilingState,
+) -> Result<&'a DispatchRule, Doubt> {
+    if case.state == CaseState::Archived {
+        return Err(Doubt::CaseArchived);
+    }
+    rules.iter().find(|it| is_permitted(kv, it, case, metadata, state)).ok_or(Doubt::NotPermitted)
 }
 
 fn signer_of(rule: &DispatchRule) -> Actor {

@@ -3,8 +3,8 @@
 use std::cell::Cell;
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceId, EvidenceKind, RejectionCode as Code, Role, Stage,
-    Timestamp,
+    Actor, CustodyAction, Descriptor, EvidenceId, EvidenceKind, LogIndex, RejectionCode as Code,
+    Role, Stage, Timestamp,
     details::DescriptorDetails,
     filing::{DispatchLine, Doubt, Filing, Unattributed},
     media::{FileProperties, Format, TimeSource},
@@ -12,7 +12,7 @@ use custos_core::{
     tasks::WorkList,
 };
 use custos_ledger::{
-    Command, Kv, KvRead, MemoryKv, ReadAs, apply,
+    Command, CustodyLeaf, Kv, KvRead, MemoryKv, ReadAs, Subject, apply,
     filing::{GetFiling, ListRules},
     holdings::Written,
     tasks::ListTasks,
@@ -417,4 +417,24 @@ fn i10_the_reads_of_a_seal_do_not_grow_with_rules_handovers_or_segments() {
     });
     println!("a seal with its assignment reads {few} keys");
     assert_eq!(few, many);
+}
+
+#[test]
+fn r16_evidence_that_is_filed_at_its_seal_has_the_weight_of_its_case() {
+    let mut agency = evening(2);
+    agency.done(&officer(), CreateCase { case_type: CaseType::Compulsion, ..new_case("C") });
+    sign(&mut agency, &[line(100, 200, "A"), line(150, 300, "C")]);
+    for (start, expected, weight) in
+        [(110, "A", 1), (250, "C", 3), (160, "ambiguous", 2), (500, "", 2)]
+    {
+        let id = dock(&mut agency, clip(start, start + 1));
+        assert_eq!(place(&agency, id), expected);
+        let (entries, _) = agency.entries(LogIndex(0), 10, Some(id), None);
+        let published =
+            entries.iter().find_map(|it| match CustodyLeaf::decode(&it.leaf).ok()?.subject {
+                Subject::Sealed(sealed) => sealed.sampling,
+                _ => None,
+            });
+        assert_eq!(published.map(|it| it.weight), Some(weight), "{expected}");
+    }
 }
