@@ -6,7 +6,6 @@ use custos_core::{
     Timestamp,
     filing::{DispatchLine, LINES_MAX},
     text::{quoted, split_list},
-    when::minute_of_day,
 };
 
 use crate::{
@@ -16,7 +15,7 @@ use crate::{
         sheet::{Layout, Sheet},
         spellings,
     },
-    table::Row,
+    table::{Row, one_line},
 };
 
 /// The columns with their other headings. The first four are required.
@@ -119,12 +118,7 @@ impl Cells<'_> {
     fn day(&self) -> Result<Option<Timestamp>, Fault> {
         let Some(cell) = self.sheet.cell(self.row, "date") else { return Ok(None) };
         let day = self.times.parse(cell.date.as_ref().unwrap_or(&cell.text));
-        Ok(Some(day.map_err(|it| self.time_fault("date", it))?.since))
-    }
-
-    fn time_fault(&self, column: &str, reason: String) -> Fault {
-        let advice = "; if the year is not first, name the order with --time-format";
-        self.fault(column, if self.times.format.is_none() { reason + advice } else { reason })
+        Ok(Some(day.map_err(|it| self.fault("date", it))?.since))
     }
 
     /// Reads a moment. A time of day means the first such time from `earliest` on.
@@ -142,20 +136,14 @@ impl Cells<'_> {
             Ok(_) => return Err(self.fault(column, format!("{} has no time of day", quoted(text)))),
             Err(error) => error,
         };
-        if minute_of_day(text).is_none() || text.bytes().all(|it| it.is_ascii_digit()) {
-            return Err(self.time_fault(column, error));
+        if !Times::is_time_of_day(text) {
+            return Err(self.fault(column, error));
         }
         let no_day = || {
             self.fault(column, format!("{} has no day; add it, or a column `date`", quoted(text)))
         };
         let earliest = earliest()?.ok_or_else(no_day)?;
-        let first =
-            jiff::Timestamp::from_millisecond(earliest.as_millis()).map_err(|_| no_day())?;
-        let days = self.times.zone.to_datetime(first).date().series(jiff::Span::new().days(1));
-        let mut moments = days
-            .take(2)
-            .filter_map(|day| Some(self.times.parse(&format!("{day} {text}")).ok()?.since));
-        moments.find(|it| *it >= earliest).ok_or_else(|| self.time_fault(column, error))
+        self.times.first_from(earliest, text).ok_or_else(|| self.fault(column, error))
     }
 
     fn lines(&self) -> Result<Vec<DispatchLine>, Fault> {
@@ -170,7 +158,7 @@ impl Cells<'_> {
             case: self.id("case")?.unwrap_or_default().to_owned(),
             stage: stage
                 .map_err(|it: custos_core::UnknownName| self.fault("stage", it.to_string()))?,
-            reference: self.id("reference")?.map(str::to_owned),
+            reference: self.id("reference")?.map(one_line),
         };
         let officers = split_list(self.id("officer")?.unwrap_or_default());
         let lines: Vec<_> =

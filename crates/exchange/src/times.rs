@@ -1,5 +1,7 @@
 //! Reads the times in the cells of a table.
 
+use std::ops::Range;
+
 use custos_core::{
     Period, Timestamp,
     text::quoted,
@@ -9,6 +11,9 @@ use jiff::{fmt::strtime, tz::TimeZone};
 
 /// The longest day, at the end of summer time.
 const DAY_MILLIS_MAX: i64 = 25 * 3_600_000;
+
+/// The numbers that spreadsheets have for the days from 1970 to 2099.
+const SERIAL_DAYS: Range<f64> = 25_569.0..73_051.0;
 
 /// How a table writes times.
 #[derive(Debug, Clone)]
@@ -25,11 +30,28 @@ impl Times {
     /// # Errors
     /// The text is not a time, or depends on when it is read, as `14:30` does.
     pub fn parse(&self, text: &str) -> Result<Period, String> {
-        let Some(format) = &self.format else { return self.with_year_first(text) };
+        let Some(format) = &self.format else {
+            return self.with_year_first(text).map_err(|it| format!("{it}; {}", advice(text)));
+        };
         self.with_format(format, text).or_else(|error| {
             let mismatch = |_| format!("{} does not have the form {format}: {error}", quoted(text));
             self.with_year_first(text).map_err(mismatch)
         })
+    }
+
+    /// Returns the first moment from `earliest` on that has a time of day, such as `09:15`.
+    #[must_use]
+    pub fn first_from(&self, earliest: Timestamp, time_of_day: &str) -> Option<Timestamp> {
+        let first = jiff::Timestamp::from_millisecond(earliest.as_millis()).ok()?;
+        let days = self.zone.to_datetime(first).date().series(jiff::Span::new().days(1));
+        let on = |day| Some(self.parse(&format!("{day} {time_of_day}")).ok()?.since);
+        days.take(2).filter_map(on).find(|it| *it >= earliest)
+    }
+
+    /// Whether a text is only a time of day. A bare number can mean other things.
+    #[must_use]
+    pub fn is_time_of_day(text: &str) -> bool {
+        when::minute_of_day(text).is_some() && !text.bytes().all(|it| it.is_ascii_digit())
     }
 
     fn with_format(&self, format: &str, text: &str) -> Result<Period, Box<dyn std::error::Error>> {
@@ -54,5 +76,12 @@ impl Times {
         one.filter(|it| Some(it) == other.as_ref() && is_exact(it)).ok_or_else(|| {
             format!("{} is not a valid date and time such as 2026-04-17 08:30:00", quoted(text))
         })
+    }
+}
+
+fn advice(text: &str) -> &'static str {
+    match text.replace(',', ".").parse().is_ok_and(|it: f64| SERIAL_DAYS.contains(&it)) {
+        true => "it looks like a spreadsheet's number for a day, so format the column as a date",
+        false => "if the year is not first, name the order with --time-format",
     }
 }

@@ -19,7 +19,7 @@ use super::{
 use crate::{
     Times,
     import::{Plan, damage, sheet::Sheet, spellings},
-    table::Row,
+    table::{Row, one_line},
 };
 
 /// The fields that a spreadsheet can mistake for numbers or dates.
@@ -129,9 +129,7 @@ impl Reader<'_> {
     }
 
     fn value(&self, entry: &Entry, field: &str, text: &str) -> Result<Value, String> {
-        let period = || {
-            self.times.parse(text).map_err(|it| format!("{it}; --time-format names another form"))
-        };
+        let period = || self.times.parse(text);
         Ok(match field {
             "captured_at" => json!(period()?.since),
             "captured_until" => {
@@ -158,7 +156,7 @@ impl Reader<'_> {
                 _ => return Err(format!("{} is not yes or no", quoted(text))),
             },
             "note" => json!(text.replace('\r', "")),
-            _ => json!(text.replace('\r', "").replace(['\n', '\t'], " ")),
+            _ => json!(one_line(text)),
         })
     }
 }

@@ -112,3 +112,8 @@ fn encoding_warning(readings: &TwoReadings) -> String {
         "was read as {encoding}, which gives {taken} and not {other}; if that is wrong, save the file as .xlsx"
     )
 }
+
+/// Joins the lines of a cell, for a field that has only one.
+pub(crate) fn one_line(text: &str) -> String {
+    text.replace('\r', "").replace(['\n', '\t'], " ")
+}

@@ -1,7 +1,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use custos_core::{EvidenceId, Stage, Timestamp, media::UtcOffset};
+use custos_core::{EvidenceId, ParseError, Stage, Timestamp, media::UtcOffset};
+use custos_exchange::Times;
 use jiff::tz::{Offset, TimeZone};
 
 use super::named;
@@ -53,12 +54,12 @@ pub(crate) enum DispatchCommand {
         /// Certificate number, or ID of the person
         #[arg(long, value_name = "NUMBER")]
         officer: String,
-        /// Start of the dispatch, such as "2026-04-17 08:30"
+        /// Start of the dispatch, such as "2026-04-17 08:30", in the zone of this machine
         #[arg(long, value_name = "TIME", value_parser = when::since)]
         from: Timestamp,
-        /// End of the dispatch, at most 24 hours later
-        #[arg(long, value_name = "TIME", value_parser = when::until)]
-        until: Timestamp,
+        /// End of the dispatch, at most 24 hours later; a time of day means the next such time
+        #[arg(long, value_name = "TIME", value_parser = End::parse)]
+        until: End,
         /// Case ID
         #[arg(long)]
         case: String,
@@ -132,6 +133,25 @@ pub(crate) struct DispatchImportArgs {
     /// Let the cluster check every line, and change nothing
     #[arg(long)]
     pub(crate) dry_run: bool,
+}
+
+/// The end of a dispatch, as it was typed.
+#[derive(Debug, Clone)]
+pub(crate) struct End {
+    by_itself: Timestamp,
+    time_of_day: Option<String>,
+}
+
+impl End {
+    fn parse(text: &str) -> Result<Self, ParseError> {
+        let time_of_day = Times::is_time_of_day(text).then(|| text.to_owned());
+        Ok(Self { by_itself: when::until(text)?, time_of_day })
+    }
+
+    pub(crate) fn after(self, start: Timestamp) -> Timestamp {
+        let times = Times { zone: TimeZone::system(), format: None };
+        self.time_of_day.and_then(|it| times.first_from(start, &it)).unwrap_or(self.by_itself)
+    }
 }
 
 fn zone(text: &str) -> Result<TimeZone, &'static str> {

@@ -28,6 +28,7 @@ pub(super) async fn run(session: &Session<'_>, command: DispatchCommand) -> Resu
     match command {
         DispatchCommand::Import(args) => import(session, &args).await,
         DispatchCommand::Add { officer, from, until, case, stage, reference } => {
+            let until = until.after(from);
             add(session, DispatchLine { officer, from, until, case, stage, reference }).await
         }
         DispatchCommand::Ls { officer, case, limit } => {
