@@ -113,33 +113,20 @@ pub(super) struct Stored {
     missing_fields: Vec<String>,
 }
 
-impl From<&Receipt> for Stored {
-    fn from(it: &Receipt) -> Self {
-        let Receipt { evidence_id, size, sha256, blake3, sealed_at, .. } = *it;
-        Self {
-            evidence_id,
-            size,
-            sha256,
-            blake3,
-            sealed_at,
-            missing_fields: it.missing_fields.clone(),
+/// Converts the types that have these fields under the same names.
+macro_rules! stored_from {
+    ($($source:ident),+) => {$(
+        impl From<&$source> for Stored {
+            fn from(it: &$source) -> Self {
+                let $source { evidence_id, size, sha256, blake3, sealed_at, .. } = *it;
+                let missing_fields = it.missing_fields.clone();
+                Self { evidence_id, size, sha256, blake3, sealed_at, missing_fields }
+            }
         }
-    }
+    )+};
 }
 
-impl From<&EvidenceSummary> for Stored {
-    fn from(it: &EvidenceSummary) -> Self {
-        let EvidenceSummary { evidence_id, size, sha256, blake3, sealed_at, .. } = *it;
-        Self {
-            evidence_id,
-            size,
-            sha256,
-            blake3,
-            sealed_at,
-            missing_fields: it.missing_fields.clone(),
-        }
-    }
-}
+stored_from!(Receipt, EvidenceSummary);
 
 /// A report replaces only an earlier report.
 pub(super) fn check_replaceable(path: &Path) -> Result<()> {
