@@ -27,6 +27,7 @@ use crate::{
     link::Link,
     page,
     profile::Profiles,
+    renewal,
     seal::KEY_FILE,
     sources,
     spool::{self, Spool},
@@ -56,21 +57,39 @@ pub(crate) struct Station {
     /// The name in its certificate.
     pub(crate) name: String,
     pub(crate) config: Config,
-    pub(crate) client: Client,
-    /// Uploads that wait for a buffer of the gateway would fill the window of a single connection,
-    /// and stall the others. Each transfer holds a reference to its connection.
-    connections: Vec<Arc<Client>>,
-    pub(crate) client_config: ClientConfig,
+    /// As it was read at the start.
+    pub(crate) configured_client: ClientConfig,
+    /// A renewal replaces them.
+    pub(crate) connections: Mutex<Connections>,
     pub(crate) link: Arc<Link>,
     pub(crate) board: Board,
     pub(crate) journal: Journal,
     pub(crate) spool: Option<Arc<Spool>>,
     pub(crate) keys: OnceCell<KeySet>,
     pub(crate) zones: AsyncMutex<KnownZones>,
+    /// Held during a health report. The ledger keeps the one that arrives last.
+    pub(crate) reporting: AsyncMutex<()>,
     /// Makes the upload keys of this station its own.
     pub(crate) salt: [u8; 32],
     pub(crate) key_locks: Mutex<HashMap<[u8; 32], Weak<AsyncMutex<()>>>>,
     _lock: DirectoryLock,
+}
+
+/// The clients with one certificate.
+pub(crate) struct Connections {
+    config: ClientConfig,
+    calls: Arc<Client>,
+    /// Uploads that wait for a buffer of the gateway would fill the window of a single connection,
+    /// and stall the others. Each transfer holds a reference to its connection.
+    transfers: Vec<Arc<Client>>,
+}
+
+impl Connections {
+    pub(crate) fn open(config: ClientConfig, jobs: usize) -> Result<Self, StationError> {
+        let calls = Arc::new(Client::connect(&config)?.connect_for(Duration::from_secs(1)));
+        let transfers = (0..2 * jobs).map(|_| Client::connect(&config).map(Arc::new));
+        Ok(Self { calls, transfers: transfers.collect::<Result<_, _>>()?, config })
+    }
 }
 
 /// Runs a station agent. It can be dropped or killed at any moment.
@@ -89,17 +108,21 @@ pub async fn run(
     }
     let station = Arc::new(Station::open(config, client)?);
     let _running = Running::mark(&station)?;
+    if until == Until::Idle {
+        renewal::renew(&station).await;
+    }
     let work = async {
-        match until {
+        let ended = match until {
             Until::Idle => work_once(&station).await,
             Until::Stopped => work_on(&station).await,
-        }
+        };
+        health::report(&station).await;
+        ended
     };
     let ended = tokio::select! {
         ended = work => ended,
         () = health::keep_reporting(&station) => Ok(()),
     };
-    health::report(&station).await;
     let board = station.board.snapshot();
     ended.map(|()| Summary { sealed: board.sealed, deleted: board.deleted })
 }
@@ -120,6 +143,7 @@ async fn work_on(station: &Arc<Station>) -> Result<(), StationError> {
     };
     tokio::select! {
         ended = axis => ended,
+        () = renewal::keep_renewing(station) => Ok(()),
         ended = page::serve(listener, station.clone()) => ended,
         ((), ended) = futures::future::join(sources::serve(station, Until::Stopped), drain) => ended,
     }
@@ -162,18 +186,17 @@ impl Station {
         });
         let journal = state.join("journal");
         let spool = config.spool.as_ref().map(|it| Spool::open(it, &config, &board));
+        let current = renewal::with_gateways(&client_config, &renewal::known_addresses(&config));
         Ok(Self {
             name: common_name(&client_config.certificate_pem).unwrap_or_default(),
-            client: Client::connect(&client_config)?.connect_for(Duration::from_secs(1)),
-            connections: (0..2 * config.jobs)
-                .map(|_| Client::connect(&client_config).map(Arc::new))
-                .collect::<Result<_, _>>()?,
-            client_config,
+            connections: Mutex::new(Connections::open(current, config.jobs)?),
+            configured_client: client_config,
             link: Arc::new(Link::new(&config)),
             journal: Journal::open(&journal).map_err(StationError::file(&journal))?,
             spool: spool.transpose()?.map(Arc::new),
             keys: OnceCell::new_with(keys.transpose()?),
             zones: AsyncMutex::new(KnownZones::load(state)),
+            reporting: AsyncMutex::default(),
             salt: random_file(&state.join("salt"))?,
             key_locks: Mutex::default(),
             _lock: lock,
@@ -182,9 +205,24 @@ impl Station {
         })
     }
 
+    /// Returns the client for calls without content.
+    pub(crate) fn client(&self) -> Arc<Client> {
+        self.connections.lock().calls.clone()
+    }
+
+    pub(crate) fn client_config(&self) -> ClientConfig {
+        self.connections.lock().config.clone()
+    }
+
     /// Returns the connection that has the fewest transfers of content.
     pub(crate) fn connection(&self) -> Arc<Client> {
-        self.connections.iter().min_by_key(|it| Arc::strong_count(it)).expect("has jobs").clone()
+        let connections = self.connections.lock();
+        connections
+            .transfers
+            .iter()
+            .min_by_key(|it| Arc::strong_count(it))
+            .expect("has jobs")
+            .clone()
     }
 
     pub(crate) fn profiles(&self, name: Option<&str>) -> Profiles {

@@ -67,6 +67,12 @@ impl Camera {
         }
     }
 
+    /// Returns the recorder, unless it is the name of a folder, which can differ at the next docking.
+    pub(crate) fn lasting_recorder(&self) -> Option<&str> {
+        let is_folder = matches!(self.attachment, Attachment::Folder);
+        self.recorder.as_deref().filter(|it| !is_folder || *it != self.name)
+    }
+
     /// Names a file in a report.
     pub(crate) fn subject(&self, path: &Path) -> String {
         format!("{}/{}", self.name, readable_path(path.strip_prefix(&self.root).unwrap_or(path)))
@@ -137,6 +143,9 @@ impl Session {
     pub(crate) async fn serve(mut self, until: Until) {
         loop {
             self.work(until).await;
+            if until == Until::Stopped && !self.is_docked().await {
+                return self.undock();
+            }
             self.show(self.state());
             if until == Until::Idle && !self.scan.expects_more {
                 return;
@@ -220,7 +229,7 @@ impl Session {
             && !self.finished.is_folder
         {
             self.finished.recorder = stream.recorder.as_deref().map(str::to_owned);
-            self.finished.officer = stream.officer.as_deref().map(str::to_owned);
+            self.finished.officer = stream.entered_officer().map(str::to_owned);
         }
         let first_seen = now();
         self.queue.extend(ready.into_iter().map(|it| Arc::new(Job::new(it, first_seen))));
@@ -296,6 +305,7 @@ impl Session {
         match outcome {
             Outcome::Spooled(key) if spool.as_ref().is_some_and(|it| it.contains(key)) => false,
             Outcome::Failed | Outcome::Changed => self.retry_at <= Instant::now(),
+            Outcome::WithoutZone => link.is_online(),
             _ => link.check_open().is_ok(),
         }
     }
@@ -340,7 +350,7 @@ impl Session {
         let of_job = |(_, outcome): &(_, Outcome)| match outcome {
             Outcome::Finished => CameraState::Finished,
             Outcome::Undeleted | Outcome::Spooled(_) => CameraState::Copied,
-            Outcome::Waiting => CameraState::Waiting,
+            Outcome::Waiting | Outcome::WithoutZone => CameraState::Waiting,
             Outcome::Changed => CameraState::Working,
             Outcome::Failed => CameraState::Failed,
         };

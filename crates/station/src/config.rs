@@ -45,6 +45,7 @@ pub struct Config {
     pub(crate) bandwidth: Vec<Window>,
     pub(crate) spool: Option<SpoolConfig>,
     pub(crate) axis: Option<AxisConfig>,
+    pub(crate) renewal: Option<RenewalConfig>,
 }
 
 impl Default for Config {
@@ -68,6 +69,7 @@ impl Default for Config {
             bandwidth: Vec::new(),
             spool: None,
             axis: None,
+            renewal: None,
         }
     }
 }
@@ -113,6 +115,20 @@ pub(crate) struct SpoolConfig {
     pub(crate) key: Option<PathBuf>,
 }
 
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RenewalConfig {
+    pub(crate) consoles: Vec<String>,
+    /// The file that the client configuration names.
+    pub(crate) certificate: PathBuf,
+    #[serde(default = "default_renewal_interval", deserialize_with = "time_span")]
+    pub(crate) every: Duration,
+}
+
+fn default_renewal_interval() -> Duration {
+    Duration::from_mins(10)
+}
+
 fn default_settle() -> Duration {
     Duration::from_secs(30)
 }
@@ -121,13 +137,18 @@ fn default_file_systems() -> Vec<String> {
     vec!["vfat".to_owned(), "exfat".to_owned()]
 }
 
+/// Reads any value as text, so that a number without a unit gets the advice of its parser.
+fn amount<'de, D: Deserializer<'de>>(value: D) -> Result<String, D::Error> {
+    Ok(toml::Value::deserialize(value)?.as_str().unwrap_or_default().to_owned())
+}
+
 fn time_span<'de, D: Deserializer<'de>>(text: D) -> Result<Duration, D::Error> {
-    let span = amounts::time_span(&String::deserialize(text)?).map_err(D::Error::custom)?;
+    let span = amounts::time_span(&amount(text)?).map_err(D::Error::custom)?;
     if span.as_secs() > 3600 { Err(D::Error::custom("must be at most 1h")) } else { Ok(span) }
 }
 
 fn size<'de, D: Deserializer<'de>>(text: D) -> Result<u64, D::Error> {
-    amounts::size(&String::deserialize(text)?).map_err(D::Error::custom)
+    amounts::size(&amount(text)?).map_err(D::Error::custom)
 }
 
 /// Reads a small text file in any encoding that an editor may have chosen.
@@ -146,14 +167,15 @@ impl Config {
         Self::parse(path, &read_text(path)?).map_err(|it| StationError::config(path, it))
     }
 
-    fn parse(path: &Path, text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(path: &Path, text: &str) -> Result<Self, String> {
         let mut config: Self = toml::from_str(text).map_err(|it| it.to_string())?;
         config.path = path::absolute(path).map_err(|it| it.to_string())?;
         let base = config.resolve(Path::new(""));
-        let Self { state, keys, folders, disks, unlocks, spool, .. } = &mut config;
+        let Self { state, keys, folders, disks, unlocks, spool, renewal, .. } = &mut config;
         let paths = keys.iter_mut().chain([state]);
         let paths = paths
             .chain(folders.iter_mut().map(|it| &mut it.path))
+            .chain(renewal.iter_mut().map(|it| &mut it.certificate))
             .chain(disks.iter_mut().map(|it| &mut it.devices))
             .chain(unlocks.iter_mut().map(|it| &mut it.devices))
             .chain(spool.iter_mut().flat_map(|it| it.key.iter_mut().chain([&mut it.path])));
@@ -184,6 +206,12 @@ impl Config {
         }
         if self.report_every.is_zero() {
             return Err("report_every must be at least 1s".to_owned());
+        }
+        if self.renewal.as_ref().is_some_and(|it| it.every.is_zero()) {
+            return Err("renewal.every must be at least 1s".to_owned());
+        }
+        if self.renewal.as_ref().is_some_and(|it| it.consoles.is_empty()) {
+            return Err("renewal.consoles is empty; must have the address of a console".to_owned());
         }
         if self.read_back_from.as_ref().is_some_and(|it| !it.starts_with("https://")) {
             return Err("read_back_from must start with https://".to_owned());
@@ -255,6 +283,8 @@ mod tests {
     fn an_error_names_its_cause() {
         for (text, cause) in [
             ("wipe = true", "unknown field `wipe`"),
+            ("report_every = 30", "such as 90s"),
+            ("[spool]\npath = 'a'\nsize = 500", "such as 50MiB"),
             ("jobs = 0", "jobs is 0"),
             ("zone = 'Mars'", "Asia/Shanghai"),
             ("location = ''", "location"),

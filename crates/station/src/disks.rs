@@ -180,6 +180,9 @@ pub(crate) async fn serve(station: Arc<Station>, number: usize, device: Device, 
                 retry_at = Some(Instant::now() + RETRY_AFTER);
             } else {
                 station.board.resolve(problem::MOUNT_FAILED, &camera.name);
+                if until == Until::Stopped && !session.is_docked().await {
+                    break;
+                }
                 session.show(session.state());
                 retry_at = None;
             }

@@ -44,7 +44,8 @@ pub(crate) async fn keep_reporting(station: &Station) {
 }
 
 pub(crate) async fn report(station: &Station) {
-    let answer = timeout(ANSWER_TIME_MAX, station.client.report_station(&compose(station))).await;
+    let _turn = station.reporting.lock().await;
+    let answer = timeout(ANSWER_TIME_MAX, station.client().report_station(&compose(station))).await;
     match answer.map_or(Err(StationError::Offline), |it| Ok(it?)) {
         Ok(mut status) => {
             station.link.set_online(true);

@@ -20,6 +20,7 @@ mod content;
 mod disks;
 mod error;
 mod health;
+mod join;
 mod journal;
 mod link;
 pub mod local;
@@ -28,6 +29,7 @@ mod pattern;
 mod plan;
 mod profile;
 mod recordings;
+mod renewal;
 mod scan;
 mod seal;
 mod sources;
@@ -37,9 +39,12 @@ mod wipe;
 mod zones;
 
 pub use agent::{Summary, Until, run};
+#[doc(hidden)]
+pub use axis::describe_axis_object;
 pub use check::{Check, CheckedFile, check};
 pub use config::Config;
 pub use error::StationError;
+pub use join::{CONFIG_DIR, JoinOptions, Joined, join};
 pub use plan::Plan;
 
 use agent::Station;

@@ -57,14 +57,12 @@ impl Plan {
             };
             let (named, sequence) = (owner.unwrap_or(file), sequence_of(file));
             let start = named.start.and_then(|it| zone.to_timestamp(it).ok());
-            // Cameras write zeros until an officer is entered.
-            let officer = named.stream.officer.as_deref().filter(|it| it.contains(|it| it != '0'));
             Self {
                 file_name: name_of(file),
                 kind: file.found.kind,
                 captured_at: start.map(|it| Timestamp::from_millis(it.as_millisecond().max(0))),
                 recorder: recorder.map(str::to_owned),
-                officer: officer.map(str::to_owned),
+                officer: named.stream.entered_officer().map(str::to_owned),
                 location: location.map(str::to_owned),
                 recording: sequence.map(|_| id.clone()),
                 sequence,
@@ -78,7 +76,8 @@ impl Plan {
     }
 
     /// Has no `station_at`, which would have to stay the same when an upload continues days later.
-    pub(crate) fn descriptor(&self) -> Descriptor {
+    #[must_use]
+    pub fn descriptor(&self) -> Descriptor {
         Descriptor {
             captured_at: self.captured_at,
             recorder: self.recorder.clone(),
@@ -93,7 +92,9 @@ impl Plan {
         }
     }
 
-    pub(crate) fn details(&self) -> DescriptorDetails {
+    /// Returns the fields that a descriptor does not have.
+    #[must_use]
+    pub fn details(&self) -> DescriptorDetails {
         let mut details = DescriptorDetails::default();
         (details.first_sequence, details.last_sequence) = (self.first_sequence, self.last_sequence);
         details.important = self.important;

@@ -1,20 +1,31 @@
 //! How makers name and arrange files.
 
-use std::sync::{Arc, LazyLock};
+use std::{
+    path::Path,
+    sync::{Arc, LazyLock},
+};
 
 use serde::Deserialize;
 
 use crate::{
+    local::kind,
     pattern::{Fields, Pattern},
     zones::Zone,
 };
 
-/// What operating systems leave on cards, and files that a transfer has not finished.
+/// What operating systems leave on cards.
 static ALWAYS_IGNORED: LazyLock<Vec<Pattern>> = LazyLock::new(|| {
     let names = ".*|System Volume Information|$RECYCLE.BIN|LOST.DIR|lost+found|Thumbs.db|\
-                 desktop.ini|*.tmp|*.part|*.partial|*.filepart";
+                 desktop.ini";
     names.split('|').map(Pattern::of_wildcards).collect()
 });
+
+/// Returns the path that a file will have when its transfer or recording is finished.
+fn final_path(path: &str) -> Option<&str> {
+    let (rest, extension) = path.rsplit_once('.')?;
+    let temporary = ["tmp", "part", "partial", "filepart"];
+    temporary.iter().any(|it| it.eq_ignore_ascii_case(extension)).then_some(rest)
+}
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -73,6 +84,18 @@ impl Profiles {
     }
 
     pub(crate) fn is_ignored(&self, path: &str) -> bool {
+        final_path(path).is_some() || self.is_excluded(path)
+    }
+
+    /// Whether this is footage that only its temporary name keeps from being uploaded.
+    pub(crate) fn is_unfinished(&self, path: &str) -> bool {
+        let is_footage = |it: &str| {
+            self.understand(it).is_some() || kind::of_name(Path::new(it)).is_audio_visual()
+        };
+        final_path(path).is_some_and(is_footage) && !self.is_excluded(path)
+    }
+
+    fn is_excluded(&self, path: &str) -> bool {
         let of_profiles = self.0.iter().flat_map(|it| &it.ignore);
         ALWAYS_IGNORED.iter().chain(of_profiles).any(|it| it.matches(path))
     }

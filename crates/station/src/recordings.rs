@@ -64,6 +64,13 @@ pub(crate) struct Stream {
     kind: &'static str,
 }
 
+impl Stream {
+    /// Cameras write zeros until an officer is entered.
+    pub(crate) fn entered_officer(&self) -> Option<&str> {
+        self.officer.as_deref().filter(|it| it.contains(|it| it != '0'))
+    }
+}
+
 /// A file, and what its name says.
 #[derive(Debug)]
 pub(crate) struct Member {

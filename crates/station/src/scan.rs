@@ -22,6 +22,8 @@ use crate::{
 
 /// Most unfinished files of one camera that are in memory. Later scans find the others.
 const FILES_MAX: usize = 125_000;
+/// Most files with temporary names that are watched.
+const UNFINISHED_MAX: usize = 100;
 const SAMPLE_BYTES: u64 = 16 << 10;
 /// A file is reported if it is incomplete for this many times as long as it needs to settle.
 const SETTLE_PERIODS_MAX: u32 = 5;
@@ -165,13 +167,15 @@ pub(crate) struct Scanner {
     taken: HashSet<Arc<Path>>,
     /// Hashes of the paths and stamps of files that are finished and stay.
     finished: HashSet<u64>,
+    /// Footage with a temporary name, and since when it has had its stamp.
+    unfinished: HashMap<(PathBuf, Stamp), Instant>,
     hasher: RandomState,
 }
 
 impl Scanner {
     pub(crate) fn new(root: PathBuf, profiles: Profiles, settle: Duration) -> Self {
-        let (watched, taken, finished, hasher) = Default::default();
-        Self { root, profiles, settle, watched, taken, finished, hasher }
+        let (watched, taken, finished, unfinished, hasher) = Default::default();
+        Self { root, profiles, settle, watched, taken, finished, unfinished, hasher }
     }
 
     /// Lets the next scan find the files of a recording again.
@@ -191,7 +195,14 @@ impl Scanner {
     pub(crate) fn scan(&mut self) -> io::Result<Scan> {
         let now = Instant::now();
         let mut scan = Scan { unreadable: self.list()?, ..Scan::default() };
+        let has_vanished = |(_, it): &(PathBuf, io::Error)| it.kind() == io::ErrorKind::NotFound;
+        // After a loose contact, the camera is back with the files that the first list has missed.
+        if scan.unreadable.iter().any(has_vanished) {
+            scan.unreadable = self.list()?;
+            scan.unreadable.retain(|it| !has_vanished(it));
+        }
         let incomplete = self.incomplete(now, &mut scan);
+        scan.overdue.extend(self.abandoned());
         if incomplete.len() < self.watched.len() {
             let files = self.watched.values().map(|it| it.found.clone());
             scan.ready = recordings::join(files, &self.profiles);
@@ -210,9 +221,17 @@ impl Scanner {
         Ok(scan)
     }
 
-    /// Brings `watched` and `finished` up to date. Returns what cannot be read.
+    /// Returns the footage that a flat battery or a broken transfer has left with a temporary name.
+    fn abandoned(&self) -> impl Iterator<Item = (Arc<Path>, String)> {
+        let reason = "was never finished; rename it to have it uploaded";
+        let old =
+            self.unfinished.iter().filter(|it| it.1.elapsed() >= self.settle * SETTLE_PERIODS_MAX);
+        old.map(move |((path, _), _)| (path.as_path().into(), reason.to_owned()))
+    }
+
+    /// Brings the lists of files up to date. Returns what cannot be read.
     fn list(&mut self) -> io::Result<Vec<(PathBuf, io::Error)>> {
-        let Self { root, profiles, watched, taken, finished, hasher, .. } = self;
+        let Self { root, profiles, watched, taken, finished, unfinished, hasher, .. } = self;
         let (mut earlier, were_finished) = (mem::take(watched), mem::take(finished));
         let room = FILES_MAX.saturating_sub(taken.len());
         let mut watch = |path: &Path| -> io::Result<()> {
@@ -233,19 +252,29 @@ impl Scanner {
             }
             Ok(())
         };
-        let mut unreadable = Vec::new();
+        let (mut unreadable, were_unfinished) = (Vec::new(), mem::take(unfinished));
         let is_skipped = |it: &Path| taken.contains(it) || profiles.is_ignored(&readable_path(it));
         walk(root, is_skipped, |path, met| {
             let error = match met {
                 Met::File => watch(&path).err(),
-                Met::Ignored => None,
+                Met::Ignored => {
+                    if unfinished.len() < UNFINISHED_MAX
+                        && !taken.contains(&*path)
+                        && profiles.is_unfinished(&readable_path(&path))
+                        && let Ok(metadata) = path.symlink_metadata()
+                    {
+                        let key = (path.clone(), Stamp::of(&metadata));
+                        let since = were_unfinished.get(&key).copied().unwrap_or_else(Instant::now);
+                        unfinished.insert(key, since);
+                    }
+                    None
+                }
                 Met::Unreadable(error) => Some(error),
             };
             unreadable.extend(error.map(|it| (path, it)));
         })?;
         // A part of a camera would be joined to other recordings than the whole.
         root.metadata()?;
-        unreadable.retain(|(_, it)| it.kind() != io::ErrorKind::NotFound);
         Ok(unreadable)
     }
 
@@ -272,5 +301,35 @@ impl Scanner {
             }
         }
         incomplete
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::thread;
+
+    use super::*;
+
+    #[test]
+    fn a_camera_that_is_away_for_a_moment_is_never_seen_in_part() {
+        const FILES: usize = 200;
+        let folder = tempfile::tempdir().expect("created");
+        let [docked, away] = ["docked", "away"].map(|it| folder.path().join(it));
+        fs::create_dir(&docked).expect("created");
+        (0..FILES).for_each(|it| fs::write(docked.join(format!("{it}.mp4")), "").expect("written"));
+        let profiles = Profiles::select(&[], None).expect("all");
+        for pause in (1..30).map(|it| Duration::from_micros(it * 50)) {
+            let mut scanner = Scanner::new(docked.clone(), profiles.clone(), Duration::ZERO);
+            let scan = thread::scope(|scope| {
+                scope.spawn(|| {
+                    for (from, to) in [(&docked, &away), (&away, &docked)] {
+                        thread::sleep(pause);
+                        fs::rename(from, to).expect("renamed");
+                    }
+                });
+                scanner.scan()
+            });
+            assert_eq!(scan.or_else(|_| scanner.scan()).expect("docked").ready.len(), FILES);
+        }
     }
 }

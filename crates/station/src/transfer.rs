@@ -14,7 +14,7 @@ use crate::{
     journal::{Entry, FileKey},
     link::{Limit, Priority},
     now,
-    recordings::{Part, Recording},
+    recordings::{Member, Part, Recording},
     scan::Found,
     wipe, zones,
 };
@@ -29,6 +29,8 @@ pub(crate) enum Outcome {
     Spooled(FileKey),
     /// It waits for the link.
     Waiting,
+    /// It cannot be described or spooled until the cluster has told the zone of its camera.
+    WithoutZone,
     Failed,
     /// It has changed or is gone, so the camera must be scanned again.
     Changed,
@@ -109,6 +111,7 @@ impl Transfer {
     pub(crate) async fn run(self) -> Outcome {
         let files = match self.plan().await {
             Ok(files) => files,
+            Err(StationError::Offline) => return Outcome::WithoutZone,
             Err(error) => return self.judge(&self.job.recording.files[0].found, &error).await,
         };
         let outcomes = stream::iter(files.clone()).map(|it| self.deliver(it));
@@ -142,7 +145,7 @@ impl Transfer {
         let Self { station, camera, job } = self;
         let (mut files, mut has_new) = (Vec::new(), false);
         for (file, plan) in job.recording.files.iter().zip(plans) {
-            let key = self.key_of(&file.found, &plan);
+            let key = self.key_of(file);
             let known = station.journal.get(key)?;
             let (is_new, first_seen) = (known.is_none(), job.progress.lock().first_seen);
             let entry = known.unwrap_or_else(|| {
@@ -181,10 +184,12 @@ impl Transfer {
         Ok(files)
     }
 
-    fn key_of(&self, Found { path, stamp, sample, .. }: &Found, plan: &Plan) -> FileKey {
+    fn key_of(&self, file: &Member) -> FileKey {
+        let Found { path, stamp, sample, .. } = &file.found;
+        let recorder = file.stream.recorder.as_deref().or(self.camera.lasting_recorder());
         let mut hasher = blake3::Hasher::new_derive_key("custos.v1 file at a station");
         for field in [
-            plan.recorder.as_deref().unwrap_or_default().as_bytes(),
+            recorder.unwrap_or_default().as_bytes(),
             path.strip_prefix(&self.camera.root).unwrap_or(path).as_os_str().as_bytes(),
             &stamp.size.to_le_bytes(),
             &stamp.modified_ns.to_le_bytes(),

@@ -11,7 +11,8 @@ use tokio::{
 
 const FIRST: Member = Member::Gateway(0);
 const SECOND: Member = Member::Gateway(1);
-const LARGE: Content = Content { seed: 1, size: 80 << 20 };
+/// So large that a busy machine does not finish the upload before the test can stop it.
+const LARGE: Content = Content { seed: 1, size: 128 << 20 };
 /// More than the buffers hold, so that some of it is durable.
 const SENT_BYTES: u64 = 56 << 20;
 

@@ -111,7 +111,8 @@ impl Description {
         details.position = own.position("Location").or(whole.position("TriggerOnLocation"));
         let is_segment =
             matches!(kind, ObjectKind::Clip(_)) && !container.name.starts_with(REJECTED);
-        let sequence = is_segment.then(|| sequence_of(container, start));
+        let recording = field(origin.recording);
+        let sequence = (is_segment && recording.is_some()).then(|| sequence_of(container, start));
         if let Some(own) = sequence {
             details.first_sequence = start.and(whole.time("StartTime")).map(|_| 1);
             // The highest statement counts, so "at least one more" is enough to find a missing end.
@@ -120,7 +121,7 @@ impl Description {
         }
         let place = details.position.as_ref().map(Position::to_string);
         Self {
-            recording: field(origin.recording),
+            recording,
             recorder: origin.camera.and_then(field),
             officer: arrival.user.get("UserID").and_then(field),
             from,
@@ -148,7 +149,7 @@ impl Description {
             source: field(&format!("Axis recording {recording}")),
             // Anything but a clip would count as a segment without a number.
             recording: self.recording.clone().filter(|_| kind == EvidenceKind::Video),
-            sequence: self.sequence.filter(|_| self.recording.is_some()),
+            sequence: self.sequence,
             recorder: self.recorder.clone(),
             officers: Vec::from_iter(self.officer.clone()),
             captured_at: self.from,

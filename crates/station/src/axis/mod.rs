@@ -17,11 +17,18 @@ mod tokens;
 
 use std::sync::Arc;
 
+use custos_core::{Descriptor, details::DescriptorDetails};
+use hyper::HeaderMap;
 use tokio::net::TcpListener;
 
 pub(crate) use self::config::AxisConfig;
 use self::{
-    connection_file::Credentials, containers::Containers, delivery::Incoming, tokens::Tokens,
+    connection_file::Credentials,
+    containers::{Container, Containers},
+    delivery::Incoming,
+    description::{Arrival, Description},
+    metadata::{Metadata, OF_CONTAINER, OF_OBJECT},
+    tokens::Tokens,
 };
 use crate::{Station, StationError};
 
@@ -54,4 +61,25 @@ pub(crate) async fn serve(station: Arc<Station>, config: AxisConfig) -> Result<(
     let destination =
         Destination { station, config, tokens: Tokens::new(&key), containers, incoming };
     match listener::serve(listener, tls, Arc::new(destination)).await {}
+}
+
+/// Describes the object `CONTAINER/NAME` without a station, for the fuzzer. The headers have the
+/// metadata of both, and that of the object also stands for its user.
+#[must_use]
+pub fn describe_axis_object(
+    path: &[u8],
+    headers: &HeaderMap,
+    content: &[u8],
+) -> Option<(Descriptor, DescriptorDetails)> {
+    let path = metadata::decode(path);
+    let (container, name) = path.split_once('/')?;
+    let [whole, own] =
+        [OF_CONTAINER, OF_OBJECT].map(|it| Metadata::default().merged(headers, it).ok());
+    let container =
+        Container { name: container.to_owned(), metadata: whole?, ..Container::default() };
+    let metadata = &own?;
+    let arrival =
+        Arrival { name, metadata, head: content, user: metadata, categories: &[], location: None };
+    let description = Description::new(&container, &arrival);
+    Some((description.descriptor(name), description.details))
 }

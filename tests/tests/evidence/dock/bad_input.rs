@@ -7,7 +7,7 @@ use std::{
     time::UNIX_EPOCH,
 };
 
-use custos_tests::{Process, SmallDisk};
+use custos_tests::{Process, SmallDisk, http_get};
 
 use super::{CAMERAS, Dock, SPOOL, hash, segment, sorted, video};
 
@@ -105,4 +105,55 @@ fn a_card_that_is_swapped_in_its_folder_is_not_taken_for_the_copied_one() {
     dock.write("second", &video("second card"));
     dock.rename("second", &name);
     dock.wait_for_status("both copies", |it| it["spool"]["files"] == 2);
+}
+
+#[test]
+fn a_camera_that_has_waited_for_its_zone_is_copied_although_uploads_pause() {
+    let dock = Dock::new("dock-zone");
+    dock.write(&format!("dock/bay/{}", segment(1)), &video("one"));
+    dock.cable.cut();
+    let _agent = dock.start(&format!("{CAMERAS}{SPOOL}[[bandwidth]]\nlimit = 'pause'"));
+    dock.wait_for_camera("waiting");
+    dock.cable.mend();
+    dock.wait_for_camera("copied");
+}
+
+#[test]
+fn a_card_without_a_serial_number_is_stored_once_whatever_its_folder_is_called() {
+    let dock = Dock::new("dock-renamed");
+    let hash = dock.write("dock/NO NAME/DCIM/GX010042.MP4", &video("one"));
+    dock.once(CAMERAS).expect_exit(0);
+    dock.rename("dock/NO NAME", "dock/NO NAME1");
+    dock.once(&format!("delete = true\n{CAMERAS}")).expect_exit(0);
+    assert_eq!((dock.files("dock"), dock.sealed()), (vec![], vec![hash]));
+}
+
+#[test]
+fn footage_that_keeps_a_temporary_name_is_reported() {
+    let dock = Dock::new("dock-temporary");
+    for name in ["clip.mp4.TMP", "settings.tmp"] {
+        dock.write(&format!("dock/bay/{name}"), &video(name));
+    }
+    let run = dock.once(&format!("delete = true\n{CAMERAS}"));
+    run.expect_message(&["clip.mp4.TMP: was never finished"]);
+    assert!(!run.stderr.contains("settings"), "{run:?}");
+    dock.expect_problem("file-growing");
+    assert_eq!((dock.files("dock").len(), dock.sealed().len()), (2, 0));
+}
+
+#[test]
+fn a_camera_that_is_pulled_during_its_upload_is_never_called_safe_to_remove() {
+    let dock = Dock::new("dock-unsafe");
+    dock.write(&format!("dock/bay/{}", segment(1).replace("110421", "000000")), &video("one"));
+    dock.cluster.daemon.pause();
+    let mut agent = dock.start(&format!("delete = true\n{CAMERAS}"));
+    dock.wait_for_status("the file", |it| it["cameras"][0]["files"] == 1);
+    let page = http_get(dock.status, "/").expect("served");
+    dock.rename("dock/bay", "away");
+    dock.cluster.daemon.resume();
+    dock.wait_for_status("an empty dock", |it| it["cameras"][0].is_null());
+    agent.process.kill9();
+    let log = agent.wait().stderr;
+    assert!(log.contains("camera-pulled") && !log.contains("safe to remove"), "{log}");
+    assert!(!page.contains("Officer"), "zeros are no officer: {page}");
 }

@@ -3,6 +3,7 @@
 mod bad_input;
 mod cable;
 mod disks;
+mod filing;
 mod killed;
 mod shifts;
 mod wrong_receipts;
@@ -34,7 +35,7 @@ struct Dock {
     station: Cli,
     cable: Cable,
     status: SocketAddr,
-    _cluster: DevCluster,
+    cluster: DevCluster,
     scratch: Scratch,
 }
 
@@ -48,7 +49,7 @@ impl Dock {
         scratch.folder("dock");
         let (cable, station) = (Cable::to(cluster.daemon.listen()), developer.clone());
         let status = free_address();
-        let mut dock = Self { developer, station, cable, status, _cluster: cluster, scratch };
+        let mut dock = Self { developer, station, cable, status, cluster, scratch };
         dock.become_station("dock-1");
         dock
     }

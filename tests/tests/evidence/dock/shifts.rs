@@ -68,6 +68,7 @@ fn without_a_network_a_camera_is_copied_to_the_spool_and_wiped_when_it_returns()
     dock.cable.cut();
     let mut agent = dock.start(&settings);
     dock.wait_for_camera("copied");
+    dock.wait_for_status("the lost network", |it| it["online"] == false);
     let page = http_get(dock.status, "/").expect("served");
     assert!(["可以取走", "Safe to remove", "Offline"].iter().all(|it| page.contains(it)), "{page}");
     dock.once(&settings).expect_exit(2).expect_message(&["is in use"]);

@@ -43,6 +43,8 @@ async fn serve(
         let mut channel = channel.clone();
         async move {
             if let Some(receipt) = wrong {
+                // An answer before the end of the request would reset its stream.
+                let _read = request.into_body().collect().await;
                 return Ok(response(receipt));
             }
             std::future::poll_fn(|it| channel.poll_ready(it)).await?;
