@@ -2,13 +2,18 @@
 //!
 //! The suite replays `corpus/` and mutates it at random. `cargo xtask fuzz` is guided by coverage.
 
+mod accounts;
 mod files;
 mod ledger;
 mod media;
 mod network;
+mod station;
 mod stored;
+mod tables;
 
 // Parts of programs and tests, which cannot be dependencies.
+#[path = "../../../crates/ledger/tests/handlers/authenticator.rs"]
+mod authenticator;
 #[allow(dead_code)]
 #[path = "../../../crates/verify/tests/hostile/mod.rs"]
 mod hostile;
@@ -53,6 +58,7 @@ targets! {
     ledger::command, ledger::command_seeds;
     ledger::query, ledger::query_seeds;
     ledger::response, ledger::response_seeds;
+    accounts::passkey, accounts::passkey_seeds;
     files::container, files::container_seeds;
     media::asf, || media::seeds("recorder.asf");
     media::amr, || media::seeds("memo.amr");
@@ -67,6 +73,11 @@ targets! {
     files::import, files::import_seeds;
     files::archive, files::archive_seeds;
     files::package, hostile::seeds;
+    station::camera_names, station::camera_names_seeds;
+    station::station_config, station::station_config_seeds;
+    station::axis_object, station::axis_object_seeds;
+    tables::dispatch_list, tables::dispatch_list_seeds;
+    tables::archive_table, tables::archive_table_seeds;
     stored::backup_manifest, stored::backup_manifest_seeds;
     stored::shard, stored::shard_seeds;
 }

@@ -75,6 +75,7 @@ tests!(
     command,
     query,
     response,
+    passkey,
     container,
     asf,
     amr,
@@ -89,6 +90,11 @@ tests!(
     import,
     archive,
     package,
+    camera_names,
+    station_config,
+    axis_object,
+    dispatch_list,
+    archive_table,
     backup_manifest,
     shard
 );
