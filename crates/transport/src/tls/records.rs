@@ -49,6 +49,8 @@ pub(super) struct Records<S> {
     has_peer_closed: bool,
     /// All later reads and writes fail with it.
     failure: Option<Error>,
+    /// For the next read, if the last one had data to return. A socket reports an error only once.
+    read_error: Option<io::Error>,
 }
 
 fn unexpected(what: &str) -> Error {
@@ -79,6 +81,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
             has_sent_alert: false,
             has_peer_closed: false,
             failure: None,
+            read_error: None,
         }
     }
 
@@ -127,16 +130,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
                 self.records_without_data = 0;
                 return Ok(true);
             }
-            (ContentType::Alert, &[_, alert]) => match alert.into() {
-                Alert::CloseNotify => self.has_peer_closed = true,
-                Alert::UserCanceled => {}
-                alert => return Err(Error::AlertReceived(alert)),
+            (ContentType::Alert, &[level, alert]) => match (level, alert.into()) {
+                (WARNING | FATAL, Alert::CloseNotify) => self.has_peer_closed = true,
+                (WARNING, Alert::UserCanceled) => {}
+                (_, alert) => return Err(Error::AlertReceived(alert)),
             },
             _ => return Err(unexpected("an invalid record")),
         }
         self.received.consume(len);
         self.records_without_data += 1;
-        if self.records_without_data > RECORDS_WITHOUT_DATA_MAX {
+        if self.records_without_data > RECORDS_WITHOUT_DATA_MAX && !self.has_peer_closed {
             return Err(unexpected("too many records without data"));
         }
         Ok(true)
@@ -165,7 +168,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
     /// Ends the connection, and tells the peer why if that needs no waiting.
     fn fail(&mut self, error: Error, context: &mut Context<'_>) {
         match error {
-            Error::AlertReceived(_) => self.has_sent_alert = true,
+            // Nothing may be sent after a fatal alert of the peer.
+            Error::AlertReceived(_) => {
+                (self.has_sent_alert, self.unsent) = (true, Buffer::default())
+            }
             Error::DecryptError => self.add_alert(FATAL, Alert::BadRecordMac),
             Error::PeerSentOversizedRecord => self.add_alert(FATAL, Alert::RecordOverflow),
             _ => self.add_alert(FATAL, Alert::UnexpectedMessage),
@@ -218,16 +224,20 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Records<S> {
         out: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let this = self.get_mut();
+        if let Some(error) = this.read_error.take() {
+            return Poll::Ready(Err(error));
+        }
         let mut has_data = ready!(this.poll_data(context))?;
         while has_data {
             let len = this.data_len.min(out.remaining());
             out.put_slice(&this.received.bytes()[..len]);
             this.data_len -= len;
             this.received.consume(len + if this.data_len == 0 { this.trailer_len } else { 0 });
-            // A connection that fails here also fails in the next call.
-            has_data = out.remaining() > 0
-                && !this.received.is_empty()
-                && matches!(this.poll_data(context), Poll::Ready(Ok(true)));
+            if out.remaining() == 0 || this.received.is_empty() {
+                break;
+            }
+            let next = this.poll_data(context).map_err(|error| this.read_error = Some(error));
+            has_data = next == Poll::Ready(Ok(true));
         }
         Poll::Ready(Ok(()))
     }
@@ -267,6 +277,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Records<S> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.check()?;
         self.poll_send(context)
     }
 

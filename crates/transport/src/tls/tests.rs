@@ -1,5 +1,7 @@
 //! Compares the records with those of rustls, and feeds them what rustls would never send.
 
+mod random;
+
 use std::{io, sync::Arc};
 
 use futures::FutureExt;
@@ -14,11 +16,14 @@ use rustls::{
     },
     pki_types::PrivateKeyDer,
 };
-use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex, join, sink};
+use tokio::io::{
+    AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, join, sink,
+};
 use tokio_rustls::{TlsAcceptor, TlsConnector, TlsStream as Rustls};
 
+use self::random::Reads;
 use super::{
-    Duplex, TlsStream,
+    TlsStream,
     buffer::Buffer,
     handshake,
     records::Records,
@@ -75,8 +80,8 @@ async fn connect(
 }
 
 async fn transfer(
-    from: &mut (impl Duplex + Unpin),
-    to: &mut (impl Duplex + Unpin),
+    from: &mut (impl AsyncWrite + Unpin),
+    to: &mut (impl AsyncRead + Unpin),
     rng: &mut fastrand::Rng,
 ) {
     let len_max = 1 << rng.u8(..21);
@@ -258,4 +263,40 @@ async fn the_sending_key_changes_at_its_limit_and_on_request() {
         expected.extend(seal(&mut key, &[(ApplicationData, b"b"), CLOSE]));
         assert_eq!(sent, expected);
     }
+}
+
+#[tokio::test]
+async fn an_error_of_the_socket_is_reported_after_the_data_before_it() {
+    let bytes = [seal(&mut key(1, 0), &[(ApplicationData, b"a")]), vec![23]].concat();
+    let reads = Reads([Ok(bytes), Err(io::ErrorKind::ConnectionReset)].into());
+    let mut records =
+        Records::new(join(reads, sink()), Side::Server, Buffer::default(), key(2, 0), key(1, 0));
+    assert_eq!(records.read(&mut [0; 9]).await.expect("data"), 1);
+    assert_eq!(records.read_u8().await.expect_err("reset").kind(), io::ErrorKind::ConnectionReset);
+}
+
+#[tokio::test]
+async fn nothing_is_sent_after_a_fatal_alert_of_the_peer() {
+    let (input, mut sent) = (seal(&mut key(1, 0), &[(Alert, &[2, 80])]), Vec::new());
+    let socket = join(&input[..], &mut sent);
+    let mut records = Records::new(socket, Side::Server, Buffer::default(), key(2, 0), key(1, 0));
+    records.write_all(b"a").await.expect("buffered");
+    records.read_u8().await.expect_err("an alert");
+    let flushed = records.flush().await;
+    records.shutdown().await.expect("closed");
+    assert!(sent.is_empty() && flushed.is_err(), "{sent:?}, {flushed:?}");
+}
+
+#[tokio::test]
+async fn closing_does_not_count_as_a_record_without_data() {
+    let input = seal(&mut key(1, 0), &[&[(ApplicationData, &[][..]); 32][..], &[CLOSE]].concat());
+    let mut records = Records::new(
+        join(&input[..], sink()),
+        Side::Server,
+        Buffer::default(),
+        key(2, 0),
+        key(1, 0),
+    );
+    assert_eq!(records.read(&mut [0]).await.expect("a clean end"), 0);
+    records.write_all(b"a").await.expect("the other direction is open");
 }
