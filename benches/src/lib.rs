@@ -42,12 +42,10 @@ use crate::args::{Cli, Command};
 /// # Errors
 /// A failed operation. The figures are printed before the error is returned.
 pub async fn run(cli: Cli) -> Result<()> {
-    if cfg!(debug_assertions) && !matches!(cli.command, Command::RawGrpcServer(_)) {
-        eprintln!("note: this is a development build; compare only with figures of the same build");
-    }
     custos_kernels::check_mask()?;
-    // `minio` names them itself, after it has set the mask.
+    // `minio` executes this program again with the mask, and describes the build after that.
     if !matches!(cli.command, Command::Minio(_) | Command::RawGrpcServer(_)) {
+        note_development_build();
         eprintln!("kernels: {}", custos_kernels::paths());
     }
     let output = cli.output();
@@ -67,6 +65,12 @@ pub async fn run(cli: Cli) -> Result<()> {
         Command::Statistics(args) => statistics::run(args, output).await,
         Command::Search(args) => search::run(args, output).await,
         Command::RawGrpcServer(args) => limit::serve_raw_grpc(args).await,
+    }
+}
+
+fn note_development_build() {
+    if cfg!(debug_assertions) {
+        eprintln!("note: this is a development build; compare only with figures of the same build");
     }
 }
 

@@ -46,6 +46,10 @@ fn main() -> ExitCode {
         Err(usage) => return reject_usage(&usage, &arguments),
     };
     let console = Console::new(&cli.global);
+    if let Err(error) = custos_kernels::check_mask() {
+        let reason = error.to_string();
+        return console.end_with(&CliError::Argument { argument: "environment", reason });
+    }
     args::when::take_time_warnings().iter().for_each(|it| console.warn(it));
     logging::start(&cli.global, console.progress());
     let runtime = match Runtime::new() {

@@ -42,7 +42,10 @@ fn run(scratch: &Scratch, bench: &mut Command) -> Output {
 }
 
 fn reports(scratch: &Scratch, mut bench: Command) -> Vec<Value> {
-    let output = run(scratch, &mut bench);
+    reports_in(run(scratch, &mut bench))
+}
+
+fn reports_in(output: Output) -> Vec<Value> {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).expect("UTF-8");
     text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
@@ -148,7 +151,11 @@ fn minio_gets_the_same_loads_as_custos() {
         let scratch = Scratch::new("load-minio");
         let mut bench = command(&scratch, &format!("minio {option} {ROUND} --minio=minio"));
         bench.current_dir(&programs);
-        let reports = reports(&scratch, bench);
+        let output = run(&scratch, &mut bench);
+        let notes = String::from_utf8_lossy(&output.stderr);
+        assert!(notes.matches("development build").count() <= 1, "{notes}");
+        assert!(notes.contains("Custos is /"), "{notes}");
+        let reports = reports_in(output);
         assert_eq!(reports[0]["minio_processes"], processes);
         let results = list(&reports[1], "results");
         assert_eq!(column(results, "side"), ["MinIO", "Custos"].repeat(4));
@@ -189,4 +196,22 @@ fn no_transfer_is_faster_than_its_link() {
     for share in column(transfers, "share_of_link") {
         assert!(share.as_f64().expect("a number") < 1.0, "{transfers:?}");
     }
+}
+
+#[test]
+fn a_range_must_fit_into_the_files() {
+    let scratch = Scratch::new("load-range");
+    let args = format!("growth clients --factor=2 {ROUND} --range-bytes=3MiB");
+    let output = run(&scratch, &mut command(&scratch, &args));
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && error.contains("at most --size"), "{error}");
+}
+
+#[test]
+fn the_client_rejects_an_unknown_feature_in_the_mask() {
+    let mut custos = Command::new(program("custos"));
+    custos.args(["completions", "bash"]).env("CUSTOS_CPU_MASK", "shaa");
+    let output = custos.output().expect("it starts");
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("CUSTOS_CPU_MASK has \"shaa\""));
 }

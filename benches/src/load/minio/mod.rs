@@ -42,6 +42,7 @@ pub(crate) async fn minio(args: &MinioArgs, output: Output) -> Result<()> {
     let builds =
         if args.custosd.is_empty() { vec![custosd::program()?] } else { args.custosd.clone() };
     namespace::enter(args)?;
+    crate::note_development_build();
     let rounds = &args.rounds;
     let plan = Plan::new(rounds, builds.len() + 1, rounds.clients)?;
     let nodes = rounds.storage_nodes();
@@ -61,6 +62,7 @@ pub(crate) async fn minio(args: &MinioArgs, output: Output) -> Result<()> {
     let mut sides = vec![Side::minio(minio, rounds.clients)?];
     for (number, build) in (1..).zip(&builds) {
         let name = if builds.len() == 1 { "Custos".to_owned() } else { format!("Custos {number}") };
+        eprintln!("{name} is {}", build.display());
         sides.push(Side::custos(name, build, rounds, nodes, rounds.clients).await?);
     }
     figures::print(&plan.run(&mut sides).await?, output)?;

@@ -12,6 +12,9 @@ use crate::{
     work::{MIB, cpu_s_per_gib},
 };
 
+/// The kernel counts processor time in steps of 10 ms, so less than this is off by over 10 %.
+const CPU_SECONDS_MIN: f64 = 0.1;
+
 /// One load on one side in one round.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct Sample {
@@ -36,6 +39,10 @@ impl Sample {
             client_cpu_s_per_gib: per_gib(own_cpu),
             cpu_s_per_gib_by_role: roles.collect(),
         }
+    }
+
+    pub(super) fn is_too_short(&self) -> bool {
+        self.server_cpu_s_per_gib * self.bytes as f64 / (1024.0 * MIB) < CPU_SECONDS_MIN
     }
 }
 
@@ -133,6 +140,12 @@ impl Figures for Comparison {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_few_steps_of_the_clock_are_no_measurement() {
+        let sample = |bytes| Sample { bytes, server_cpu_s_per_gib: 2.0, ..Sample::default() };
+        assert!(sample(4 << 20).is_too_short() && !sample(64 << 20).is_too_short());
+    }
 
     #[test]
     fn only_figures_of_the_same_round_are_divided() {

@@ -16,7 +16,7 @@ use custos_core::text;
 use serde::Serialize;
 use tempfile::TempDir;
 
-use self::comparison::Comparison;
+use self::comparison::{Comparison, Sample};
 pub(super) use self::side::Side;
 use crate::{args::RoundsArgs, content::Content, temp_dir};
 
@@ -52,6 +52,12 @@ pub(super) struct Plan<'a> {
 impl<'a> Plan<'a> {
     /// Checks that the disk has room for the uploads to all sides.
     pub(super) fn new(args: &'a RoundsArgs, sides: usize, clients: u64) -> Result<Self> {
+        ensure!(
+            args.range_bytes <= args.size || !args.loads.contains(&Load::Ranges),
+            "--range-bytes is {}; must be at most --size, which is {}",
+            text::exact_size(args.range_bytes),
+            text::exact_size(args.size)
+        );
         let plan = Self { args, clients, dir: temp_dir(&args.dir)? };
         let bytes = |load| match load {
             Load::Upload => plan.operations(load) * args.size,
@@ -122,6 +128,11 @@ impl<'a> Plan<'a> {
                 }
             }
             order.reverse();
+        }
+        if samples.values().flatten().any(Sample::is_too_short) {
+            eprintln!(
+                "note: some loads were too short to measure their processor time; use more data"
+            );
         }
         let names: Vec<&str> = sides.iter().map(|it| it.name.as_str()).collect();
         Ok(Comparison::new(&names, &samples))
