@@ -47,6 +47,8 @@ pub const SHARD_HEADER_BYTES_MAX: usize = 512;
 pub const OPEN_UPLOADS_PER_ACTOR_MAX: usize = 4096;
 /// So many open uploads reserve nothing of a quota, so that small files can be uploaded in parallel.
 pub const UPLOADS_WITHOUT_RESERVATION_MAX: u16 = 16;
+/// An earlier arrival of an application is a typing error.
+pub const ARRIVAL_DAYS_MAX: u32 = 3660;
 
 /// Returns the size limit of a command on records.
 #[must_use]

@@ -1,14 +1,20 @@
+use custos_core::Timestamp;
 use custos_core::media::Position;
 use custos_core::records::{
     Attribution, Case, Disposition, EvidenceMetadata, ExternalParty, Grant, Hold, Quota, Record,
     RecordsPolicy, ReviewFinding, Revision, Sample, SignOnPolicy,
 };
 
-use super::state::{granted, held, state};
+use super::state::{granted, held, state_at};
 use crate::table::{Fields, OrDash, joined};
 
 /// Returns all fields of a revision.
 pub(crate) fn fields(revision: &Revision) -> Fields {
+    fields_at(revision, None)
+}
+
+/// Returns the fields with the state that the record has at this time.
+pub(crate) fn fields_at(revision: &Revision, now: Option<Timestamp>) -> Fields {
     let Revision { version, changed_at, changed_by, log_index, record } = revision;
     let mut fields = match record {
         Record::OrgUnit(it) => vec![
@@ -79,7 +85,7 @@ pub(crate) fn fields(revision: &Revision) -> Fields {
         }
         Record::Policy(it) => policy(it),
     };
-    let state = state(record);
+    let state = state_at(record, now);
     if !fields.iter().any(|(_, value)| *value == state) {
         fields.push(("state", state));
     }

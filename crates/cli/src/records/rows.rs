@@ -1,12 +1,18 @@
+use custos_core::Timestamp;
 use custos_core::media::Position;
 use custos_core::records::{Record, Revision};
 
-use super::state::{granted, held, state};
+use super::state::{granted, held, state_at};
 use crate::table::{OrDash, Row, joined, left, right};
 
 /// Returns the row of a record. The first cell is its ID.
 pub(crate) fn row(record: &Record) -> Row {
-    let state = left("STATE", state(record));
+    row_at(record, None)
+}
+
+/// Returns the row with the state that the record has at this time.
+pub(crate) fn row_at(record: &Record, now: Option<Timestamp>) -> Row {
+    let state = left("STATE", state_at(record, now));
     match record {
         Record::OrgUnit(it) => vec![
             left("UNIT", &it.id),

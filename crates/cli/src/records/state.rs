@@ -1,3 +1,4 @@
+use custos_core::Timestamp;
 use custos_core::media::Position;
 use custos_core::records::{
     Attribution, Case, CaseState, Classification, Disposition, DispositionState, EvidenceFilter,
@@ -22,7 +23,7 @@ pub(crate) fn state(record: &Record) -> String {
         Record::Relation(it) => format!("{} {}", it.kind, it.related_evidence),
         Record::MediaCopy(it) => format!("on {}, at {}", it.medium, it.location),
         Record::Hold(it) => hold(it),
-        Record::Grant(it) => grant(it),
+        Record::Grant(it) => grant(it, None),
         Record::Disposition(it) => disposition(it),
         Record::Sample(it) => format!("{} of {} items drawn", it.size, it.population),
         Record::Review(it) => match &it.finding {
@@ -47,6 +48,14 @@ pub(crate) fn state(record: &Record) -> String {
             None => format!("pending; another administrator must run `custos approve {}`", it.id),
         },
         Record::Policy(it) => format!("retention of at least {} days", it.min_retention_days),
+    }
+}
+
+/// Like [`state`], and also says whether a grant is overdue or expired at this time.
+pub(super) fn state_at(record: &Record, now: Option<Timestamp>) -> String {
+    match record {
+        Record::Grant(it) => grant(it, now),
+        _ => state(record),
     }
 }
 
@@ -111,12 +120,18 @@ fn hold(hold: &Hold) -> String {
     }
 }
 
-fn grant(grant: &Grant) -> String {
+fn grant(grant: &Grant, now: Option<Timestamp>) -> String {
+    let due = grant.response_due;
     match grant.state {
-        GrantState::Pending => format!("pending, decision due {}", grant.response_due),
+        GrantState::Pending if Some(due) < now => format!("pending, overdue since {due}"),
+        GrantState::Pending => format!("pending, decision due {due}"),
         GrantState::Approved => {
-            let until = grant.valid_until.map(|time| format!(" until {time}")).unwrap_or_default();
-            format!("approved{until}, used {} of {} times", grant.uses, grant.max_uses)
+            let validity = match grant.valid_until {
+                Some(end) if Some(end) <= now => format!("expired at {end}"),
+                Some(end) => format!("approved until {end}"),
+                None => "approved".to_owned(),
+            };
+            format!("{validity}, used {} of {} times", grant.uses, grant.max_uses)
         }
         GrantState::Denied | GrantState::Revoked => grant.state.to_string(),
     }

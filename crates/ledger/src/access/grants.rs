@@ -3,7 +3,7 @@
 
 use custos_core::{
     ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
-    limits::CLIP_RANGES_MAX,
+    limits::{ARRIVAL_DAYS_MAX, CLIP_RANGES_MAX},
     records::{
         ApproveGrant, ByteRange, CreateGrant, DenyGrant, Grant, GrantState, Record,
         RecordGrantArrival, RecordKind, RevokeGrant,
@@ -37,8 +37,6 @@ handlers! {
 
 /// Most evidence items of a grant.
 const ITEMS_MAX: usize = 64;
-/// An earlier arrival of an application is a typing error.
-const ARRIVAL_DAYS_MAX: u32 = 3660;
 /// Most uses of a grant.
 const USES_MAX: u32 = 1000;
 

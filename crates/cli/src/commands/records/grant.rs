@@ -5,6 +5,7 @@ use custos_core::records::{
 };
 use custos_core::{
     Timestamp,
+    limits::ARRIVAL_DAYS_MAX,
     when::{self, Direction},
 };
 use custos_wire::v1::{GetGrantRequest, ListGrantsRequest};
@@ -62,7 +63,23 @@ async fn deadline(session: &Session<'_>, text: Option<String>) -> Result<Option<
     Ok(Some(period.until))
 }
 
+/// The arrival is a second command. This rejects what the ledger would, before the first one.
+async fn check_arrival(session: &Session<'_>, arrived: Timestamp) -> Result<()> {
+    // One day less, because time passes until the application is entered.
+    let reason = if arrived.plus_days(ARRIVAL_DAYS_MAX - 1) < session.cluster_time().await? {
+        format!("is {arrived}; must be within the last ten years")
+    } else if session.client.policy_settings().await?.is_none() {
+        "can be recorded only when all servers are upgraded".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(CliError::Argument { argument: "--arrived", reason })
+}
+
 async fn apply(session: &Session<'_>, args: GrantApplyArgs) -> Result<()> {
+    if let Some(arrived) = args.arrived {
+        check_arrival(session, arrived).await?;
+    }
     let range = match (args.bytes, &args.what.evidence[..]) {
         (None, _) => None,
         (Some(bytes), [evidence]) => {
@@ -90,12 +107,17 @@ async fn apply(session: &Session<'_>, args: GrantApplyArgs) -> Result<()> {
         purpose: args.purpose,
     };
     let mut executed = session.submit(session.client.execute(application)).await?;
-    if let (Some(arrived_at), Some(revision)) = (args.arrived, &executed.1) {
+    // The clock of this machine can be ahead of cluster time.
+    if let (Some(arrived_at), Some(revision)) = (args.arrived, &executed.1)
+        && arrived_at < revision.changed_at
+    {
         let grant = revision.record.id().to_owned();
-        let hint =
-            format!("{grant} is entered without its arrival; run `custos grant arrived {grant}`");
+        let hint = format!(
+            "{grant} is entered, but its arrival may be missing; run `custos grant arrived {grant}`"
+        );
         let recorded = session.client.execute(RecordGrantArrival { grant, arrived_at }).await;
-        executed = recorded.inspect_err(|_| session.note(&hint))?;
+        executed = recorded
+            .map_err(|error| CliError::About { subject: hint, source: Box::new(error.into()) })?;
     }
     let clip = executed.1.as_ref().and_then(|it| match &it.record {
         Record::Grant(grant) => grant.clip.clone(),

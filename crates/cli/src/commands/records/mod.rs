@@ -1,5 +1,6 @@
 //! Commands that read or change records.
 
+mod account;
 mod approval;
 mod case;
 mod dispatch;
@@ -11,11 +12,12 @@ mod register;
 mod retention;
 mod review;
 mod station_health;
+mod station_invitation;
 mod tasks;
 
 use custos_client::ClientError;
 use custos_core::{
-    LogIndex,
+    LogIndex, Timestamp,
     records::{AnyCommand, Record, RecordKind, Revision},
     reference::{Reference, ReferenceKind},
 };
@@ -119,7 +121,8 @@ impl Session<'_> {
     /// Shows a record. The request determines its kind.
     async fn show<R: GetRequest>(&self, id: &str) -> Result<()> {
         let revision = self.client.get::<R>(id).await?;
-        self.show_revision(&revision)?;
+        let now = self.time_for(revision.record.kind()).await?;
+        self.console.print(&revision, table::fields(&records::fields_at(&revision, now)))?;
         if self.is_doubtful(revision.log_index).await {
             self.note("the time of its last change is doubtful; see `custos cluster clock show`");
         }
@@ -128,6 +131,20 @@ impl Session<'_> {
 
     fn show_revision(&self, revision: &Revision) -> Result<()> {
         self.console.print(revision, table::fields(&records::fields(revision)))
+    }
+
+    /// Estimates the current cluster time.
+    async fn cluster_time(&self) -> Result<Timestamp> {
+        let own = Timestamp::from_millis(jiff::Timestamp::now().as_millisecond());
+        Ok(self.client.clock().await?.estimate(own))
+    }
+
+    /// Returns cluster time if the state of such records depends on it.
+    async fn time_for(&self, kind: RecordKind) -> Result<Option<Timestamp>> {
+        match kind {
+            RecordKind::Grant => self.cluster_time().await.map(Some),
+            _ => Ok(None),
+        }
     }
 
     /// Lists records, as the filters of the request select them.
@@ -148,7 +165,8 @@ impl Session<'_> {
             page
         });
         let if_empty = format!("no {}", <R::Item as Resource>::KIND);
-        let row = |it: &Revision| records::row(&it.record);
+        let now = self.time_for(<R::Item as Resource>::KIND).await?;
+        let row = |it: &Revision| records::row_at(&it.record, now);
         if self.list(pages, limit, &if_empty, row, |it| it).await? == 0 {
             self.warn_of_unknown(Reference::some(ReferenceKind::OrgUnit, &org_unit)).await;
         }

@@ -58,7 +58,12 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
         match list {
             TaskList::Records(records) => {
                 let items = printer.read(pages_of(client, records, org_unit, page_size)).await?;
-                printer.print(list, heading(records), &items, |it| records::row(&it.record))?;
+                let now = match items.first() {
+                    Some(it) => session.time_for(it.record.kind()).await?,
+                    None => None,
+                };
+                printer
+                    .print(list, heading(records), &items, |it| records::row_at(&it.record, now))?;
             }
             TaskList::Tasks(tasks) if is_upgraded => {
                 let mut listed = BTreeSet::new();
