@@ -61,5 +61,13 @@ await step('the figure for missing notes opens its records', async () => {
   await page.getByRole('link', { name: 'scene.wav' }).waitFor();
 });
 
+await step('the case counts unknown content, and segments outside it', async () => {
+  await ffmpeg(words('-f lavfi -i sine=duration=1 -f s16le raw.mp4'));
+  await upload('raw.mp4', IN_CASE);
+  await upload('scene.wav', words('--recording R-1 --sequence 2'));
+  await page.goto(`${origin}/case?id=2026-0417`);
+  for (const text of ['损坏或格式未知：1', '未归入本案的片段：1']) await page.getByText(text).waitFor();
+});
+
 await browser.close();
 process.exit();

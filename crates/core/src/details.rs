@@ -128,23 +128,42 @@ pub struct CaseRecording {
     pub recording: String,
     pub segments: u32,
     pub ends: Ends,
+    /// How many of the segments are damaged or have an unknown format.
+    pub unconfirmed: u32,
+    /// Further segments that are stored, but not in the case, as far as the reader may see them.
+    pub outside_case: u32,
 }
 
 impl CaseRecording {
     #[must_use]
     pub fn new(stage: Stage, recording: String, segments: u32, ends: Ends) -> Self {
-        Self { stage, recording, segments, ends }
+        Self { stage, recording, segments, ends, unconfirmed: 0, outside_case: 0 }
+    }
+
+    /// Whether Custos cannot tell that the case has a whole and real recording.
+    #[must_use]
+    pub fn is_in_doubt(&self) -> bool {
+        !self.ends.are_known() || self.unconfirmed > 0 || self.outside_case > 0
     }
 }
 
 impl fmt::Display for CaseRecording {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { stage, recording, segments, ends } = self;
+        let Self { stage, recording, segments, ends, unconfirmed, outside_case } = self;
         let files = text::count((*segments).into(), "file", "files");
         match recording.as_str() {
             "" => write!(f, "{stage}, {files} without a recording ID: {ends}"),
             _ => write!(f, "{stage}, {files} of recording {recording}: {ends}"),
+        }?;
+        if *unconfirmed > 0 {
+            let files = text::count((*unconfirmed).into(), "file is", "files are");
+            write!(f, "; {files} damaged or of an unknown format, and may be no recording")?;
         }
+        if *outside_case > 0 {
+            let segments = text::count((*outside_case).into(), "segment is", "segments are");
+            write!(f, "; {segments} stored outside this case")?;
+        }
+        Ok(())
     }
 }
 

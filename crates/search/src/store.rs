@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// An index with another format is rebuilt.
-const FORMAT: u32 = 5;
+const FORMAT: u32 = 6;
 const TOKENIZER: &str = "terms";
 const HOLD_TIMES: &str = "hold_times";
 /// A segment is rewritten when this share of it is replaced or destroyed.

@@ -32,7 +32,7 @@ fn rejected(cli: &Cli, line: &str, rule: &str, field: &str) {
 /// An agency whose case `C-1` is under investigation.
 struct Office {
     agency: Agency,
-    _cluster: DevCluster,
+    cluster: DevCluster,
     scratch: Scratch,
 }
 
@@ -43,7 +43,7 @@ impl Office {
             DevCluster::start_with(DevOptions { profile: "2+1", ..DevOptions::new(&scratch) });
         let agency = Agency::register(&cluster, &scratch);
         agency.create_case("C-1");
-        Self { agency, _cluster: cluster, scratch }
+        Self { agency, cluster, scratch }
     }
 
     fn try_put(&self, content: &[u8], options: &str) -> CliRun {
@@ -142,6 +142,9 @@ fn r3_r4_r8_r33_the_description_is_checked_and_can_be_completed() {
     assert_eq!(office.run("recording check R")["notice_marked_later"], true);
     office.run(&format!("evidence update {second} --clear notice_at_ms --reason misheard"));
     office.finds("--finding no-notice", &[&first]);
+
+    let beyond = office.put(&wav(3), "--captured-at 1h --notice-at-ms 60000");
+    office.finds("--finding no-notice", &[&beyond, &first]);
 
     let photo = office.put(b"new", &format!("--kind photo {IN_CASE} --present Chen --important"));
     let lacking = || office.run("find --undescribed")["missing_fields"].clone();
@@ -271,10 +274,59 @@ fn r11_r27_a_hold_is_reviewed_and_a_deadline_runs_from_the_arrival() {
     let apply =
         "grant apply --scope view --case C-1 --purpose hearing --for Wei --relationship party";
     custodian.run(apply.split(' ').chain(["--arrived", "2999"])).expect_exit(2);
+    custodian.run(apply.split(' ').chain(["--arrived", "2001"])).expect_exit(2);
+    assert!(!office.shows("grant ls", "G1"), "a rejected application is not entered");
     assert_eq!(days_until(office.run(&format!("{apply} --arrived 15d")), "response_due"), 5);
     assert_eq!(days_until(run(head, "grant arrived G1 --at 25d"), "response_due"), -5);
     rejected(custodian, "grant arrived G1 --at 2999", "R27", "arrived_at");
     rejected(officer, "grant arrived G1 --at 1d", "R23", "role");
     run(head, "grant deny G1 --reason secret");
     rejected(custodian, "grant arrived G1 --at 1d", "R18", "grant");
+}
+
+#[test]
+fn r9_r5_report_and_cover_sheet_name_unknown_content_and_segments_outside_the_case() {
+    let office = Office::open();
+    let segment = |number: u64, more| {
+        format!(
+            "--kind audio --recording R --sequence {number} --first-sequence 1 --last-sequence 2 {more}"
+        )
+    };
+    office.put(&wav(1), &segment(1, IN_CASE));
+    let last = office.put(&wav(2), &segment(2, ""));
+    for content in
+        [&Content { seed: 1, size: 9000 }.bytes(0..9000), &vec![0; 99_999], &wav(3)[..99]]
+    {
+        office.put(content, &format!("--kind audio {IN_CASE}"));
+    }
+    let package = office.scratch.path().join("package");
+    let path = package.display().to_string();
+    office.agency.developer.run_json(&["export", "--case", "C-1", "-o", &path]);
+    let cover = fs::read_to_string(package.join("cover.html")).expect("written");
+    for doubt in ["3 files are damaged or of an unknown format", "1 segment is stored outside"] {
+        assert!(office.lacks(doubt) && cover.contains(doubt), "{doubt}");
+    }
+
+    let outside = |cli| run(cli, "case report C-1")["recordings"][1]["outside_case"].take();
+    let Agency { developer, custodian, .. } = &office.agency;
+    run(developer, &format!("evidence classify {last} --to state-secret --reason secret"));
+    assert_eq!([developer, custodian].map(outside), [1, 0]);
+    run(developer, &format!("evidence assign {last} {IN_CASE}"));
+    assert_eq!(outside(developer), 0);
+}
+
+#[test]
+fn r18_r27_grants_are_shown_as_expired_and_overdue_by_cluster_time() {
+    let mut office = Office::open();
+    for _ in 0..2 {
+        office.run("grant apply --scope view --case C-1 --purpose hearing");
+    }
+    run(&office.agency.head, "grant approve G1 --reason party");
+    assert!(office.shows("grant ls", "approved until") && !office.shows("grant ls", "overdue"));
+    office.cluster.restart_ahead(40);
+    for cli in [&office.agency.auditor, &office.agency.administrator] {
+        run(cli, "cluster clock confirm --reason compared");
+    }
+    assert!(office.shows("grant ls", "expired at") && office.shows("grant show G1", "expired at"));
+    assert!(office.shows("tasks --list grants-pending", "overdue since"));
 }

@@ -83,7 +83,7 @@ pub(super) fn clocks<'a>(segment: &'a Segment, limits: Limits, found: &mut Vec<F
         mark(ahead_ms, format!("the device's clock was {length} the station's"));
     } else if past_seal_ms > tolerance_ms {
         let length = Length(past_seal_ms);
-        mark(past_seal_ms, format!("capture ends {length} after the segment was sealed"));
+        mark(past_seal_ms, format!("capture ends {length} after the file was sealed"));
     }
     let station_ahead_ms = segment.station_at.map(|at| between_ms(segment.opened_at, at));
     if let Some((ahead_ms, length)) = station_ahead_ms.and_then(differs) {

@@ -38,7 +38,8 @@
 //!   for overlaps by capture time. If no segment has a number, gaps are detected by capture time
 //!   too.
 //! - [no-notice](FindingKind::NoNotice): no segment says when the party was notified of the
-//!   recording. Reported once, at the first segment.
+//!   recording, or the mark lies beyond the length of all segments. Reported once, at the first
+//!   segment.
 
 mod arrival;
 mod capture;
@@ -203,11 +204,17 @@ pub fn check(segments: &[Segment], limits: Limits) -> Report {
 }
 
 fn no_notice<'a>(ordered: &[&'a Segment]) -> Option<Found<'a>> {
-    if ordered.iter().any(|it| it.notice_at_ms.is_some()) {
-        return None;
-    }
+    let length_ms = ordered.iter().try_fold(PAUSE_MS_MAX, |sum, it| {
+        Some(sum.saturating_add(between_ms(it.captured_at?, it.end()?)))
+    });
+    let text = match ordered.iter().filter_map(|it| it.notice_at_ms).min() {
+        None => "the recording does not say when the party was notified",
+        Some(at_ms) if length_ms.is_some_and(|it| at_ms > it.unsigned_abs()) => {
+            "the notice to the party is marked after the end of the recording"
+        }
+        Some(_) => return None,
+    };
     let first = ordered.iter().min_by_key(|it| sort_key(it))?;
-    let text = "the recording does not say when the party was notified";
     Some(Found::new(FindingKind::NoNotice, first, text))
 }
 

@@ -155,7 +155,7 @@ fn r3_a_clock_offset_names_both_clocks() {
         &[
             "clock-offset: the station's clock was 2 min 00.000 s behind the cluster's",
             "clock-offset: the device's clock was 1 min 00.001 s ahead of the station's",
-            "clock-offset: capture ends 6 min 20.000 s after the segment was sealed",
+            "clock-offset: capture ends 6 min 20.000 s after the file was sealed",
         ],
     );
 }

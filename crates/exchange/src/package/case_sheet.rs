@@ -90,10 +90,15 @@ fn in_chinese(missing: &MissingItem) -> &'static str {
 fn gaps(report: &CaseReport, recordings: &[CaseRecording]) -> Vec<(String, String)> {
     let missing =
         report.missing_items.iter().map(|it| (it.stage, format!("{} {it}", in_chinese(it))));
-    let open_ended = recordings.iter().filter(|it| !it.ends.are_known());
-    let mut all = Vec::from_iter(
-        missing.chain(open_ended.map(|it| (it.stage, format!("录制起止不明 {it}")))),
-    );
+    let in_doubt = recordings.iter().filter(|it| it.is_in_doubt()).map(|it| {
+        let doubts = [
+            (!it.ends.are_known()).then_some("录制起止不明"),
+            (it.unconfirmed > 0).then_some("文件损坏或格式未知"),
+            (it.outside_case > 0).then_some("部分片段未归入本案"),
+        ];
+        (it.stage, format!("{} {it}", Vec::from_iter(doubts.into_iter().flatten()).join("；")))
+    });
+    let mut all = Vec::from_iter(missing.chain(in_doubt));
     all.sort_by_key(|(stage, _)| *stage);
     let cut = (
         "案件 Case".to_owned(),

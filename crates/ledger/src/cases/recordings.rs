@@ -79,10 +79,20 @@ pub(crate) fn respond(
     reader.check_case(kv, id)?;
     let (mut items, _) = case_report::items(kv, &case);
     items.retain(|_, it| reader.check_evidence(kv, &it.record).is_ok());
-    let checked = check(kv, &items).flatten().filter(|(id, _)| items.contains_key(id));
-    let ends: BTreeMap<_, _> = checked.map(|(id, (_, ends))| (id, ends)).collect();
+    let (mut ends, mut outside) = (BTreeMap::new(), BTreeMap::<String, u32>::new());
+    for (segment, (_, known)) in check(kv, &items).flatten() {
+        if items.contains_key(&segment) {
+            ends.insert(segment, known);
+        } else if let Some(Item { record, metadata, .. }) = Item::load(kv, segment)
+            && metadata.case.as_ref() != Some(&case.id)
+            && record.is_audio_visual()
+            && reader.check_evidence(kv, &record).is_ok()
+        {
+            *outside.entry(record.descriptor.recording.unwrap_or_default()).or_default() += 1;
+        }
+    }
     let mut found = BTreeMap::new();
-    for Item { record, metadata, .. } in items.values().filter(is_recording) {
+    for Item { record, metadata, inspection, .. } in items.values().filter(is_recording) {
         let Some(stage) = metadata.stage else { continue };
         let own: Ends = ends.get(&record.evidence_id).copied().unwrap_or_default();
         let id = record.descriptor.recording.as_deref().unwrap_or_default();
@@ -90,6 +100,8 @@ pub(crate) fn respond(
             .entry((stage, id))
             .or_insert_with(|| CaseRecording::new(stage, id.to_owned(), 0, own));
         all.segments += 1;
+        all.unconfirmed += u32::from(inspection.properties.as_ref().is_none_or(|it| it.incomplete));
+        all.outside_case = outside.get(id).copied().unwrap_or(0);
         all.ends.start_known &= own.start_known;
         all.ends.end_known &= own.end_known;
     }

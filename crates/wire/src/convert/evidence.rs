@@ -45,13 +45,18 @@ impl ProtoField<v1::CaseRecording> for CaseRecording {
             recording: self.recording.clone(),
             segments: self.segments,
             ends: Some(self.ends.to_proto()),
+            unconfirmed: self.unconfirmed,
+            outside_case: self.outside_case,
         }
     }
 
     fn from_proto(message: v1::CaseRecording) -> Result<Self, FieldError> {
-        let v1::CaseRecording { stage, recording, segments, ends } = message;
+        let v1::CaseRecording { stage, recording, segments, ends, unconfirmed, outside_case } =
+            message;
         let ends = Ends::from_proto(ends.unwrap_or_default())?;
-        Ok(Self::new(ProtoField::from_proto(stage)?, recording, segments, ends))
+        let mut read = Self::new(ProtoField::from_proto(stage)?, recording, segments, ends);
+        (read.unconfirmed, read.outside_case) = (unconfirmed, outside_case);
+        Ok(read)
     }
 }
 

@@ -174,7 +174,7 @@ impl Report {
 
     /// Lists what is missing, and what cannot be known.
     fn conclusion(&self) -> Vec<String> {
-        let unknown = self.recordings.iter().filter(|it| !it.ends.are_known());
+        let unknown = self.recordings.iter().filter(|it| it.is_in_doubt());
         let mut lines: Vec<_> = unknown.map(|it| printable::line(&format!("  {it}"))).collect();
         if !lines.is_empty() {
             lines.insert(0, "Not checked:".to_owned());
