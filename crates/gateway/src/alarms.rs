@@ -23,11 +23,23 @@ impl Gateway {
         if self.protocol().await? < PROTOCOL_2 {
             return Ok(Vec::new());
         }
-        self.read(GetAlarms { now: self.cluster_time() }).await
+        let mut alarms = self.read(GetAlarms { now: self.cluster_time() }).await?;
+        alarms.extend_from_slice(&self.inner.own_alarms.lock());
+        Ok(alarms)
+    }
+
+    /// Raises an alarm that only this process knows, or ends it if there is no message.
+    pub fn set_own_alarm(&self, kind: ClusterAlarmKind, message: Option<String>) {
+        let mut alarms = self.inner.own_alarms.lock();
+        alarms.retain(|it| it.kind != kind.name());
+        alarms.extend(message.map(|it| ClusterAlarm::new(kind, &self.inner.options.name, it)));
     }
 
     /// Returns `None` until all servers are upgraded.
-    pub(crate) async fn settings(&self) -> Result<Option<PolicySettings>, GatewayError> {
+    ///
+    /// # Errors
+    /// The ledger does not respond.
+    pub async fn settings(&self) -> Result<Option<PolicySettings>, GatewayError> {
         if self.protocol().await? < PROTOCOL_2 {
             return Ok(None);
         }

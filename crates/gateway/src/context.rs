@@ -67,6 +67,10 @@ pub struct GatewayOptions {
     pub console_url: Option<String>,
     /// With it, each manifest has what the ledger knows about its evidence (ADR 26).
     pub recovery_key: Option<custos_codec::recovery::RecoveryPublicKey>,
+    /// With it, stations join and renew their certificates through the console.
+    pub station_issuer: Option<custos_authority::StationIssuer>,
+    /// Whether repair moves slots until each placement group survives the loss of a host.
+    pub spread_over_hosts: bool,
 }
 
 impl Default for GatewayOptions {
@@ -88,6 +92,8 @@ impl Default for GatewayOptions {
             idle_max: Duration::from_secs(120),
             console_url: None,
             recovery_key: None,
+            station_issuer: None,
+            spread_over_hosts: false,
         }
     }
 }
@@ -174,6 +180,7 @@ pub(crate) struct Inner {
     pub(crate) delayed_destructions: DelayedDestructions,
     pub(crate) cluster_time: ClusterTime,
     pub(crate) watches: Watches,
+    pub(crate) own_alarms: parking_lot::Mutex<Vec<custos_core::health::ClusterAlarm>>,
     pub(crate) parsed_files: ParsedFiles,
 }
 
@@ -209,6 +216,7 @@ impl Gateway {
             delayed_destructions: DelayedDestructions::default(),
             cluster_time: ClusterTime::default(),
             watches: Watches::default(),
+            own_alarms: Default::default(),
             parsed_files: ParsedFiles::default(),
             options,
             deps,

@@ -37,6 +37,8 @@ pub struct GatewayMetrics {
     pub delayed_destructions: Gauge,
     /// Reads of parity shards because a data shard was slow.
     pub hedged_reads: Counter,
+    /// Backups that this process has stored and verified by itself.
+    pub own_backups: Counter,
     pub(crate) alarms: Family<[(&'static str, &'static str); 1], Gauge>,
     pub(crate) repair: RepairMetrics,
     pub(crate) stations: crate::station_metrics::StationMetrics,
@@ -107,6 +109,7 @@ impl GatewayMetrics {
         for (name, help, counter) in [
             ("upload_bytes", "Acknowledged plaintext bytes", &self.upload_bytes),
             ("upload_chunks", "Acknowledged chunks", &self.upload_chunks),
+            ("own_backups", "Backups that this process has stored", &self.own_backups),
             ("sealed", "Sealed evidence", &self.sealed),
             ("missing_shards", "Shards missing at acknowledgement", &self.missing_shards),
             ("playback_bytes", "Plaintext bytes that were streamed", &self.playback_bytes),

@@ -6,10 +6,18 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use custos_core::ErasureProfile;
 
-use crate::{config::LogFormat, keys::KeyService};
+use crate::{
+    config::LogFormat,
+    growth::{GrowArgs, JoinArgs},
+    init::InitArgs,
+    keys::KeyService,
+};
 
 const EXAMPLES: &str = "\
 Examples:
+  sudo custosd init
+      Set up and start a server on this machine, and print a link for its first administrator.
+
   custosd dev --data ./custos-data
       Run a cluster in one directory. When it prints `ready ADDR`, upload a file:
       custos --config ./custos-data/client.toml put FILE
@@ -25,11 +33,28 @@ permitted, 5 stored data is damaged or inconsistent, 6 unavailable (address or d
 disk full).
 
 Environment: CUSTOS_LOG sets the log filter, such as `info` or `info,custos_gateway=debug`.
-CUSTOS_CPU_MASK lists features of the processor that SHA-256 and AES-GCM must not use: sha, avx2,
-vaes or avx512.
+CUSTOS_CPU_MASK lists features of the processor that SHA-256, AES-GCM and parity must not use: sha,
+avx2, vaes or avx512.
 OTEL_EXPORTER_OTLP_ENDPOINT sets the OTLP collector if no flag or file does. CUSTOS_CLUSTER_FILE
 names a file on the system disk that keeps a server with the role `storage` from founding
 a new cluster when its volumes are missing.";
+
+const INIT_NOTES: &str = "\
+Examples:
+  sudo custosd init
+      Answer a few questions, in English or Chinese.
+  sudo custosd init --yes --host 192.168.1.20 --disk /mnt/a --disk /mnt/b --disk /mnt/c
+  custosd init --yes --dir trial --host localhost
+      Practise in one directory, without root.
+  sudo custosd init --restore /media/usb/custos-keep
+
+The command can be repeated, and never replaces a key or evidence. It then continues an interrupted
+setup, and starts the server if that is stopped. Until two administrators have enrolled, it prints
+a new link and voids the earlier one. With other options, it changes the address, backups, alarms,
+witness or time-stamp authority, and restarts the server. An empty value turns an option off.
+
+For a bucket, set AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. They
+are saved for the service. docs/guides/single-server.md describes all steps.";
 
 const RESTORE_NOTES: &str = "\
 Examples:
@@ -97,6 +122,13 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    /// Set up and start a single server, by questions or by options
+    #[command(after_help = INIT_NOTES)]
+    Init(Box<InitArgs>),
+    /// Prepare a single server to become a cluster with two more machines
+    Grow(GrowArgs),
+    /// Set up this machine with its file from `custosd grow`, and start it
+    Join(JoinArgs),
     /// Run a cluster in one directory, for evaluation, development and tests
     #[command(after_help = DEV_NOTES)]
     Dev(DevArgs),
@@ -106,6 +138,9 @@ pub(crate) enum Command {
     /// Restore a backup of the ledger into an empty data directory
     #[command(after_help = RESTORE_NOTES)]
     Restore(RestoreArgs),
+    /// Work with the alarms that go out by mail or webhook
+    #[command(subcommand)]
+    Alarms(AlarmsCommand),
     /// Work with a configuration file
     #[command(subcommand)]
     Config(ConfigCommand),
@@ -187,6 +222,16 @@ pub(crate) struct RestoreArgs {
     /// Reject backups of other clusters [default: cluster_name of the configuration]
     #[arg(long, value_name = "NAME")]
     pub(crate) cluster: Option<String>,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum AlarmsCommand {
+    /// Send a test message to each recipient
+    Test {
+        /// Configuration file (TOML)
+        #[arg(long, value_name = "FILE", default_value = "/etc/custos/custosd.toml")]
+        config: PathBuf,
+    },
 }
 
 #[derive(Debug, Subcommand)]

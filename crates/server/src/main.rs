@@ -11,6 +11,7 @@
 #![recursion_limit = "256"]
 
 mod adapters;
+mod alarms;
 mod allocator;
 mod cli;
 mod config;
@@ -19,7 +20,10 @@ mod data_dir;
 mod dev;
 mod durable_file;
 mod error;
+mod growth;
+mod init;
 mod keys;
+mod language;
 mod metrics;
 mod restore;
 mod running;
@@ -42,7 +46,7 @@ use tokio::runtime::{self, Runtime};
 
 use crate::{
     adapters::{clock::SystemClock, entropy::SystemEntropy},
-    cli::{Cli, Command, ConfigCommand, RunArgs},
+    cli::{AlarmsCommand, Cli, Command, ConfigCommand, RunArgs},
     config::{LogOptions, Process, ServerConfig},
     connections::{
         sockets::{self, Sockets},
@@ -87,6 +91,23 @@ fn dispatch(command: Command) -> Result<(), ServerError> {
     custos_kernels::check_mask()
         .map_err(|error| ServerError::new(custos_core::ErrorKind::Invalid, error.to_string()))?;
     match command {
+        Command::Init(args) => {
+            tls::install_crypto_provider();
+            print(&runtime(None)?.block_on(init::run(*args))?)
+        }
+        Command::Grow(args) => {
+            tls::install_crypto_provider();
+            print(&runtime(None)?.block_on(growth::grow(args))?)
+        }
+        Command::Join(args) => {
+            tls::install_crypto_provider();
+            print(&runtime(None)?.block_on(growth::join(args))?)
+        }
+        Command::Alarms(AlarmsCommand::Test { config }) => {
+            tls::install_crypto_provider();
+            let (config, now) = (config::load(&config)?.server, SystemClock::default().now());
+            print(&runtime(None)?.block_on(alarms::test(&config, now))?)
+        }
         Command::Dev(args) => {
             let data_dir = DataDir::lock(&args.data, ForeignFiles::Reject)?;
             let config = dev::configuration(data_dir.path(), &args);

@@ -32,6 +32,7 @@ pub(crate) use error::DiskChangeError;
 pub use error::{NodeFailure, SameIdentity, StartError};
 pub use handle::{StorageNode, StorageNodeHandle};
 pub use node::LocalStores;
+pub use node_folder::continue_as;
 pub use options::{DiskLocation, DiskSpec, MovingOptions, StorageDeps, StorageOptions, WhenAbsent};
 pub use scrub::{ScrubProgress, ScrubSettings};
 pub use service::{LocalNode, ShardHandler};

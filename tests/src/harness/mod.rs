@@ -9,6 +9,7 @@ mod daemon_config;
 mod deadline;
 mod dev_cluster;
 mod digests;
+mod fake_clock;
 mod faults;
 mod ledger_group;
 mod metrics_page;
@@ -21,6 +22,7 @@ mod programs;
 mod s3_server;
 mod scratch;
 mod seed;
+mod single_server;
 mod small_disk;
 mod test_network;
 mod tls_stream;
@@ -28,8 +30,8 @@ mod witness;
 
 pub use self::{
     authority::*, cli::*, client_config::*, cluster_status::*, code_blocks::*, content::*,
-    daemon::*, daemon_config::*, deadline::*, dev_cluster::*, digests::*, faults::*,
+    daemon::*, daemon_config::*, deadline::*, dev_cluster::*, digests::*, fake_clock::*, faults::*,
     ledger_group::*, metrics_page::*, node_bucket::*, node_cluster::*, port::*, preallocated::*,
-    process::*, programs::*, s3_server::*, scratch::*, seed::*, small_disk::*, test_network::*,
-    tls_stream::*, witness::*,
+    process::*, programs::*, s3_server::*, scratch::*, seed::*, single_server::*, small_disk::*,
+    test_network::*, tls_stream::*, witness::*,
 };

@@ -39,6 +39,11 @@ impl TestWitness {
         format!("\n[checkpoints]\ninterval_seconds = 1\nwitnesses = [{entries}]\n")
     }
 
+    /// Returns the options of `custosd init` that name it.
+    pub fn init_options(&self) -> [String; 2] {
+        [format!("--witness=http://{}", self.address), format!("--witness-key={}", self.key)]
+    }
+
     pub fn stop(&mut self) {
         self.process.take().iter_mut().for_each(Process::kill9);
     }

@@ -40,6 +40,8 @@ tls = { ca = "ca.pem", certificate = "node.pem", key = "node.key" }
 console = { listen = "127.0.0.1:7480" }
 raft = { name = "local", listen = "127.0.0.1:7402" }
 checkpoints = {}
+backup = { to = "backups" }
+alarms = { webhook = "http://127.0.0.1/" }
 "#;
 
 #[test]

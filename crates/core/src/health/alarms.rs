@@ -1,4 +1,4 @@
-//! Failures that the ledger knows. The status, the console and the metrics all show each kind.
+//! Failures that the ledger or a gateway knows. The status, the console and the metrics all show each kind.
 
 use super::{HealthIssue, Severity};
 use crate::named::named_enum;
@@ -25,6 +25,10 @@ alarm_kinds! {
     TimeStampSilent = "time-stamp-silent", Error;
     StationSilent = "station-silent", Notice;
     StationBehind = "station-behind", Notice;
+    /// The backup that a gateway takes by itself has failed. Only that gateway reports it.
+    BackupStale = "backup-stale", Error;
+    /// A gateway cannot send its alarms. Only that gateway reports it.
+    AlarmsUndelivered = "alarms-undelivered", Error;
 }
 
 /// A failure that lasts until its cause ends. Every role may read it.

@@ -4,7 +4,7 @@
 use toml::{Spanned, de::DeValue};
 
 /// Returns the value of an environment variable.
-pub(super) type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
+pub(crate) type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// Expands all strings in a value of the file `text`.
 pub(super) fn expand_all(

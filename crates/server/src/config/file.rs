@@ -15,8 +15,8 @@ use custos_ledger::RETENTION_DAYS_MIN;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
 
 use super::{
-    BucketConfig, CheckpointsConfig, ConsoleConfig, LogOptions, RaftConfig, RateLimits,
-    ScrubConfig, TelemetryOptions, TlsFiles,
+    AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ConsoleConfig, LogOptions,
+    RaftConfig, RateLimits, ScrubConfig, StationsConfig, TelemetryOptions, TlsFiles,
 };
 
 /// The whole file. TOML requires the tables after the plain values.
@@ -55,6 +55,10 @@ pub(super) struct ConfigFile {
     /// Role `gateway`. Size of the pieces in which uploads are encoded and acknowledged: a power of
     /// two from 1 to 64.
     pub(super) chunk_size_mib: Option<u32>,
+    /// Role `gateway`. For shards that are placed by disk: moves them until the loss of one host
+    /// loses no evidence, even if small disks then fill first. Give all gateways the same value.
+    /// `custosd grow` sets it. Default: `false`.
+    pub(super) spread_over_hosts: Option<bool>,
     /// Role `gateway`. File of the key-encryption key, which all gateways share. No evidence can be
     /// read without it. Default: required.
     pub(super) key_file: Option<PathBuf>,
@@ -83,9 +87,17 @@ pub(super) struct ConfigFile {
     pub(super) tls: TlsFiles,
     /// Role `gateway`. With this table, the gateway serves the console and playback over HTTP.
     pub(super) console: Option<ConsoleConfig>,
+    /// Role `gateway`. With this table, stations join with a code and renew their certificates.
+    pub(super) stations: Option<StationsConfig>,
     /// Role `gateway`. Requests beyond these rates wait, and each gateway counts by itself. Each
     /// rate is at least 1.
     pub(super) rate_limits: Option<RateLimits>,
+    /// Role `gateway`. With this table, the process backs up the ledger and verifies each backup.
+    /// Two processes must not write to the same location.
+    pub(super) backup: Option<BackupConfig>,
+    /// Role `gateway`. With this table, the process sends the problems of the cluster by mail, to a
+    /// webhook, or both.
+    pub(super) alarms: Option<AlarmsConfig>,
     /// Role `ledger`, for a new cluster only. The first records policy; `custos policy set` changes
     /// it later.
     pub(super) policy: Option<PolicyTable>,

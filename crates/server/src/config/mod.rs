@@ -18,10 +18,12 @@ use serde::Deserialize;
 use toml::de::{DeTable, Deserializer};
 
 pub(crate) use effective::effective;
+pub(crate) use resolve::origin_of;
 pub(crate) use resolved::{
-    BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig,
-    LedgerConfig, LogFormat, LogOptions, Process, RaftConfig, RateLimits, ScrubConfig,
-    ServerConfig, StorageConfig, TelemetryOptions, TlsFiles,
+    AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig,
+    DiskConfig, GatewayConfig, LedgerConfig, LogFormat, LogOptions, MailConfig, Process,
+    RaftConfig, RateLimits, ScrubConfig, ServerConfig, StationsConfig, StorageConfig,
+    TelemetryOptions, TlsFiles,
 };
 
 use crate::{ServerError, durable_file};
@@ -38,7 +40,7 @@ pub(crate) fn load(path: &Path) -> Result<Process, ServerError> {
 }
 
 /// Parses the text of a configuration file in the directory `dir`. The error is the first problem.
-fn parse(
+pub(crate) fn parse(
     text: &str,
     dir: &Path,
     variables: environment::Environment<'_>,

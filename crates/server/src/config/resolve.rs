@@ -6,6 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use custos_backup::BackupLocation;
 use custos_core::records::RecordsPolicy;
 use custos_core::{ChunkSize, ErasureProfile, Labels, is_node_name};
 use custos_ledger::RETENTION_DAYS_MIN;
@@ -13,10 +14,12 @@ use custos_verify::note::{KeyType, VerifierKey};
 use tracing_subscriber::EnvFilter;
 
 use super::{
-    BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig, DiskConfig, GatewayConfig,
-    LedgerConfig, Process, RaftConfig, ServerConfig, StorageConfig, TlsFiles,
+    AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig,
+    DiskConfig, GatewayConfig, LedgerConfig, MailConfig, Process, RaftConfig, ServerConfig,
+    StationsConfig, StorageConfig, TlsFiles,
     file::{ConfigFile, DiskEntry, NodeTable, Role},
 };
+use crate::alarms::{MailServer, mailbox};
 
 const CLUSTER_NAME_BYTES_MAX: usize = 128;
 const LABEL_BYTES_MAX: usize = 64;
@@ -25,12 +28,14 @@ const NODE_NAME_DEFAULT: &str = "local";
 const CLUSTER_NAME_DEFAULT: &str = "custos.local";
 const SHUTDOWN_DELAY_SECONDS_MAX: u32 = 300;
 const WITNESSES_MAX: usize = 16;
+const RECIPIENTS_MAX: usize = 16;
 const COLD_DAYS_DEFAULT: u32 = 90;
 
 const LABEL: &str = "a name of 1 to 64 bytes on one line";
 const NODE_NAME: &str = "1 to 64 letters, digits, dots, underscores or hyphens";
 const ENDPOINT: &str =
     "an address that other processes can reach, such as \"https://10.0.0.7:7400\"";
+const URL: &str = "an address that starts with http:// or https://";
 const COUNT: &str = "at least 1";
 
 /// Resolves the values of a file in the directory `dir`.
@@ -83,7 +88,7 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
 /// Rejects keys of roles that the process does not have.
 fn check_roles(file: &ConfigFile) -> Result<(), String> {
     use Role::{Gateway, Ledger, Storage};
-    let keys: [(&str, bool, &[Role]); 19] = [
+    let keys: [(&str, bool, &[Role]); _] = [
         ("ledger", file.ledger.is_some() && file.roles.contains(&Ledger), &[]),
         ("profile", file.profile.is_some(), &[Ledger, Gateway]),
         ("cluster_name", file.cluster_name.is_some(), &[Ledger]),
@@ -101,7 +106,11 @@ fn check_roles(file: &ConfigFile) -> Result<(), String> {
         ("buckets", file.buckets.is_some(), &[Storage]),
         ("chunk_size_mib", file.chunk_size_mib.is_some(), &[Gateway]),
         ("console", file.console.is_some(), &[Gateway]),
+        ("stations", file.stations.is_some(), &[Gateway]),
+        ("spread_over_hosts", file.spread_over_hosts.is_some(), &[Gateway]),
         ("rate_limits", file.rate_limits.is_some(), &[Gateway]),
+        ("backup", file.backup.is_some(), &[Gateway]),
+        ("alarms", file.alarms.is_some(), &[Gateway]),
         ("key_file", file.key_file.is_some(), &[Gateway]),
     ];
     let unused = keys.into_iter().find(|(_, is_given, roles)| {
@@ -148,7 +157,6 @@ fn ledger(file: &ConfigFile, dir: &Path) -> Result<LedgerConfig, String> {
 }
 
 fn checkpoints(table: &CheckpointsConfig, dir: &Path) -> Result<CheckpointsConfig, String> {
-    const URL: &str = "an address that starts with http:// or https://";
     let CheckpointsConfig { interval_seconds, time_stamp_url, time_stamp_ca_file, witnesses } =
         table;
     ensure(*interval_seconds > 0, "checkpoints.interval_seconds", interval_seconds, COUNT)?;
@@ -202,9 +210,87 @@ fn gateway(file: &ConfigFile, dir: &Path) -> Result<GatewayConfig, String> {
         chunk_size,
         key_file: path(dir, "key_file", key_file)?,
         console: file.console.as_ref().map(|it| console(it, dir)).transpose()?,
+        backup: file.backup.as_ref().map(|it| backup(it, dir)).transpose()?,
+        alarms: file.alarms.as_ref().map(|it| alarms(it, dir)).transpose()?,
+        stations: file.stations.as_ref().map(|it| stations(it, file, dir)).transpose()?,
+        spread_over_hosts: file.spread_over_hosts.unwrap_or(false),
         log_listen: file.log_listen,
         rate_limits: file.rate_limits.unwrap_or_default(),
     })
+}
+
+fn backup(table: &BackupConfig, dir: &Path) -> Result<BackupConfig, String> {
+    let to = match table.to.parse() {
+        Ok(BackupLocation::Folder(folder)) => {
+            path(dir, "backup.to", &folder)?.display().to_string()
+        }
+        Ok(bucket) => bucket.to_string(),
+        Err(_) => return Err(invalid("backup.to", &table.to, "a directory or s3://BUCKET/PREFIX")),
+    };
+    Ok(BackupConfig { to, ..table.clone() })
+}
+
+fn alarms(table: &AlarmsConfig, dir: &Path) -> Result<AlarmsConfig, String> {
+    match &table.webhook {
+        Some(url) => {
+            let is_url = origin_of(url).is_some() && url.parse::<hyper::Uri>().is_ok();
+            ensure(is_url, "alarms.webhook", url, URL)?;
+        }
+        None if table.mail.is_none() => {
+            return Err("alarms needs `webhook` or a table [alarms.mail]".to_owned());
+        }
+        None => {}
+    }
+    Ok(AlarmsConfig {
+        mail: table.mail.as_ref().map(|it| mail(it, dir)).transpose()?,
+        ..table.clone()
+    })
+}
+
+fn mail(table: &MailConfig, dir: &Path) -> Result<MailConfig, String> {
+    let MailConfig { to, from, server, user, password_file, ca_file } = table;
+    ensure((1..=RECIPIENTS_MAX).contains(&to.len()), "alarms.mail.to", to, "1 to 16 addresses")?;
+    for (key, address) in
+        to.iter().map(|it| ("alarms.mail.to", it)).chain([("alarms.mail.from", from)])
+    {
+        mailbox(address).map_err(|expected| invalid(key, address, expected))?;
+    }
+    let key = "alarms.mail.server";
+    let parsed: MailServer = server.parse().map_err(|expected| invalid(key, server, expected))?;
+    let expected = "smtps:// or smtp://, because a password is never sent without encryption";
+    ensure(parsed.is_encrypted() || user.is_none(), key, server, expected)?;
+    if user.is_some() != password_file.is_some() {
+        return Err(
+            "alarms.mail.user and alarms.mail.password_file must be given together".to_owned()
+        );
+    }
+    let file = |key, file: &Option<PathBuf>| file.as_ref().map(|it| path(dir, key, it)).transpose();
+    Ok(MailConfig {
+        password_file: file("alarms.mail.password_file", password_file)?,
+        ca_file: file("alarms.mail.ca_file", ca_file)?,
+        ..table.clone()
+    })
+}
+
+fn stations(
+    table: &StationsConfig,
+    file: &ConfigFile,
+    dir: &Path,
+) -> Result<StationsConfig, String> {
+    if table.issuer_key.is_some() && file.console.is_none() {
+        return Err("stations.issuer_key needs [console], through which stations join".to_owned());
+    }
+    if let Some(gateways) = &table.gateways {
+        ensure(!gateways.is_empty(), "stations.gateways", gateways, "at least one address")?;
+        gateways.iter().try_for_each(|it| check_endpoint("stations.gateways", it))?;
+    }
+    for url in table.consoles.iter().flatten() {
+        let expected = "an address without a path, such as \"https://evidence.example:7480\"";
+        ensure(origin_of(url) == Some(url), "stations.consoles", url, expected)?;
+    }
+    let issuer_key = table.issuer_key.as_ref().map(|it| path(dir, "stations.issuer_key", it));
+    let issuer = path(dir, "stations.issuer", &table.issuer)?;
+    Ok(StationsConfig { issuer, issuer_key: issuer_key.transpose()?, ..table.clone() })
 }
 
 fn console(table: &ConsoleConfig, dir: &Path) -> Result<ConsoleConfig, String> {
@@ -236,7 +322,7 @@ fn console(table: &ConsoleConfig, dir: &Path) -> Result<ConsoleConfig, String> {
 }
 
 /// Returns scheme, host and port of an HTTP URL.
-fn origin_of(url: &str) -> Option<&str> {
+pub(crate) fn origin_of(url: &str) -> Option<&str> {
     let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"))?;
     let host = rest.split('/').next().filter(|it| !it.is_empty())?;
     let is_host = host.bytes().all(|it| it.is_ascii_alphanumeric() || b".-:[]".contains(&it));

@@ -1,8 +1,15 @@
-use std::{net::SocketAddr, num::NonZeroU32, path::PathBuf, time::Duration};
+use std::{
+    net::SocketAddr,
+    num::{NonZeroU32, NonZeroUsize},
+    path::PathBuf,
+    time::Duration,
+};
 
 use custos_core::{ChunkSize, ErasureProfile, Labels, NodeRole, records::RecordsPolicy};
 use custos_ledger_node::{Endorser, Witness};
 use serde::{Deserialize, Serialize};
+
+use crate::language::Language;
 
 /// The configuration of one `custosd` process.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +42,10 @@ pub(crate) struct ServerConfig {
 impl ServerConfig {
     pub(crate) fn console(&self) -> Option<&ConsoleConfig> {
         self.gateway.as_ref()?.console.as_ref()
+    }
+
+    pub(crate) fn stations(&self) -> Option<&StationsConfig> {
+        self.gateway.as_ref()?.stations.as_ref()
     }
 
     /// Returns the roles of the process, and the names that their certificates must have. Any name is
@@ -243,7 +254,100 @@ pub(crate) struct GatewayConfig {
     pub(crate) console: Option<ConsoleConfig>,
     /// Address that serves the public part of the custody log to anybody.
     pub(crate) log_listen: Option<SocketAddr>,
+    pub(crate) backup: Option<BackupConfig>,
+    pub(crate) alarms: Option<AlarmsConfig>,
     pub(crate) rate_limits: RateLimits,
+    pub(crate) spread_over_hosts: bool,
+    pub(crate) stations: Option<StationsConfig>,
+}
+
+/// The backups that a process takes by itself.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct BackupConfig {
+    /// A directory or `s3://BUCKET/PREFIX`. A bucket needs `AWS_ENDPOINT_URL`, `AWS_REGION`,
+    /// `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY` in the environment. Default: required.
+    pub(crate) to: String,
+    /// Time between two backups. In a new location it begins at a minute, and grows by a minute
+    /// with each backup.
+    pub(crate) interval_seconds: NonZeroU32,
+    /// Number of backups that remain. Together they must span less than `backup_days` of the policy.
+    pub(crate) keep: NonZeroUsize,
+}
+
+impl Default for BackupConfig {
+    fn default() -> Self {
+        Self {
+            to: String::new(),
+            interval_seconds: NonZeroU32::new(1800).expect("not zero"),
+            keep: NonZeroUsize::new(144).expect("not zero"),
+        }
+    }
+}
+
+/// Who is told of problems, and how often.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct AlarmsConfig {
+    /// Language of the messages: `"en"` or `"zh"`.
+    pub(crate) language: Language,
+    /// Time between two checks. A problem is sent when a second check finds it.
+    pub(crate) interval_seconds: NonZeroU32,
+    /// Time after which open problems are sent again; 0 for never.
+    pub(crate) repeat_hours: u32,
+    /// After this long without a message, the server reports that all is well; 0 for never.
+    pub(crate) report_days: u32,
+    /// HTTP or HTTPS address to which each message is posted as JSON.
+    pub(crate) webhook: Option<String>,
+    /// With this table, each message goes out by mail.
+    pub(crate) mail: Option<MailConfig>,
+}
+
+impl Default for AlarmsConfig {
+    fn default() -> Self {
+        Self {
+            language: Language::En,
+            interval_seconds: NonZeroU32::new(30).expect("not zero"),
+            repeat_hours: 24,
+            report_days: 7,
+            webhook: None,
+            mail: None,
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MailConfig {
+    /// A list of 1 to 16 recipients.
+    pub(crate) to: Vec<String>,
+    /// Address of the sender.
+    pub(crate) from: String,
+    /// `smtps://HOST` for TLS on port 465, `smtp://HOST` for mandatory STARTTLS on port 587, or
+    /// `smtp+plain://HOST` for port 25 without encryption. Add `:PORT` for another port.
+    pub(crate) server: String,
+    /// Account at that server. It needs encryption.
+    pub(crate) user: Option<String>,
+    /// File with the password of that account; give both or neither.
+    pub(crate) password_file: Option<PathBuf>,
+    /// PEM file of an authority to trust besides those of the system.
+    pub(crate) ca_file: Option<PathBuf>,
+}
+
+/// The issuer of the certificates of stations.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct StationsConfig {
+    /// Certificate from `custos ca station-issuer`, which all gateways share. Of the certificates
+    /// that it has signed, the gateway accepts only those of stations.
+    pub(crate) issuer: PathBuf,
+    /// Its key, with which this gateway issues certificates through its console. Default: none.
+    pub(crate) issuer_key: Option<PathBuf>,
+    /// The addresses to which stations are told to upload. Default: the host of `console.url` with
+    /// the port of `listen`.
+    pub(crate) gateways: Option<Vec<String>>,
+    /// The addresses at which stations are told to renew their certificates. Default: `console.url`.
+    pub(crate) consoles: Option<Vec<String>>,
 }
 
 /// How many requests of one caller a gateway starts in a second. Further requests wait.

@@ -4,6 +4,7 @@
 //!
 //! Start reading at [`server::Server::run`].
 
+pub(crate) mod backups;
 pub(crate) mod readiness;
 pub(crate) mod reports;
 pub(crate) mod roles;

@@ -25,12 +25,13 @@ use crate::{
         local_disks::LocalDisks, local_raft_admin::LocalRaftAdmin, node_admin::ClusterAdmin,
         node_peers::RemoteNodes,
     },
+    alarms::{Alarms, server_name},
     config::{GatewayConfig, LedgerConfig, ServerConfig, StorageConfig},
     connections::{
         console::ConsoleServer,
         grpc::Services,
         sockets::Sockets,
-        tiles,
+        stations, tiles,
         tls::{Certificates, gateway_name},
     },
     data_dir::{
@@ -39,6 +40,7 @@ use crate::{
     keys::{LocalKeyRing, backup_key, gateway_key, recovery_key},
     metrics::{MetricsPage, RoleMetrics},
     running::{
+        backups::Backups,
         reports::Reports,
         roles::Roles,
         server::{Server, StartCondition},
@@ -82,7 +84,9 @@ pub(crate) async fn build(
     let mut roles = Roles::default();
     roles.tasks.spawn(tls.clone().follow_renewals());
     let console_url = console.as_ref().map(|it| it.url().to_owned());
+    let port = deps.sockets.address.port();
     let wiring = Wiring {
+        station_issuer: stations::issuer(&config, console_url.as_deref(), port, deps.clock.now())?,
         config: &config,
         deps: &deps,
         channels: tls.channels(),
@@ -127,6 +131,7 @@ struct Wiring<'a> {
     channels: Channels,
     tls: Arc<Certificates>,
     console_url: Option<String>,
+    station_issuer: Option<custos_authority::StationIssuer>,
     recovery_key: Option<RecoveryPublicKey>,
 }
 
@@ -202,6 +207,7 @@ impl Wiring<'_> {
             roles.tasks.spawn(gateway.clone().run_disposition_controller());
             roles.tasks.spawn(gateway.clone().run_repair_controller());
             roles.tasks.spawn(gateway.clone().count_alarms());
+            self.start_backups_and_alarms(config, &gateway, &ledger, &manifest.origin, roles);
             roles.gateway = Some(gateway.clone());
             services = services.add_gateway(gateway).await;
         }
@@ -220,6 +226,31 @@ impl Wiring<'_> {
             storage = storage.is_some(), gateway = gateway.is_some(), "all roles are open"
         );
         Ok((services, started))
+    }
+
+    fn start_backups_and_alarms(
+        &self,
+        config: &GatewayConfig,
+        gateway: &Gateway,
+        ledger: &Arc<dyn Ledger>,
+        origin: &str,
+        roles: &mut Roles,
+    ) {
+        if let Some(config) = config.backup.clone() {
+            let (gateway, clock) = (gateway.clone(), self.deps.clock.clone());
+            roles.tasks.spawn(Backups { config, origin: origin.to_owned(), gateway, clock }.run());
+        }
+        if let Some(config) = config.alarms.clone() {
+            let alarms = Alarms {
+                config,
+                server: server_name(self.config),
+                data_dir: self.deps.data_dir.path().to_owned(),
+                gateway: gateway.clone(),
+                ledger: ledger.clone(),
+                clock: self.deps.clock.clone(),
+            };
+            roles.tasks.spawn(alarms.run());
+        }
     }
 
     /// Opens the ledger of this process, and joins its Raft group if it has one.
@@ -436,6 +467,8 @@ impl Wiring<'_> {
         let (console_url, recovery_key) = (self.console_url.clone(), self.recovery_key.clone());
         Gateway::new(
             GatewayOptions {
+                spread_over_hosts: config.spread_over_hosts,
+                station_issuer: self.station_issuer.clone(),
                 name,
                 profile,
                 chunk_size,

@@ -80,6 +80,14 @@ impl NodeFolder {
     }
 }
 
+/// Makes `dir` the directory of a node that the cluster knows. Blocks the thread.
+///
+/// # Errors
+/// If the directory is in use or cannot be written.
+pub fn continue_as(node_id: NodeId, dir: &Path, entropy: &dyn Entropy) -> Result<(), StartError> {
+    NodeFolder::open(dir, entropy)?.adopt(node_id)
+}
+
 fn render(node_id: NodeId) -> String {
     let identity = json!({ "format": FORMAT, "node_id": node_id.to_string(), "version": VERSION });
     format!("{identity:#}\n")

@@ -11,6 +11,7 @@ spec:
           expr: |
             rpc_server_call_duration_seconds_count{rpc_method="custos.v1.ClusterService/BackupLedger",
               rpc_response_status_code="OK"}
+            or custos_gateway_own_backups_total > 0
         - alert: CustosEvidenceUnreadable
           expr: max by (namespace) (custos_repair_alarm{kind="unreadable"}) == 1
           for: 1m

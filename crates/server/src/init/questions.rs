@@ -1,0 +1,333 @@
+//! Asks for what the options have left open. Questions go to standard error.
+
+use std::{
+    io::{self, Write},
+    num::NonZeroU16,
+    path::PathBuf,
+};
+
+use custos_core::text;
+use custos_verify::note::{KeyType, VerifierKey};
+use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
+use toml::Table;
+use zeroize::Zeroizing;
+
+use super::{
+    Layout, Plan, args, check_empty, checks, invalid,
+    machine::{self, Mount},
+    note,
+};
+use crate::{
+    ServerError,
+    alarms::{MailServer, mailbox},
+    config::origin_of,
+    language::{Language, say},
+};
+
+type Result<T> = std::result::Result<T, ServerError>;
+
+/// Completes a plan. `given` has the answers of the options.
+pub(super) fn ask_all(plan: &mut Plan, given: &Table, layout: &Layout) -> Result<()> {
+    let is_open = |key: &str| !given.contains_key(key);
+    if is_open("language") {
+        let default = say!(plan.language, "1", "2");
+        plan.language = ask("Language / 语言:  1 English   2 中文", &default, |it| {
+            match text::narrow(it).to_lowercase().as_str() {
+                "1" | "en" | "english" => Ok(Language::En),
+                "2" | "zh" | "中文" => Ok(Language::Zh),
+                _ => Err(invalid("Type 1 or 2. 请输入 1 或 2。")),
+            }
+        })?;
+    }
+    note(&say!(
+        plan.language,
+        "\nEnter accepts the answer in brackets. Nothing changes until you confirm at the end.",
+        "\n按回车键即采用方括号中的答案。最后确认之前，不会作任何更改。"
+    ));
+    network(plan, &is_open)?;
+    storage(plan, &is_open, layout)?;
+    mail(plan, &is_open)?;
+    services(plan, &is_open)
+}
+
+fn network(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
+    let language = plan.language;
+    if is_open("host") {
+        let question = say!(
+            language,
+            "At which name or IP address will people reach this server? Links use the first one.\nIt should not change. Passkeys need a name; passwords work with both.",
+            "大家通过哪个域名或 IP 地址访问本服务器？链接使用第一个。\n该地址应固定不变。通行密钥需要域名；密码登录两者皆可。"
+        );
+        let wrong = |_| {
+            invalid(say!(
+                language,
+                "Type a name or an IP address, without https:// and port.",
+                "请输入域名或 IP 地址，不带 https:// 和端口。"
+            ))
+        };
+        plan.host = ask(&question, &plan.host.join(", "), |it| {
+            list(&text::narrow(it), |it| args::host(it).map_err(wrong))
+        })?;
+    }
+    let addresses = plan.addresses();
+    let ports = [&mut plan.port, &mut plan.console_port, &mut plan.metrics_port];
+    for ((option, address), port) in addresses.into_iter().zip(ports) {
+        let check =
+            |port: u16| checks::port(option, (address.ip(), port).into(), language).map(|()| port);
+        if check(*port).is_err() && check(0).is_ok() {
+            let question = say!(
+                language,
+                "Port {port} is not free. Which one shall Custos use instead?",
+                "端口 {port} 不可用。改用哪个端口？"
+            );
+            let wrong = |_| {
+                invalid(say!(
+                    language,
+                    "Type a number from 1 to 65535.",
+                    "请输入 1 至 65535 的数字。"
+                ))
+            };
+            *port = ask(&question, &port.saturating_add(100).to_string(), |it| {
+                check(text::narrow(it).parse::<NonZeroU16>().map_err(wrong)?.get())
+            })?;
+        }
+    }
+    Ok(())
+}
+
+fn storage(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool, layout: &Layout) -> Result<()> {
+    let language = plan.language;
+    let empty_dir = |answer: &str| -> Result<PathBuf> {
+        if !answer.starts_with('/') {
+            return Err(invalid(say!(
+                language,
+                "Type a full path, which begins with /.",
+                "请输入以 / 开头的完整路径。"
+            )));
+        }
+        let dir = args::path(answer).map_err(invalid)?;
+        check_empty(&dir, language).map(|()| dir)
+    };
+    let service_dir = |answer: &str| {
+        empty_dir(answer).and_then(|it| checks::usable(&it, layout, language).map(|()| it))
+    };
+    if is_open("disk") {
+        let mut question = say!(
+            language,
+            "Where shall the evidence be stored? Name one empty directory on each drive, with commas\nbetween them. Three drives survive the loss of one, and six the loss of two.",
+            "证据存放在哪里？请为每块硬盘指定一个空目录，用逗号分隔。\n三块硬盘可承受一块损坏，六块可承受两块损坏。"
+        );
+        for mount in
+            Mount::all().iter().filter(|it| it.source.starts_with("/dev/") && it.path.is_dir())
+        {
+            if let free @ 1.. = machine::free_bytes(&mount.path) {
+                let (path, source, free) = (mount.path.display(), &mount.source, text::size(free));
+                question += &say!(
+                    language,
+                    "\n    {path} ({source}): {free} free",
+                    "\n    {path}（{source}）：可用 {free}"
+                );
+            }
+        }
+        let default: Vec<_> = plan.disk.iter().map(|it| it.display().to_string()).collect();
+        plan.disk = ask(&question, &default.join(", "), |answer| {
+            let dirs = list(&answer.replace(" /", ",/"), service_dir)?;
+            checks::drives(&dirs, language).map(|()| dirs)
+        })?;
+    }
+    if is_open("backup_to") {
+        let data = plan.data.display();
+        let question = say!(
+            language,
+            "Where shall the backups of the records go? No evidence can be read without the records.\nChoose another drive than that of {data}, a network folder, or s3://BUCKET/PREFIX.",
+            "档案库备份到哪里？没有档案库，任何证据都无法读取。\n请选择 {data} 所在硬盘以外的硬盘、网络文件夹或 s3://BUCKET/PREFIX。"
+        );
+        plan.backup_to = ask(&question, &plan.backup_to, |it| match it.contains("://") {
+            true => args::location(it).map_err(invalid),
+            false => Ok(service_dir(it)?.display().to_string()),
+        })?;
+    }
+    if is_open("keep") {
+        let question = say!(
+            language,
+            "Where shall the keys go that you must keep elsewhere? A new folder on a USB drive is best.",
+            "须异地保管的密钥写到哪里？最好是 U 盘上的新文件夹。"
+        );
+        plan.keep = ask(&question, &plan.keep.display().to_string(), empty_dir)?;
+    }
+    Ok(())
+}
+
+fn mail(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
+    let language = plan.language;
+    if is_open("mail_to") {
+        let question = say!(
+            language,
+            "Which mail addresses shall get alarms, such as a failed disk? Enter skips this.",
+            "磁盘故障等告警发到哪些邮箱？按回车键跳过。"
+        );
+        let address = |it: &str| match mailbox(it) {
+            Ok(_) => Ok(it.to_owned()),
+            Err(_) => {
+                Err(invalid(say!(language, "{it} is not a mail address.", "{it} 不是邮箱地址。")))
+            }
+        };
+        plan.mail_to =
+            ask(
+                &question,
+                "",
+                |it| if it.is_empty() { Ok(Vec::new()) } else { list(it, address) },
+            )?;
+    }
+    if plan.mail_to.is_empty() || !is_open("mail_server") {
+        return Ok(());
+    }
+    let forms = say!(
+        language,
+        "Type smtps://HOST (TLS, port 465), smtp://HOST (STARTTLS, 587) or smtp+plain://HOST\n(no encryption, 25). Add :PORT for another port.",
+        "请输入 smtps://主机（SSL，端口 465）、smtp://主机（STARTTLS，587）或 smtp+plain://主机\n（不加密，25）。其他端口请在末尾加上 :端口。"
+    );
+    let question = say!(
+        language,
+        "Which mail server sends them?\n{forms}",
+        "通过哪个邮件服务器发送？\n{forms}"
+    );
+    let server: MailServer;
+    (server, plan.mail_server) =
+        ask(&question, "", |it| Ok((it.parse().map_err(|_| invalid(&forms))?, it.to_owned())))?;
+    if server.is_encrypted() && is_open("mail_user") {
+        let question = say!(
+            language,
+            "With which account? Enter skips this.",
+            "使用哪个邮箱账号？无需登录则按回车键。"
+        );
+        plan.mail_user = ask(&question, "", |it| Ok(it.to_owned()))?;
+    }
+    Ok(())
+}
+
+fn services(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
+    let language = plan.language;
+    let url = |it: &str| match it.is_empty() || origin_of(it).is_some() {
+        true => Ok(it.to_owned()),
+        false => Err(invalid(say!(
+            language,
+            "Type an address that begins with http:// or https://.",
+            "请输入以 http:// 或 https:// 开头的地址。"
+        ))),
+    };
+    for (key, value, question) in [
+        (
+            "webhook",
+            &mut plan.webhook,
+            say!(language, "Which webhook shall get alarms?", "告警发到哪个 Webhook 地址？"),
+        ),
+        (
+            "time_stamp_url",
+            &mut plan.time_stamp_url,
+            say!(
+                language,
+                "A time-stamp authority proves when evidence existed. What is its address?",
+                "时间戳服务可证明证据存在的时间。其地址是什么？"
+            ),
+        ),
+        (
+            "witness",
+            &mut plan.witness,
+            say!(
+                language,
+                "A witness at another agency notices a rewritten custody log. What is its address?\nYou can also add it later with --witness.",
+                "设在其他单位的见证方可发现保管记录被改写。其地址是什么？\n也可稍后用 --witness 添加。"
+            ),
+        ),
+    ] {
+        if is_open(key) {
+            *value = ask(
+                &say!(language, "{question} Enter skips this.", "{question}按回车键跳过。"),
+                "",
+                url,
+            )?;
+        }
+    }
+    if !plan.witness.is_empty() && is_open("witness_key") {
+        let question = say!(
+            language,
+            "Which key does the witness print at its start?",
+            "见证方启动时显示的公钥是什么？"
+        );
+        plan.witness_key = ask(&question, "", |it| match it.parse::<VerifierKey>() {
+            Ok(key) if key.key_type == KeyType::Witness => Ok(it.to_owned()),
+            _ => Err(invalid(say!(
+                language,
+                "That is not the key of a witness.",
+                "这不是见证方的公钥。"
+            ))),
+        })?;
+    }
+    Ok(())
+}
+
+pub(super) fn mail_password(language: Language) -> Result<Zeroizing<String>> {
+    let terminal = tcgetattr(io::stdin()).ok();
+    let set = |modes: &_| tcsetattr(io::stdin(), OptionalActions::Now, modes).unwrap_or_default();
+    if let Some(mut silent) = terminal.clone() {
+        silent.local_modes = (silent.local_modes - LocalModes::ECHO) | LocalModes::ECHONL;
+        set(&silent);
+    }
+    let question = say!(
+        language,
+        "What is the password of the mail account? It is not shown.",
+        "邮箱账号的密码或授权码是什么？输入时不显示。"
+    );
+    let password = ask(&question, "", |it| Ok(Zeroizing::new(it.to_owned())));
+    terminal.iter().for_each(set);
+    password
+}
+
+pub(super) fn confirm(language: Language) -> Result<()> {
+    let question = say!(language, "Go ahead? (y/n)", "是否继续？（y 是 / n 否）");
+    let agrees = ask(&question, "y", |it| match text::narrow(it).to_lowercase().as_str() {
+        "y" | "yes" | "是" => Ok(true),
+        "n" | "no" | "否" => Ok(false),
+        _ => Err(invalid(&question)),
+    })?;
+    agrees.then_some(()).ok_or_else(|| {
+        invalid(say!(language, "cancelled; nothing was changed", "已取消，未作任何更改"))
+    })
+}
+
+/// Parses at least one item.
+fn list<T>(answer: &str, parse: impl Fn(&str) -> Result<T>) -> Result<Vec<T>> {
+    let mut items: Vec<_> = answer
+        .split([',', '，', ';', '；', '、'])
+        .map(str::trim)
+        .filter(|it| !it.is_empty())
+        .collect();
+    items.extend(items.is_empty().then_some(answer));
+    items.into_iter().map(parse).collect()
+}
+
+/// Repeats the prompt until the answer is valid.
+fn ask<T>(question: &str, default: &str, parse: impl Fn(&str) -> Result<T>) -> Result<T> {
+    note(&format!("\n{question}"));
+    let prompt = if default.is_empty() { "> ".to_owned() } else { format!("[{default}] > ") };
+    loop {
+        let _ = io::stderr().write_all(prompt.as_bytes());
+        let mut line = Zeroizing::new(String::new());
+        let answer = match io::stdin().read_line(&mut line) {
+            Ok(1..) => parse(Some(line.trim()).filter(|it| !it.is_empty()).unwrap_or(default)),
+            // Some terminals erase only a part of a Chinese character.
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => Err(invalid(error)),
+            _ => {
+                note("");
+                return Err(invalid(
+                    "the input has ended, and nothing was changed; add --yes to take the defaults",
+                ));
+            }
+        };
+        match answer {
+            Ok(answer) => return Ok(answer),
+            Err(error) => note(&text::printable::lines(&error.to_string())),
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! A run that cannot succeed says why, and writes nothing.
+
+use std::net::TcpListener;
+
+use custos_tests::{Scratch, init_args, run_custosd};
+
+use super::files;
+
+#[test]
+fn a_wrong_plan_is_rejected_before_anything_is_written() {
+    let scratch = Scratch::new("init");
+    scratch.folder("used");
+    scratch.text_file("used/custosd.toml", "# of another server");
+    let taken = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let port = format!("--port {}", taken.local_addr().expect("bound").port());
+    let (before, dir) = (files(scratch.path()), scratch.path().join("server"));
+    let mail = |more| format!("--mail-to it@agency.example --mail-server {more}");
+    for (options, code, message) in [
+        (port.as_str(), 6, "another port with --port"),
+        ("--dir ./used", 2, "belongs to an existing server"),
+        ("--disk ./used", 2, "is not empty"),
+        ("--data ./used", 2, "is not empty"),
+        ("--keep ./used", 2, "is not empty"),
+        ("--backup-to ./used", 2, "is not empty"),
+        ("--disk ./used/custosd.toml", 2, "Not a directory"),
+        ("--disk ./a --disk ./b --disk ./b/../a", 2, "different from the other disks"),
+        ("--backup-to ./a --keep ./a/keys", 2, "overlap"),
+        ("--profile 4+2", 2, "needs 6 disks"),
+        ("--host localhost:7480", 2, "without https:// and port"),
+        ("--name operator", 2, "another certificate"),
+        ("--cluster-name a/b", 2, "cluster_name"),
+        ("--service systemd", 2, "does not work with --dir"),
+        ("--restore ./used", 2, "has no init.toml"),
+        ("--webhook localhost", 2, "alarms.webhook"),
+        ("--time-stamp-url localhost", 2, "time_stamp_url"),
+        ("--mail-to it@agency.example", 2, "needs --mail-server"),
+        (&mail("localhost"), 2, "smtps://HOST"),
+        (&mail("smtp://localhost:99999"), 2, "smtps://HOST"),
+        (&mail("smtp://localhost --mail-from nobody"), 2, "a mail address"),
+        (&mail("smtp://localhost --mail-user a"), 2, "needs --mail-password-file"),
+        (&mail("smtp+plain://localhost --mail-user a"), 2, "never sent without encryption"),
+    ] {
+        let in_scratch = |word: &str| match word.strip_prefix("./") {
+            Some(name) => scratch.path().join(name).display().to_string(),
+            None => word.to_owned(),
+        };
+        let words: Vec<_> = options.split(' ').chain(["--yes"]).map(in_scratch).collect();
+        let args = init_args(&dir, &words.iter().map(String::as_str).collect::<Vec<_>>());
+        run_custosd(args, &[]).expect_exit(code).expect_message(&[message]);
+    }
+    run_custosd(init_args(&dir, &[]), &[]).expect_exit(2).expect_message(&["add --yes"]);
+    assert!(!dir.exists() && files(scratch.path()) == before);
+}
