@@ -5,6 +5,7 @@ Usage, as root: python3 machines.py DIR NAME... -- COMMAND...
 Each machine is a container on an overlay of the host's root file system, with three empty ext4 disks at
 /srv/custos/disk-N. Its files are below DIR until the end of the run. COMMAND runs on `workstation`, which has the
 caller's files and reaches the machines by name and with `ssh [root@]NAME COMMAND...`. The network has no way out.
+The variable MACHINE_ROOT names another root file system for the machines.
 
 The exit code is that of COMMAND, or 77 if this host cannot run the machines.
 """
@@ -91,7 +92,8 @@ def boot(home, cgroup, number, hosts, disks):
         (home / "upper" / name).mkdir(parents=True)
         shutil.copymode(f"/{name}", home / "upper" / name)
         os.setxattr(home / "upper" / name, "trusted.overlay.opaque", b"y")
-    run(*"mount -t overlay -o lowerdir=/,upperdir=upper,workdir=work,redirect_dir=on overlay root".split(), cwd=home)
+    layers = f"lowerdir={os.environ.get('MACHINE_ROOT', '/')},upperdir=upper,workdir=work,redirect_dir=on"
+    run("mount", "-t", "overlay", "-o", layers, "overlay", "root", cwd=home)
     for index in range(3):
         image, disk = home / f"disk-{index}.img", home / f"root/srv/custos/disk-{index}"
         image.touch()

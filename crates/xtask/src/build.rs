@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 
 use crate::workspace::Workspace;
 use crate::{build_progress, console, process};
@@ -93,6 +93,38 @@ pub(crate) fn binaries(workspace: &Workspace) -> Result<()> {
 /// Cargo fails.
 pub(crate) fn binaries_and_tests(workspace: &Workspace) -> Result<()> {
     show_and_run(cargo(workspace).args(["build", "--workspace", "--bins", "--tests"]))
+}
+
+/// Returns the command that builds `custosd` and `custos` without the paths and compiler flags of
+/// this machine. RocksDB is kept in `cache`.
+///
+/// # Errors
+/// The sources of the dependencies cannot be fetched.
+pub(crate) fn for_distribution(
+    workspace: &Workspace,
+    profile: &str,
+    cache: &Path,
+) -> Result<Command> {
+    let cargo_home = std::env::var_os("CARGO_HOME").context("CARGO_HOME is not set")?;
+    // Sources must be present, because the name of their directory depends on the registry.
+    process::run(cargo(workspace).args(["fetch", "--locked", "--target", "host-tuple"]))?;
+    let registries = std::fs::read_dir(Path::new(&cargo_home).join("registry/src")).into_iter();
+    let registries = registries.flatten().flatten().map(|entry| (entry.path(), "crates"));
+    let own = [(workspace.root.clone(), "custos"), (workspace.target().to_owned(), "target")];
+    let paths: Vec<_> = own.into_iter().chain(registries).collect();
+    let flags = |flag: &str| -> Vec<String> {
+        paths.iter().map(|(path, name)| format!("{flag}={}=/{name}", path.display())).collect()
+    };
+    let mut cargo = cargo(workspace);
+    cargo.args(["build", "--locked", "--profile", profile]);
+    cargo.args(["--package", "custos-server", "--package", "custos-cli"]);
+    cargo.env("CARGO_ENCODED_RUSTFLAGS", flags("--remap-path-prefix").join("\x1f"));
+    cargo.env("CFLAGS", format!("'{}'", flags("-ffile-prefix-map").join("' '")));
+    cargo.env("CC_SHELL_ESCAPED_FLAGS", "1").env("SOURCE_DATE_EPOCH", "0");
+    // The RocksDB in the cache of the user can have other flags.
+    cargo.env_remove("CXXFLAGS").env("XDG_CACHE_HOME", cache);
+    cargo.env("CARGO_INCREMENTAL", "0");
+    Ok(cargo)
 }
 
 /// Shows a command and runs it.

@@ -59,25 +59,8 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
 
 /// Returns the directory of the programs.
 fn compile(workspace: &Workspace) -> Result<PathBuf> {
-    let cargo_home = std::env::var_os("CARGO_HOME").context("CARGO_HOME is not set")?;
-    // Sources must be present, because the name of their directory depends on the registry.
-    process::run(build::cargo(workspace).args(["fetch", "--locked", "--target", "host-tuple"]))?;
-    let registries = fs::read_dir(Path::new(&cargo_home).join("registry/src")).into_iter();
-    let registries = registries.flatten().flatten().map(|entry| (entry.path(), "crates"));
-    let own = [(workspace.root.clone(), "custos"), (workspace.target().to_owned(), "target")];
-    let paths: Vec<_> = own.into_iter().chain(registries).collect();
-    let flags = |flag: &str| -> Vec<String> {
-        paths.iter().map(|(path, name)| format!("{flag}={}=/{name}", path.display())).collect()
-    };
-    let mut cargo = build::cargo(workspace);
-    cargo.args(["build", "--locked", "--profile", "image"]);
-    cargo.args(["--package", "custos-server", "--package", "custos-cli"]);
-    cargo.env("CARGO_ENCODED_RUSTFLAGS", flags("--remap-path-prefix").join("\x1f"));
-    cargo.env("CFLAGS", format!("'{}'", flags("-ffile-prefix-map").join("' '")));
-    cargo.env("CC_SHELL_ESCAPED_FLAGS", "1").env("SOURCE_DATE_EPOCH", "0");
-    // The RocksDB in the cache of the user can have other flags.
-    cargo.env_remove("CXXFLAGS").env("XDG_CACHE_HOME", workspace.target().join("image/cache"));
-    build::show_and_run(cargo.env("CARGO_INCREMENTAL", "0"))?;
+    let cache = workspace.target().join("image/cache");
+    build::show_and_run(&mut build::for_distribution(workspace, "image", &cache)?)?;
     Ok(workspace.target().join("image"))
 }
 

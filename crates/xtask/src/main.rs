@@ -13,6 +13,7 @@ mod footage;
 mod fuzz;
 mod image;
 mod layers;
+mod package;
 mod process;
 mod script_lints;
 mod setup;
@@ -57,6 +58,10 @@ cargo xtask COMMAND
   image [--name NAME:TAG] [--output FILE] [--binaries DIR]
                     Build the container image, without a container engine, and write it to
                     target/custos-image.tar; --binaries takes the programs from DIR instead
+  package [--profile NAME] [--output DIR] [--revision N] [--binaries DIR]
+                    Write a .deb, an .rpm and a .tar.gz for glibc 2.28 to target/packages. The
+                    profile is `release`; `unoptimized` builds much faster. A higher revision
+                    upgrades the same version; --binaries takes the programs from DIR instead
   footage           Fetch the test footage and print its path
 
 The first build takes at least 15 to 23 minutes on two cores; later ones take seconds.
@@ -99,6 +104,7 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
             setup::run()?;
             image::run(&workspace, &arguments)
         }
+        "package" => package::run(&workspace, &arguments),
         "fuzz" => fuzz::run(&workspace, &arguments),
         "sim" => sim::run(&workspace, &arguments),
         name if !arguments.is_empty() => bail!("`{name}` takes no arguments\n\n{HELP}"),

@@ -59,7 +59,7 @@ const DEPLOYMENT_PACKAGES: &str = "busybox-static containerd containernetworking
 /// Implementations of other makes that check time-stamps, notes and Merkle proofs.
 const PROOF_PACKAGES: &str = "golang-go golang-golang-x-mod-dev openssl";
 
-const BROWSER_PACKAGES: &str = "chromium curl ffmpeg fonts-noto-cjk";
+const BROWSER_PACKAGES: &str = "chromium curl ffmpeg fonts-noto-cjk libnss3-tools";
 /// For the long form of the test of formats.
 const PLAYER_PACKAGES: &str = "firefox-esr vlc-bin vlc-plugin-base";
 
@@ -197,6 +197,29 @@ pub(crate) fn for_bucket_tests(is_long: bool) -> Result<bool> {
 /// The installation fails.
 pub(crate) fn for_axis_tests() -> Result<bool> {
     for_tests_of("Axis systems", "curl rclone")
+}
+
+/// Installs the packages of the tests of our own packages. Returns whether these tests can run.
+///
+/// # Errors
+/// The installation fails.
+pub(crate) fn for_package_tests() -> Result<bool> {
+    let packages = "busybox-static curl debootstrap groff-base jq qemu-user rpm";
+    Ok(Installer::detect() == Installer::Root && for_tests_of("packages", packages)?)
+}
+
+/// Installs the programs that write packages.
+///
+/// # Errors
+/// One is missing and cannot be installed.
+pub(crate) fn for_packaging() -> Result<()> {
+    for (program, package) in [("dpkg-deb", "dpkg"), ("objdump", "binutils"), ("rpmbuild", "rpm")] {
+        if process::on_path(program).is_none() {
+            install_packages(Installer::detect(), [package].into_iter())
+                .with_context(|| format!("`{program}` is missing; Debian has it in `{package}`"))?;
+        }
+    }
+    Ok(())
 }
 
 fn for_tests_of(subject: &str, packages: &str) -> Result<bool> {

@@ -112,7 +112,7 @@ fn long_command(workspace: &Workspace) -> Result<Command> {
 
 /// Returns the variables that name the directories of the available tools.
 fn tools(workspace: &Workspace, tier: Tier) -> Result<Vec<(&'static str, PathBuf)>> {
-    let tools = [
+    let mut tools = vec![
         ("CUSTOS_FOOTAGE_DIR", Some(footage::ready(workspace)?.folder().to_owned())),
         ("CUSTOS_PYTHON_DIR", tools::python(workspace)?),
         ("CUSTOS_BUF_DIR", tools::buf(workspace)?),
@@ -122,6 +122,10 @@ fn tools(workspace: &Workspace, tier: Tier) -> Result<Vec<(&'static str, PathBuf
         ("CUSTOS_S3_DIR", tools::s3_servers(workspace, tier == Tier::Long)?),
         ("CUSTOS_KUBERNETES_DIR", tools::kubernetes(workspace)?),
     ];
+    if tier == Tier::Long {
+        tools.push(("CUSTOS_DEBIAN_DIR", tools::debian(workspace)?));
+        tools.push(("CUSTOS_GLIBC_DIR", tools::old_glibc(workspace)?));
+    }
     Ok(tools.into_iter().filter_map(|(variable, dir)| Some((variable, dir?))).collect())
 }
 

@@ -4,6 +4,8 @@ mod accidents;
 mod alerts;
 mod bad_start;
 mod deployment;
+mod init;
 mod load_tester;
+mod packages;
 mod released_types;
 mod upgrade;

@@ -1,0 +1,146 @@
+//! Wraps the files as a `.deb`, an `.rpm` and an archive.
+//!
+//! No package owns anything in `/etc`, `/var` or `/srv`, so no package manager can replace or
+//! delete configuration, keys or evidence.
+
+use std::env::consts::ARCH;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::Result;
+
+use super::contents::UNIT_DIR;
+use super::{VERSION, checksums, write_file, write_script};
+use crate::process;
+use crate::tools::GLIBC;
+
+const SUMMARY: &str = "Write-once store for video evidence";
+const DESCRIPTION: &str = "The server custosd, and the client and station agent custos.";
+/// Shell functions for the scripts of both package managers.
+const HOOKS: &str = include_str!("hooks.sh");
+
+/// One set of packages.
+pub(super) struct Release<'a> {
+    /// The directory in which they are put together.
+    pub(super) staging: &'a Path,
+    /// Orders the packages of one version.
+    pub(super) revision: u32,
+}
+
+impl Release<'_> {
+    /// Returns the directory whose files are packed.
+    pub(super) fn prefix(&self) -> PathBuf {
+        self.staging.join("root/usr")
+    }
+
+    /// Writes the packages into the staging directory, and returns their names.
+    pub(super) fn write(&self) -> Result<[String; 3]> {
+        fs::create_dir(self.staging.join("root/DEBIAN"))?;
+        self.run("chmod", &["-R", "a=rX,u+w,a-s", "root"])?;
+        // The archive is the last, because it changes the units.
+        Ok([self.deb()?, self.rpm()?, self.archive()?])
+    }
+
+    fn deb(&self) -> Result<String> {
+        let architecture = if ARCH == "aarch64" { "arm64" } else { "amd64" };
+        let (root, revision) = (self.staging.join("root"), self.revision);
+        let usage = self.run("du", &["-sk", "--apparent-size", "root"])?;
+        let kib = usage.split_whitespace().next().unwrap_or_default();
+        let control = format!(
+            "Package: custos
+Version: {VERSION}-{revision}
+Architecture: {architecture}
+Maintainer: The Custos project
+Section: admin
+Priority: optional
+Installed-Size: {kib}
+Depends: libc6 (>= {GLIBC}), libgcc-s1 | libgcc1, ca-certificates, passwd, tzdata
+Description: {SUMMARY}
+ {DESCRIPTION}
+"
+        );
+        write_file(&root.join("DEBIAN/control"), control)?;
+        write_file(&root.join("DEBIAN/md5sums"), checksums("md5sum", &root, "usr")?)?;
+        for (script, action, hook) in [
+            ("postinst", "configure", "after_installation"),
+            ("prerm", "remove", "before_removal"),
+            ("postrm", "remove", "after_removal"),
+        ] {
+            let commands = format!("{HOOKS}\n[ \"$1\" != {action} ] || {hook}");
+            write_script(&root.join("DEBIAN").join(script), &commands)?;
+        }
+        let name = format!("custos_{VERSION}-{revision}_{architecture}.deb");
+        self.run("dpkg-deb", &["--root-owner-group", "-Zgzip", "-z6", "--build", "root", &name])?;
+        Ok(name)
+    }
+
+    fn rpm(&self) -> Result<String> {
+        let revision = self.revision;
+        let name = format!("custos-{VERSION}-{revision}.{ARCH}.rpm");
+        // Digest 8 is SHA-256, without which a system in FIPS mode rejects the package.
+        let spec = format!(
+            "%define _binary_filedigest_algorithm 8
+%define _binary_payload w6.gzdio
+%define _build_id_links none
+%define __os_install_post %{{nil}}
+%define debug_package %{{nil}}
+Name: custos
+Version: {VERSION}
+Release: {revision}
+Summary: {SUMMARY}
+License: Apache-2.0
+AutoReqProv: no
+Requires: glibc >= {GLIBC}, libgcc_s.so.1()(64bit), ca-certificates, /usr/sbin/useradd, tzdata
+%description
+{DESCRIPTION}
+%install
+mkdir -p '%{{buildroot}}'
+cp -al '%{{_topdir}}/root/usr' '%{{buildroot}}'
+%post
+{HOOKS}
+after_installation
+%preun
+{HOOKS}
+[ \"$1\" != 0 ] || before_removal
+%postun
+{HOOKS}
+[ \"$1\" != 0 ] || after_removal
+%files
+/usr/bin/*
+/usr/{UNIT_DIR}/*
+/usr/share/custos
+/usr/share/doc/custos
+/usr/share/man/man1/*
+/usr/share/bash-completion/*/*
+/usr/share/fish/*/*
+/usr/share/zsh/*/*
+"
+        );
+        write_file(&self.staging.join("custos.spec"), spec)?;
+        let top = format!("--define=_topdir {}", self.staging.display());
+        let host = "--define=_buildhost localhost";
+        self.run("rpmbuild", &["-bb", "--quiet", "--nodeps", &top, host, "custos.spec"])?;
+        fs::rename(self.staging.join("RPMS").join(ARCH).join(&name), self.staging.join(&name))?;
+        Ok(name)
+    }
+
+    fn archive(&self) -> Result<String> {
+        let folder = format!("custos-{VERSION}-{}-{ARCH}-linux", self.revision);
+        let (top, name) = (self.staging.join(&folder), format!("{folder}.tar.gz"));
+        fs::rename(self.prefix(), &top)?;
+        for unit in fs::read_dir(top.join(UNIT_DIR))? {
+            let unit = unit?.path();
+            let text = fs::read_to_string(&unit)?;
+            fs::write(unit, text.replace("/usr/bin/custos", "/usr/local/bin/custos"))?;
+        }
+        write_file(&top.join("share/custos/SHA256SUMS"), checksums("sha256sum", &top, ".")?)?;
+        let attributes = ["--sort=name", "--owner=root:0", "--group=root:0", "--mode=a+rX,go-w"];
+        self.run("tar", &[&attributes[..], &["-czf", &name, &folder]].concat())?;
+        Ok(name)
+    }
+
+    fn run(&self, program: &str, arguments: &[&str]) -> Result<String> {
+        process::stdout_of(Command::new(program).args(arguments).current_dir(self.staging))
+    }
+}
