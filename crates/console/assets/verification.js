@@ -1,6 +1,6 @@
 // Starts the service worker, which verifies what a player gets.
 
-const WAIT_MS = 5000;
+const WAIT_MS = 15_000;
 
 /** @typedef {'running' | 'untrusted' | 'absent'} WorkerState */
 

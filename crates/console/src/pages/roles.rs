@@ -63,8 +63,8 @@ pub(super) fn purpose(page: &Page, role: &Role) -> &'static str {
 fn needed(page: &Page) -> [(Role, &'static str); 6] {
     [
         (Role::Administrator, page.t(
-            "Without a second one, nobody checks your changes or replaces your lost password.",
-            "没有第二位管理员，就无人复核您的变更，也无人能帮您重设丢失的密码。",
+            "Without a second one, the setup does not end, and nobody checks your changes.",
+            "没有第二位管理员，初始设置就无法结束，也无人复核您的变更。",
         )),
         (Role::Custodian, page.t(
             "No case can be opened or archived, and nobody can propose to destroy expired evidence.",
