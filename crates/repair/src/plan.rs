@@ -62,7 +62,9 @@ impl Situation<'_> {
         }
         if self.map.placement_groups.iter().all(|group| self.map.absent_slots(group).is_empty()) {
             for profile in ErasureProfile::ALL {
-                planner.spread_over_hosts(profile);
+                if self.seen.spread_over_hosts {
+                    planner.spread_over_hosts(profile);
+                }
                 while let Some((index, slot, to)) = planner.next_rebalancing(profile) {
                     planner.add(index, slot, to, MoveReason::Rebalance);
                 }

@@ -261,6 +261,7 @@ fn i1_the_groups_of_a_single_server_spread_over_three_hosts_even_if_those_have_s
     for disks in [6, 7] {
         let mut world = World::new(3, disks, 1);
         world.map.disks[..disks].iter_mut().for_each(|disk| disk.weight *= 1000);
+        world.seen.spread_over_hosts = true;
         world.converge();
         for group in &world.map.placement_groups {
             let hosts =

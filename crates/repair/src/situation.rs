@@ -22,6 +22,9 @@ pub struct Observations {
     pub failed: BTreeSet<DiskId>,
     /// Disks whose node has another disk in their place.
     pub replaced: BTreeSet<DiskId>,
+    /// The gateway counts the disks of a host as failing together, also in groups that are placed by
+    /// disk.
+    pub spread_over_hosts: bool,
 }
 
 impl Observations {

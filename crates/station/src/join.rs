@@ -25,6 +25,8 @@ const INBOX: &str = "/srv/custos-inbox";
 const AUTHORITIES: &str = "tls/ca.pem";
 const CERTIFICATE: &str = "tls/station.pem";
 const KEY: &str = "tls/station.key.pem";
+/// Has the public key of the code with which [`KEY`] was registered.
+const USED_CODE: &str = "tls/used-code";
 
 /// How a station joins.
 #[derive(Debug)]
@@ -56,7 +58,7 @@ pub struct Joined {
     pub deletes: bool,
 }
 
-/// Joins a cluster. After any failure, it can be repeated with the same code. It keeps the settings of
+/// Joins a cluster. On this machine, it can be repeated with the same code. It keeps the settings of
 /// an existing agent.
 ///
 /// # Errors
@@ -77,7 +79,9 @@ pub async fn join(options: &JoinOptions) -> Result<Joined, StationError> {
 
     // The key is durable before it uses the code up, and replaces an earlier one only when it works.
     let new_key = dir.join(format!("tls/joining-{:.16}.key.pem", code.key()));
-    if !new_key.exists() {
+    if read_text(&dir.join(USED_CODE)).is_ok_and(|it| it == code.key()) {
+        write(&new_key, &read_text(&dir.join(KEY))?, Readers::OwnerOnly)?;
+    } else if !new_key.exists() {
         let key = KeyPair::generate().map_err(|it| StationError::config(&new_key, it))?;
         write(&new_key, &key.serialize_pem(), Readers::OwnerOnly)?;
     }
@@ -105,6 +109,7 @@ pub async fn join(options: &JoinOptions) -> Result<Joined, StationError> {
     write(&dir.join(AUTHORITIES), &authorities, Readers::Everyone)?;
     write(&client_config, &client, Readers::Everyone)?;
     write(&agent_config, &settings, Readers::OwnerOnly)?;
+    write(&dir.join(USED_CODE), &code.key(), Readers::Everyone)?;
     fs::remove_file(&new_key).map_err(StationError::file(&new_key))?;
     let folders = agent.folders.into_iter().map(|it| (it.path, it.delete));
     let (sources, deletions): (_, Vec<_>) =

@@ -10,7 +10,7 @@ use std::{
 
 use custos_tests::{
     Cli, CliRun, Content, DaemonOptions, Process, Scratch, SingleServer, free_address, init_again,
-    program, run_custosd, text, tool_dir, wait_until,
+    is_long, program, run_custosd, text, tool_dir, wait_until,
 };
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -30,9 +30,12 @@ struct Office {
 }
 
 impl Office {
-    fn open(options: &[&str]) -> Self {
+    fn open(host: &str, profile: &str, disks: usize) -> Self {
         let scratch = Scratch::new("growth");
-        let (server, dock) = (SingleServer::start_with(&scratch, options), scratch.folder("dock"));
+        let disks = Vec::from_iter((0..disks).map(|it| scratch.folder(&format!("disk-{it}"))));
+        let mut options = vec!["--host", host, "--profile", profile];
+        options.extend(disks.iter().flat_map(|it| ["--disk", utf8(it)]));
+        let (server, dock) = (SingleServer::start_with(&scratch, &options), scratch.folder("dock"));
         server.setup().run(["unit", "add", "agency", "--title", "Agency"]).expect_exit(0);
         let invited = server.setup().run_json(&["station", "invite", "dock", "--unit", "agency"]);
         let station = Cli::new(dock.join("client.toml"), &dock);
@@ -133,8 +136,8 @@ impl Drop for Office {
 }
 
 #[test]
-fn i1_old_evidence_survives_the_loss_of_the_server_that_has_grown() {
-    let mut office = Office::open(&["--host", "127.0.0.1"]);
+fn i1_a_server_grows_only_with_approval_keys_and_keeps_its_evidence() {
+    let mut office = Office::open("127.0.0.1", "2+1", 3);
     let before = fs::read(office.server.config()).expect("read");
     office.grow("server", &HOSTS[..1]).expect_exit(2).expect_message(&["exactly two"]);
     office
@@ -171,6 +174,11 @@ fn i1_old_evidence_survives_the_loss_of_the_server_that_has_grown() {
         options.spawn().expect_ready()
     });
     assert!(policy().contains("console_approvals = false"), "{}", policy());
+    office.expect_all_items(HOSTS[1]);
+    // Each move takes several rounds of the repair controller.
+    if !is_long() {
+        return;
+    }
     office.wait_until_spread();
     office.dock("before.txt");
 
@@ -183,7 +191,7 @@ fn i1_old_evidence_survives_the_loss_of_the_server_that_has_grown() {
 #[ignore = "only with --long, because it drives a browser and rebuilds a machine"]
 fn i8_an_office_grows_approves_without_a_terminal_and_replaces_its_first_machine() {
     let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
-    let mut office = Office::open(&["--profile", "4+2"]);
+    let mut office = Office::open("localhost", "4+2", 6);
     office.add_person("reader", "custodian");
     office.server.daemon.terminate();
     let started = init_again(&office.server.dir, &["--service", "background", "--json"]);

@@ -101,7 +101,9 @@ fn i8_a_station_joins_once_with_an_approved_code_and_only_its_own_server() {
     station.join(&server, &code).expect_exit(6).expect_message(&["client.toml"]);
     Station::new(&scratch, "thief").join(&server, &code).expect_exit(3).expect_message(&["used"]);
     fs::remove_dir(station.dir.join("client.toml")).expect("removed");
-    station.join(&server, &code).expect_exit(0);
+    for _ in 0..2 {
+        station.join(&server, &code).expect_exit(0);
+    }
     station.expect_upload(1);
 
     ann.run(["key", "revoke", "--holder", "dock", "--reason", "stolen"]).expect_exit(0);

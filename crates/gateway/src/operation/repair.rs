@@ -75,7 +75,10 @@ impl Gateway {
     async fn observe(&self) -> Result<(Arc<ClusterMap>, Observations), GatewayError> {
         let map = self.inner.deps.cluster.refresh().await?;
         let reports = self.node_reports(map.nodes.iter().map(|node| node.node_id).collect()).await;
-        let seen = Observations::new(&map, reports.values().flatten());
+        let seen = Observations {
+            spread_over_hosts: self.inner.options.spread_over_hosts,
+            ..Observations::new(&map, reports.values().flatten())
+        };
         Ok((map, seen))
     }
 

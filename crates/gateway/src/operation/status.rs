@@ -57,7 +57,10 @@ impl Gateway {
             Ok(members) => (members, None),
             Err(reason) => (Vec::new(), Some(reason)),
         };
-        let seen = Observations::new(&map, reports.values().flatten());
+        let seen = Observations {
+            spread_over_hosts: self.inner.options.spread_over_hosts,
+            ..Observations::new(&map, reports.values().flatten())
+        };
         let status = ClusterStatus {
             repair: seen.status(&map, &counts, self.inner.deps.clock.now()),
             origin: info.origin,

@@ -128,6 +128,7 @@ impl Machines<'_> {
     fn cluster_keys(&self, host: &str, name: &str, ip: IpAddr) -> Vec<(&'static str, Value)> {
         let mut keys = vec![
             ("expect_nodes", Value::from(MACHINES as u32)),
+            ("spread_over_hosts", true.into()),
             ("raft.members", self.members().into()),
             ("raft.endpoint", url(host, self.raft_port).into()),
             ("raft.listen", SocketAddr::new(ip, self.raft_port).to_string().into()),
