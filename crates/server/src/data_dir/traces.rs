@@ -86,7 +86,8 @@ impl Traces {
         Some(format!(
             "no new cluster is founded in {}, because {trace}: mount the volume of the data \
              directory, or correct `data_dir`. If the ledger is lost, restore a backup with \
-             `custosd restore`. To give up all evidence of that cluster, {to_start_anew}",
+             `custosd restore`, or `custosd init --restore` if init has set up this server. To \
+             give up all evidence of that cluster, {to_start_anew}",
             data_dir.display()
         ))
     }
