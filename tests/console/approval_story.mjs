@@ -71,7 +71,15 @@ async function firstWaiting(page) {
 async function requestRelease({ pages: { wu }, item }) {
   await go(wu, item);
   await fillIn(wu, 'release', { reason: 'The judgment is final' });
-  await closed(wu);
+  await wu.getByText('Release requested', { exact: true }).first().waitFor();
+}
+
+/** @type {(office: Office) => Promise<void>} */
+async function expectReleased({ pages: { zheng }, item }) {
+  await closed(zheng);
+  await go(zheng, item);
+  assert.match(await zheng.innerText('main'), /south-gate/);
+  assert.equal(await zheng.locator('[data-opens=release]').count(), 0);
 }
 
 /** @type {(office: Office) => Promise<void>} */
@@ -117,7 +125,7 @@ export async function beforeGrowth(browser, link) {
     await go(zheng, '/approvals');
     await look(zheng, 'approvals-hold');
     await fillIn(zheng, 'approve-hold', { reason: '同意' });
-    await told(zheng, /H1 已解除/);
+    await expectReleased(office);
     await placeHold(office);
   });
 
@@ -200,7 +208,7 @@ export async function afterGrowth(office) {
     await altering(zheng, { reason: 'Altered', request_id: crypto.randomUUID() }, () => sendSignature(zheng, signature));
     await told(zheng, /服务器可能已被篡改/);
     await sendSignature(zheng, signature);
-    await told(zheng, /H2 已解除/);
+    await expectReleased(office);
   });
 }
 

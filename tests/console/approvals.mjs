@@ -81,12 +81,13 @@ async function changePolicy() {
 /** @type {[string, string][]} */
 const clock = JSON.parse(CLOCK);
 
-async function passYears() {
-  fs.writeFileSync('later', '+1200d');
+/** @param {number} days */
+async function setClockAhead(days) {
+  fs.writeFileSync('later', `+${days}d`);
   fs.renameSync('later', Object.fromEntries(clock).FAKETIME_TIMESTAMP_FILE);
   await until('the server has the new time', async () => {
     await go(li, '/sign-in');
-    return await li.getAttribute('body', 'data-now') > Date.now() + 1e10;
+    return await li.getAttribute('body', 'data-now') > Date.now() + (days - 1) * 86_400_000;
   });
   for (const name of ['ann', 'zheng']) {
     await signIn(pages[name], accounts[name]);
@@ -96,10 +97,10 @@ async function passYears() {
     await signOutside(pages[name], keys[name]);
     await closed(pages[name]);
   }
-  for (const name of ['ann', 'bob', 'wu', 'zheng']) await signIn(pages[name], accounts[name]);
 }
 
 async function destroy() {
+  for (const name of ['ann', 'bob', 'wu', 'zheng']) await signIn(pages[name], accounts[name]);
   /** @type {(text: string) => Promise<unknown>} */
   const custos = (text) => run('env', clock.map((it) => it.join('=')), process.argv[3], words(text));
   await custos(`ca issue li --role custodian --dir ${KEEP} --endpoint ${ENDPOINT}`);
@@ -137,7 +138,8 @@ async function revoke() {
 if (isLong) {
   await step('the page explains mistakes, and works only as a file', misusePage);
   await step('several changes are signed together, and one is rejected', changePolicy);
-  await step('two people confirm the clock', passYears);
+  // The first step after a seal does not count for its retention.
+  for (const days of [2, 1200]) await step('two people confirm the clock', () => setClockAhead(days));
   await step('a destruction is approved with its items, and cancelled', destroy);
   await step('a lost key is revoked', revoke);
 }

@@ -32,6 +32,8 @@ export async function signOutside(text, send, showFailure) {
         else reject(failure);
       });
       form.ariaBusy = 'false';
+      // The next paste replaces a rejected signature.
+      form.approval.select();
     });
   }).finally(() => {
     dialog.close();

@@ -10,7 +10,7 @@ use custos_core::{
     ErrorKind, Role,
     records::{
         AddKey, ApproveChange, ApproveDisposition, Key, Record, RecoverKey, RejectChange,
-        ReleaseHold, Revision, RevokeKey,
+        ReleaseHold, Revision, RevokeKey, Setting,
     },
 };
 use custos_wire::{
@@ -95,10 +95,17 @@ async fn valid_keys(session: &Session<'_>) -> Result<Vec<Key>> {
     Ok(valid.collect())
 }
 
-/// Returns how many administrators have a key, or `None` if the reader cannot know.
+/// Returns how many administrators can sign changes, or `None` if the reader cannot know.
 pub(in crate::commands) async fn administrators(session: &Session<'_>) -> Option<usize> {
     own_key(session).ok().filter(|it| matches!(it.role, Role::Administrator | Role::Auditor))?;
-    let keys = valid_keys(session).await.ok()?.into_iter();
+    let mut keys = valid_keys(session).await.ok()?;
+    let settings = session.client.policy_settings().await.ok()?;
+    if settings.is_some_and(|it| !it.is_on(Setting::ConsoleApprovals)) {
+        let accounts = session.client.accounts(0).try_concat().await.unwrap_or_default();
+        let only_for_sign_in: BTreeSet<_> = accounts.into_iter().filter_map(|it| it.key).collect();
+        keys.retain(|it| !only_for_sign_in.contains(&it.id));
+    }
+    let keys = keys.into_iter();
     let holders = keys.filter(|it| it.role == Some(Role::Administrator)).map(|it| it.holder);
     Some(holders.collect::<BTreeSet<_>>().len())
 }
