@@ -4,6 +4,7 @@
 //! again. Compiling 32 files as one takes a quarter of the processor time. `librocksdb-sys` compiles
 //! file by file, but skips it when `ROCKSDB_LIB_DIR` is set: `.cargo/config.toml` sets it to
 //! [`BUILT_HERE`]. With any other value the library in that directory is linked instead.
+//! `cargo install --git` does not read that file, so the command in the README sets the variable.
 //!
 //! The library is kept in the user's cache directory, for every profile and checkout.
 
@@ -15,6 +16,8 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, process};
 
 const BUILT_HERE: &str = "built-by-custos-rocksdb";
+/// Replaces `util/crc32c.cc`, so that no file needs flags for a particular processor.
+const CRC32C: &str = include_str!("crc32c.cc");
 const FILES_PER_UNIT: usize = 32;
 const LIBRARY: &str = "librocksdb.a";
 
@@ -46,8 +49,8 @@ fn cache_directory(package: &Path) -> Option<PathBuf> {
     let compiler = cc::Build::new().cpp(true).get_compiler();
     let version = process::Command::new(compiler.path()).arg("--version").output().ok()?;
     let mut hasher = DefaultHasher::new();
-    (include_str!("build.rs"), package.file_name(), version.stdout, env::var("TARGET").ok())
-        .hash(&mut hasher);
+    (include_str!("build.rs"), CRC32C, package.file_name(), version.stdout).hash(&mut hasher);
+    env::var("TARGET").ok()?.hash(&mut hasher);
     let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
     let cache = cache.or_else(|| Some(PathBuf::from(env::var_os("HOME")?).join(".cache")))?;
     Some(cache.join(format!("custos/rocksdb-{:016x}", hasher.finish())))
@@ -100,10 +103,6 @@ fn compile(package: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
             build.define(name, None);
         }
     }
-    if env::var("CARGO_CFG_TARGET_ARCH")? == "x86_64" {
-        // CRC-32C in hardware. The erasure code needs AVX2 anyway.
-        build.flag("-msse4.2").flag("-mpclmul");
-    }
     build.files(write_units(package, out)?).file(package.join("build_version.cc"));
     build.try_compile("rocksdb")?;
     Ok(())
@@ -118,10 +117,11 @@ fn write_units(package: &Path, out: &Path) -> Result<Vec<PathBuf>, Box<dyn Error
         .map(str::trim)
         .filter(|file| !file.is_empty() && *file != "util/build_version.cc")
         .collect();
-    let mut units = Vec::new();
+    let mut units = vec![out.join("unit_crc32c.cc")];
+    fs::write(&units[0], CRC32C)?;
     for (number, files) in sources.chunks(FILES_PER_UNIT).enumerate() {
         let mut text = String::new();
-        for file in files {
+        for file in files.iter().filter(|file| **file != "util/crc32c.cc") {
             writeln!(text, "#include \"{file}\"")?;
         }
         let unit = out.join(format!("unit_{number}.cc"));
