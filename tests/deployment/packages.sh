@@ -16,12 +16,12 @@ isolated() {
 }
 
 on_debian() {
-    MACHINE_ROOT=$CUSTOS_DEBIAN_DIR exec python3 "${script%/*}/machines.py" machines office -- bash "$script" "$@"
+    MACHINE_ROOT=$CUSTOS_DEBIAN_DIR exec python3 "${script%/*}/machines.py" machines custos-1 -- bash "$script" "$@"
 }
 
 office() {
     # shellcheck disable=SC2029 # The machine gets the expanded words.
-    ssh office "set -e; export CUSTOS_SETTLE=0s CUSTOS_CONNECT_FOR=120s; $*"
+    ssh custos-1 "set -e; export CUSTOS_SETTLE=0s CUSTOS_CONNECT_FOR=120s; $*"
 }
 
 eventually() {
@@ -139,7 +139,7 @@ install_and_init() {
     cat "$CUSTOS_PACKAGE_DIR"/*.deb | office 'cat >/tmp/custos.deb'
     trap 'office journalctl --unit custosd --lines 20 --output cat' EXIT
     office apt-get install --yes /tmp/custos.deb
-    office custosd init --yes --host office | tee init.txt
+    office custosd init --yes --host custos-1 | tee init.txt
     office 'systemctl is-enabled custosd; systemctl is-active custosd'
 }
 
@@ -152,7 +152,7 @@ first_video() {
 service_from_archive() {
     cat "$CUSTOS_PACKAGE_DIR"/*.tar.gz | office 'cat >custos-0.tar.gz'
     office "$(grep -o 'tar -xzf[^`]*' "$checkout/docs/install.md")"
-    office custosd init --yes --host office
+    office custosd init --yes --host custos-1
     office 'systemctl is-active custosd; custos --config /etc/custos/admin/operator.toml cluster status'
 }
 
@@ -162,7 +162,7 @@ upgrade_and_removal() {
     office 'export CUSTOS_CONFIG=/etc/custos/admin/setup.toml
         custos unit add city --title City
         custos person add li.na --role custodian --unit city
-        custos ca issue li.na --dir custos-keep --role custodian --endpoint https://office:7400
+        custos ca issue li.na --dir custos-keep --role custodian --endpoint https://custos-1:7400
         custos key add custos-keep/li.na.pem
         echo "# edited" >>/etc/custos/custosd.toml'
     local client='custos --config custos-keep/li.na.toml' pid='systemctl show --property MainPID --value custosd' old
