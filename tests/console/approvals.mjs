@@ -8,10 +8,14 @@ import fs from 'node:fs';
 import { signIn } from './accounts.mjs';
 import { afterGrowth, beforeGrowth, look, showFalseFacts, signedBySession, told } from './approval_story.mjs';
 import { APPROVAL_PAGE, approvalPage, approveAll, carryRequest, closed, fillIn, go, sign, signOutside } from './approving.mjs';
-import { isLong, launch, run, step, until, words } from './harness.mjs';
+import { isLong, killServer, launch, run, startServer, step, until, words } from './harness.mjs';
 
 const { CUSTOS_LINK = '', KEEP, ENDPOINT, CLOCK = '[]' } = process.env;
 const browser = await launch();
+// Only the programs that start from now on get this clock.
+if (isLong) Object.assign(process.env, Object.fromEntries(JSON.parse(CLOCK)));
+const serve = () => startServer(['run', '--config', 'server/custosd.toml']);
+await serve();
 const office = await beforeGrowth(browser, CUSTOS_LINK);
 const { pages, accounts, keys } = office;
 const { ann, bob, li, wu, zheng } = pages;
@@ -78,17 +82,11 @@ async function changePolicy() {
   await bob.getByText('没有待审批的事项').waitFor();
 }
 
-/** @type {[string, string][]} */
-const clock = JSON.parse(CLOCK);
-
 /** @param {number} days */
-async function setClockAhead(days) {
-  fs.writeFileSync('later', `+${days}d`);
-  fs.renameSync('later', Object.fromEntries(clock).FAKETIME_TIMESTAMP_FILE);
-  await until('the server has the new time', async () => {
-    await go(li, '/sign-in');
-    return await li.getAttribute('body', 'data-now') > Date.now() + (days - 1) * 86_400_000;
-  });
+async function stopUntil(days) {
+  await killServer();
+  fs.writeFileSync('clock', `+${days}d`);
+  await serve();
   for (const name of ['ann', 'zheng']) {
     await signIn(pages[name], accounts[name]);
     await go(pages[name], '/approvals');
@@ -102,7 +100,7 @@ async function setClockAhead(days) {
 async function destroy() {
   for (const name of ['ann', 'bob', 'wu', 'zheng']) await signIn(pages[name], accounts[name]);
   /** @type {(text: string) => Promise<unknown>} */
-  const custos = (text) => run('env', clock.map((it) => it.join('=')), process.argv[3], words(text));
+  const custos = (text) => run(process.argv[3], words(text));
   await custos(`ca issue li --role custodian --dir ${KEEP} --endpoint ${ENDPOINT}`);
   const spki = new X509Certificate(fs.readFileSync(`${KEEP}/li.pem`)).publicKey.export({ type: 'spki', format: 'der' });
   const key = `sha256:${createHash('sha256').update(spki).digest('hex')}`;
@@ -138,9 +136,10 @@ async function revoke() {
 if (isLong) {
   await step('the page explains mistakes, and works only as a file', misusePage);
   await step('several changes are signed together, and one is rejected', changePolicy);
-  // The first step after a seal does not count for its retention.
-  for (const days of [2, 1200]) await step('two people confirm the clock', () => setClockAhead(days));
+  // The first outage after a seal does not count for its retention.
+  for (const days of [2, 1200]) await step('two people confirm the clock', () => stopUntil(days));
   await step('a destruction is approved with its items, and cancelled', destroy);
   await step('a lost key is revoked', revoke);
 }
 await browser.close();
+await killServer();

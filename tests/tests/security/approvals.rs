@@ -46,9 +46,8 @@ fn i8_people_approve_in_the_console_and_on_the_approval_page() {
     let scratch = Scratch::new("approval-page");
     let Some(clock) = FakeClock::new(&scratch, "clock", "+0") else { return };
     let mut server = SingleServer::start(&scratch);
-    if custos_testkit::short_or_long(false, true) {
-        clock.attach(&mut server.daemon);
-    }
+    // The script starts and stops it.
+    server.daemon.terminate();
     let status = Command::new("node")
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("console/approvals.mjs"))
         .args([program("custosd"), program("custos"), drivers])
