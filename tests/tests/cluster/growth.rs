@@ -193,6 +193,7 @@ fn i8_an_office_grows_approves_without_a_terminal_and_replaces_its_first_machine
     let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
     let mut office = Office::open("localhost", "4+2", 6);
     office.add_person("reader", "custodian");
+    office.add_person("head", "unit-head");
     office.server.daemon.terminate();
     let started = init_again(&office.server.dir, &["--service", "background", "--json"]);
     (1..=20).for_each(|number| office.upload(number * 500_000));
@@ -220,21 +221,31 @@ fn i8_an_office_grows_approves_without_a_terminal_and_replaces_its_first_machine
     office.dock("before.txt");
 
     // This includes what the browser and the agent have uploaded. `get` verifies all content.
-    let all = office.through("stick/reader.toml", "localhost").list_ids();
+    let [reader, head] =
+        ["stick/reader.toml", "stick/head.toml"].map(|it| office.through(it, "localhost"));
+    let all = reader.list_ids();
     assert!(all.len() >= office.items.len() + 2);
+    let mut apply = vec!["grant", "apply", "--scope", "copy", "--purpose", "check", "--evidence"];
+    apply.extend(all.iter().map(String::as_str));
+    let grant = text(&reader.run_json(&apply), "id").to_owned();
+    head.run(["grant", "approve", &grant, "--reason", "check"]).expect_exit(0);
     let lose = |machine| {
         assert!(office.kill(machine));
         office.expect_all_items(HOSTS[0]);
         let reader = office.through("stick/reader.toml", HOSTS[0]);
         for id in &all {
             let copy = office.path(machine).join(id);
-            reader.run(["get", id, "--purpose", "check", "-o", utf8(&copy)]).expect_exit(0);
+            reader.run(["get", id, "--grant", &grant, "-o", utf8(&copy)]).expect_exit(0);
         }
     };
     lose("server");
     office.dock("after.txt");
     office.grow(HOSTS[0], &["localhost", HOSTS[1]]).expect_exit(0);
     office.join("localhost", "replacement", "background").expect_exit(0);
+    // It has three disks instead of six.
+    for disk in ["custos-1/disk 3", "custos-1/disk 4", "custos-1/disk 5"] {
+        office.server.operator().run(["disk", "drain", disk]).expect_exit(0);
+    }
     office.wait_until_spread();
     lose(HOSTS[1]);
 }
