@@ -248,8 +248,8 @@ def certificates_in_the_log():
 
 def dry_run_of_an_import() -> None:
     Path("units.csv").write_text("id,title,parent\ncoast,C,city\nharbour,H,coast\nlost,L,nowhere\n")
-    shown = run(custos_program, "--config", "keys/ann.toml", "import", "units", "units.csv", "--dry-run", code=3).stdout
-    assert "harbour: would be proposed\n" in shown and "1 would be rejected" in shown, shown
+    shown = run(custos_program, "--config", "keys/ann.toml", "import", "units", "units.csv", "--dry-run").stdout
+    assert "harbour: would be proposed\n" in shown and "lost: would be proposed, but its approval would fail" in shown, shown
     Path("twins.csv").write_text("id,role,unit,certificate_no\none,officer,city,77\ntwo,officer,city,77\n")
     shown = run(custos_program, "--config", "keys/ann.toml", "import", "persons", "twins.csv", "--dry-run").stdout
     assert "two: would be proposed, but its approval would fail" in shown, shown

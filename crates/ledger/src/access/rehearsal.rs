@@ -9,7 +9,11 @@ use custos_core::{
 };
 use serde_json::Value;
 
-use super::{changes, registers};
+use super::{
+    changes,
+    keys::{self, Credential},
+    registers,
+};
 use crate::{
     Envelope, KvRead,
     apply::{
@@ -23,8 +27,29 @@ use crate::{
 /// A proposal that builds on more pending changes is checked only at its approval.
 const PREREQUISITES_MAX: usize = 64;
 
-/// Rejects a change that fails now, and also after the pending changes on which it can build.
+/// Rejects a change that cannot succeed. Programs for 0.1.0 can propose in any order, so their
+/// commands pass if a later proposal could remove the obstacle.
 pub(super) fn check(
+    kv: &impl KvRead,
+    envelope: &Envelope,
+    clock: &Clock,
+    change: &Change,
+) -> Result<(), Rejection> {
+    use RejectionCode::{AlreadyExists, InvalidReference, InvalidState, LimitExceeded, NotFound};
+
+    let Err(rejection) = rehearse(kv, envelope, clock, change) else { return Ok(()) };
+    let depends_on_order = [AlreadyExists, InvalidReference, InvalidState, LimitExceeded, NotFound]
+        .contains(&rejection.code);
+    let is_new_request = keys::check(kv, &envelope.actor)? != Credential::Certificate
+        || matches!(
+            changes::command_of(change).0,
+            AnyCommand::UpdatePolicySettings(_) | AnyCommand::InviteStation(_)
+        );
+    if depends_on_order && !is_new_request { Ok(()) } else { Err(rejection) }
+}
+
+/// Rejects a change that fails now, and also after the pending changes on which it can build.
+fn rehearse(
     kv: &impl KvRead,
     envelope: &Envelope,
     clock: &Clock,

@@ -68,14 +68,44 @@ fn a_proposal_that_cannot_succeed_fails_for_the_proposer() {
     for (command, field) in [
         (AnyCommand::from(officer("sun", "city", None)), "certificate_no"),
         (officer("sun", "east", None).into(), "certificate_no"),
-        (officer("sun", "west", Some("7")).into(), "org_unit"),
-        (key_of(&Administrator::new("eve", 3).actor).into(), "holder"),
         (set(Setting::MediaCheckDays, 0).into(), "settings.media_check_days"),
     ] {
         assert_eq!(propose(&mut cluster, command).expect_err(field).field, field);
     }
     assert_eq!(propose(&mut cluster, unit("north")).expect("proposed").id, "P3");
+    // A later proposal could add what these lack, so only their approval fails.
+    for (command, field) in [
+        (AnyCommand::from(officer("sun", "west", Some("7"))), "org_unit"),
+        (key_of(&Administrator::new("eve", 3).actor).into(), "holder"),
+    ] {
+        let Change { id, request, .. } = propose(&mut cluster, command).expect("proposed");
+        let approval = cluster.signed(&bob(), ApproveChange { change: id, request });
+        assert_eq!(approval.expect_err(field).field, field);
+    }
     propose(&mut single_server(0), officer("sun", "city", None)).expect("old entries replay");
+}
+
+#[test]
+fn a_program_proposes_in_any_order_as_in_the_first_release() {
+    for protocol in [0, PROTOCOL_2] {
+        let mut cluster = single_server(protocol);
+        let sun = Actor { role: Role::Officer, ..Administrator::new("sun", 3).actor };
+        for commands in [
+            vec![
+                AnyCommand::from(key_of(&sun)),
+                officer("sun", "east", Some("7")).into(),
+                unit("east").into(),
+            ],
+            vec![
+                officer("wei", "east", Some("7")).into(),
+                officer("sun", "east", Some("8")).into(),
+            ],
+        ] {
+            let changes: Vec<_> =
+                commands.into_iter().map(|it| propose(&mut cluster, it)).collect();
+            changes.into_iter().rev().for_each(|it| approve(&mut cluster, it));
+        }
+    }
 }
 
 #[test]
