@@ -118,10 +118,14 @@ fn name_of(file: &Member) -> String {
     valid_name(&readable_name(file.found.path.file_name().unwrap_or_default().as_bytes()))
 }
 
-/// Ends with a hash, because counters and unset clocks repeat their values.
+/// Ends with a hash, because counters and unset clocks repeat their values. The hash leaves out the
+/// name, which changes when the camera marks the file.
 fn recording_id(first: &Member, recorder: Option<&str>) -> String {
     let time = first.start.map(|it| it.strftime("%Y%m%d-%H%M%S").to_string());
-    let hash = blake3::hash(&[&first.found.sample, name_of(first).as_bytes()].concat()).to_hex();
+    let counter = first.counter.unwrap_or_default().to_le_bytes();
+    let channel = first.stream.channel.as_deref().unwrap_or_default();
+    let hash =
+        blake3::hash(&[&first.found.sample, &counter[..], channel.as_bytes()].concat()).to_hex();
     let parts = [recorder, time.as_deref().or(first.stream.recording.as_deref()), Some(&hash[..8])];
     let parts = parts.into_iter().flatten().map(|it| &it[..it.floor_char_boundary(100)]);
     Vec::from_iter(parts).join("-")

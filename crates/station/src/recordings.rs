@@ -58,7 +58,7 @@ pub(crate) struct Stream {
     pub(crate) recorder: Option<Box<str>>,
     pub(crate) officer: Option<Box<str>>,
     pub(crate) recording: Option<Box<str>>,
-    channel: Option<Box<str>>,
+    pub(crate) channel: Option<Box<str>>,
     /// Only if the name has no recorder: one source can have the folders of several cameras.
     folder: Option<Box<str>>,
     kind: &'static str,
@@ -83,7 +83,7 @@ pub(crate) struct Member {
     /// The name has a time that does not exist.
     pub(crate) has_invalid_time: bool,
     pub(crate) is_important: bool,
-    counter: Option<u32>,
+    pub(crate) counter: Option<u32>,
 }
 
 impl Member {

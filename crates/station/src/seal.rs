@@ -129,7 +129,7 @@ impl Station {
             let mut options = PutOptions::new(upload.descriptor.clone());
             (options.upload_key, options.retry_for) = (Some(key), RETRY_FOR);
             let mut handling = FileHandling::default();
-            handling.merge = Some(MergeScope::Recorder);
+            handling.merge = Some(MergeScope::Footage);
             handling.details = upload.details.clone();
             handling.reader = Some(Arc::new(Paced(upload.content.clone(), self.link.clone())));
             let mut opened_at = None;

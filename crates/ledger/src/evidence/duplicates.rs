@@ -49,9 +49,11 @@ pub enum MergeScope {
     Uploader,
     /// Also that which others have uploaded from the same recorder.
     Recorder,
+    /// Also that which a station has uploaded under another name, or in another recording.
+    Footage,
 }
 
-proto_enum!(MergeScope => v1::MergeScope { Uploader, Recorder });
+proto_enum!(MergeScope => v1::MergeScope { Uploader, Recorder, Footage });
 proto_message!(Recognition => v1::UploadRecognition { file_key, merge, size });
 
 pub(super) fn is_enabled(kv: &impl KvRead) -> bool {
@@ -106,9 +108,13 @@ fn candidates(
     blake3: Option<Blake3Hash>,
 ) -> impl Iterator<Item = Box<EvidenceRecord>> {
     let description = Description::new(&upload.actor, &upload.descriptor, size);
-    let ids = index::candidates(kv, description, blake3, CANDIDATES_MAX);
-    ids.into_iter().filter_map(|id| sealed(kv, id)).filter(move |it| {
-        Description::of(it) == description
+    // A match by the shorter description needs the content, and can bring a new mark with it.
+    let footage = Description::of_footage(&upload.actor, &upload.descriptor, size)
+        .filter(|_| scope == MergeScope::Footage && blake3.is_some());
+    let descriptions = [description].into_iter().chain(footage);
+    let ids = descriptions.flat_map(move |it| index::candidates(kv, it, blake3, CANDIDATES_MAX));
+    ids.filter_map(|id| sealed(kv, id)).filter(move |it| {
+        Description::all_of(it).any(|it| it == description || Some(it) == footage)
             && !corrects_spelling(kv, &upload.descriptor, &it.descriptor)
             && can_stand_in(kv, &upload.actor, it, scope)
     })
@@ -137,7 +143,7 @@ fn can_stand_in(
             .iter()
             .any(|it| matches!(it.role, Role::Officer | Role::Auxiliary));
     let is_own = check_opener(&record.actor, uploader).is_ok();
-    (is_own || (scope == MergeScope::Recorder && !is_apart)) && is_sound(kv, record)
+    (is_own || (scope != MergeScope::Uploader && !is_apart)) && is_sound(kv, record)
 }
 
 /// A recorder is wiped because of the receipt, so the evidence must be intact and must stay.

@@ -96,7 +96,7 @@ pub(crate) fn seal(
     if let Some(scope) = written.merge.filter(|_| duplicates::is_enabled(kv))
         && let Some(original) = duplicates::original(kv, &session, parts, scope)
     {
-        merge(kv, envelope, clock.time, &session, &original);
+        merge(kv, envelope, clock.time, &session, details, &original);
         return Ok(Outcome::AlreadySealed(original));
     }
     let gateway = Some(written.gateway.as_str()).filter(|it| !it.is_empty());
@@ -116,9 +116,19 @@ fn merge(
     envelope: &Envelope,
     now: Timestamp,
     session: &UploadSession,
+    details: &DescriptorDetails,
     original: &EvidenceRecord,
 ) {
-    let parameters = Parameters::default().with(ParameterKey::Code, RejectionCode::AlreadyExists);
+    let is_newly_marked =
+        details.important && !crate::stored::details::load(kv, original.evidence_id).important;
+    if is_newly_marked {
+        crate::stored::filing::update(kv, original.evidence_id, |it| {
+            it.filing.hold_undecided = true
+        });
+    }
+    let parameters = Parameters::default()
+        .with(ParameterKey::Code, RejectionCode::AlreadyExists)
+        .with_all(ParameterKey::Tag, is_newly_marked.then_some("important"));
     discard(kv, envelope, now, session, parameters, Some(original.evidence_id));
     if session.actor.role == Role::Station {
         content_index::add_uploader(kv, original.evidence_id, &session.actor);

@@ -1,11 +1,14 @@
 //! Sealed evidence by its description and content (ADR 39).
 //!
-//! - `0x28 ‖ description (16) ‖ start of BLAKE3 (8) ‖ evidence ID` → nothing.
+//! - `0x28 ‖ description (16) ‖ start of BLAKE3 (8) ‖ evidence ID` → nothing. Footage from a station
+//!   has a second key, with [`Description::of_footage`].
 //! - `0x29` → the ID up to which evidence from before version 2 of the protocols is in this index;
 //!   empty when all of it is.
 //! - `0x2a ‖ evidence ID ‖ role ‖ 0x00 ‖ name` → nothing: this actor has uploaded the evidence again.
 
-use custos_core::{Actor, Blake3Hash, Descriptor, EvidenceId, EvidenceRecord, reference::fold};
+use custos_core::{
+    Actor, Blake3Hash, Descriptor, EvidenceId, EvidenceRecord, Role, reference::fold,
+};
 use custos_wire::{ProtoField, v1};
 use prost::Message;
 use sha2::{Digest, Sha256};
@@ -35,8 +38,30 @@ impl Description {
         Self(digest.finalize().into())
     }
 
-    pub(crate) fn of(record: &EvidenceRecord) -> Self {
+    fn of(record: &EvidenceRecord) -> Self {
         Self::new(&record.actor, &record.descriptor, record.parts.size)
+    }
+
+    /// Also leaves out what changes when a camera renames a file, has lost the start of its
+    /// recording, or comes to another station. Returns `None` if too little would remain.
+    pub(crate) fn of_footage(uploader: &Actor, descriptor: &Descriptor, size: u64) -> Option<Self> {
+        let is_footage = uploader.role == Role::Station
+            && size > 0
+            && descriptor.recorder.is_some()
+            && (descriptor.captured_at.is_some() || descriptor.recording.is_some());
+        is_footage.then(|| {
+            let mut same = descriptor.clone();
+            (same.file_name, same.location, same.note) = (None, None, None);
+            (same.recording, same.sequence) = (None, None);
+            // The second hash keeps it apart from a descriptor that never had these fields.
+            Self(Sha256::digest(Self::new(uploader, &same, size).0).into())
+        })
+    }
+
+    /// Returns the descriptions under which evidence is found.
+    pub(crate) fn all_of(record: &EvidenceRecord) -> impl Iterator<Item = Self> {
+        let footage = Self::of_footage(&record.actor, &record.descriptor, record.parts.size);
+        [Self::of(record)].into_iter().chain(footage)
     }
 
     fn prefix(self, blake3: Option<Blake3Hash>) -> Vec<u8> {
@@ -45,17 +70,17 @@ impl Description {
     }
 }
 
-fn key(record: &EvidenceRecord) -> Vec<u8> {
-    let prefix = Description::of(record).prefix(Some(record.parts.blake3));
-    [&prefix[..], record.evidence_id.as_bytes()].concat()
+fn keys(record: &EvidenceRecord) -> impl Iterator<Item = Vec<u8>> {
+    let prefixes = Description::all_of(record).map(|it| it.prefix(Some(record.parts.blake3)));
+    prefixes.map(|it| [&it[..], record.evidence_id.as_bytes()].concat())
 }
 
 pub(crate) fn add(kv: &mut impl Kv, record: &EvidenceRecord) {
-    kv.put(&key(record), Vec::new());
+    keys(record).for_each(|it| kv.put(&it, Vec::new()));
 }
 
 pub(crate) fn remove(kv: &mut impl Kv, record: &EvidenceRecord) {
-    kv.delete(&key(record));
+    keys(record).for_each(|it| kv.delete(&it));
 }
 
 /// Returns up to `limit` items. The index has shortened hashes, so the caller must compare them.

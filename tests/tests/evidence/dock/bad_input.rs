@@ -129,6 +129,40 @@ fn a_card_without_a_serial_number_is_stored_once_whatever_its_folder_is_called()
 }
 
 #[test]
+fn a_sealed_file_that_its_camera_marks_as_important_is_stored_once_and_becomes_a_task() {
+    let dock = Dock::new("dock-marked");
+    let name = |it| format!("dock/bay/{}", segment(it));
+    let first = dock.write(&name(1), &video("one"));
+    dock.once(CAMERAS).expect_exit(0);
+    let id = dock.evidence()[0]["evidence_id"].as_str().expect("an ID").to_owned();
+    let tasks = || dock.developer.run(["tasks", "--list=important"]).stdout;
+    let has_task = || String::from_utf8_lossy(&tasks()).contains(&id);
+    assert!(!has_task());
+    dock.rename(&name(1), &name(1).replace(".MP4", "_IMP.MP4"));
+    let second = dock.write(&name(2), &video("two"));
+    dock.once(CAMERAS).expect_exit(0);
+    dock.once(&format!("delete = true\n{CAMERAS}")).expect_exit(0);
+    assert_eq!((dock.files("dock"), dock.sealed()), (vec![], sorted([first, second])));
+    assert!(has_task());
+    let [one, two] = [0, 1].map(|it| dock.evidence()[it]["descriptor"]["recording"].clone());
+    assert!(one.is_string() && one == two, "{one} {two}");
+}
+
+#[test]
+fn the_rest_of_a_recording_is_stored_once_at_a_station_in_another_place() {
+    let mut dock = Dock::new("dock-rest");
+    let name = |it| format!("dock/bay/{}", segment(it));
+    let hashes = [1, 2].map(|it| dock.write(&name(it), &video(name(it))));
+    dock.once(CAMERAS).expect_exit(0);
+    fs::remove_file(dock.path(&name(1))).expect("removed");
+    fs::remove_dir_all(dock.path("state")).expect("removed");
+    dock.become_station("dock-2");
+    dock.once(&format!("delete = true\nread_back = false\nlocation = 'Gate 2'\n{CAMERAS}"))
+        .expect_exit(0);
+    assert_eq!((dock.files("dock"), dock.sealed()), (vec![], sorted(hashes)));
+}
+
+#[test]
 fn footage_that_keeps_a_temporary_name_is_reported() {
     let dock = Dock::new("dock-temporary");
     for name in ["clip.mp4.TMP", "settings.tmp"] {
