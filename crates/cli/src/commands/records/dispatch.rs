@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
+    Timestamp,
     filing::{DispatchLine, DispatchRule, DispatchVerdict},
     media::UtcOffset,
     records::{AllowDispatch, CreateDispatchRules, DismissMatch, Record, WithdrawDispatchRule},
@@ -29,6 +30,7 @@ pub(super) async fn run(session: &Session<'_>, command: DispatchCommand) -> Resu
         DispatchCommand::Import(args) => import(session, &args).await,
         DispatchCommand::Add { officer, from, until, case, stage, reference } => {
             let until = until.after(from);
+            warn_of_other_zone(session, from).await?;
             add(session, DispatchLine { officer, from, until, case, stage, reference }).await
         }
         DispatchCommand::Ls { officer, case, limit } => {
@@ -168,6 +170,21 @@ async fn read(
             faults: text::count(count, "error", "errors"),
         }),
     }
+}
+
+/// Options are read in the zone of the machine, but lists in that of the policy.
+async fn warn_of_other_zone(session: &Session<'_>, time: Timestamp) -> Result<()> {
+    let time = jiff::Timestamp::from_millisecond(time.as_millis()).unwrap_or_default();
+    let own = UtcOffset(TimeZone::system().to_offset(time).seconds() / 60);
+    if let Record::Policy(policy) = session.client.policy().await?.record
+        && let agency = UtcOffset(policy.supervision.utc_offset_minutes)
+        && agency.0 != own.0
+    {
+        session.note(&format!(
+            "times without an offset are read as {own}, the zone of this machine; the agency has {agency}"
+        ));
+    }
+    Ok(())
 }
 
 async fn agency_zone(session: &Session<'_>) -> Result<TimeZone> {
