@@ -1,8 +1,9 @@
 //! The figures of `docs/statistics.md`, and the records behind them.
 //!
-//! Evidence is counted from numbers in the index alone. The index also finds the cases of a period.
-//! They, the recorders and the findings are then read from the snapshot, because deadlines and the
-//! policy change their figures without an entry about them.
+//! Evidence and most cases are counted from numbers in the index alone. Recorders and findings are
+//! read from the snapshot, because deadlines change their figures without an entry about them.
+
+pub(crate) mod cases;
 
 use std::{
     cell::{OnceCell, RefCell},
@@ -27,7 +28,7 @@ use tantivy::Result;
 
 use crate::{
     condition::{Condition, in_units_and_cleared, keywords},
-    document::{Number, Tag, counted, dimensions, flag},
+    document::{Number, counted, dimensions, flag},
     results,
     view::{Part, View},
 };
@@ -83,19 +84,16 @@ impl<'a, K: KvRead> Counter<'a, K> {
         let mut sums =
             Sums { total: Counts::default(), groups: BTreeMap::new(), calendar, last: None };
         for (part, docs) in self.evidence(&self.filter.selectors)? {
-            for doc in docs.ones() {
-                let time = Timestamp::from_millis(part.number(Number::Sealed, doc));
-                sums.add(&counts_of(part, doc), time, group_by);
-            }
-            if let Some(dimension) = group_by.filter(|it| !it.is_time()) {
-                part.each_keyword(&counted(dimension, ""), &docs, |key, docs| {
-                    let sum = sums.group(key);
-                    docs.iter().for_each(|doc| *sum += &counts_of(part, *doc));
-                })?;
-            }
+            sums.add_indexed((part, &docs), Number::Sealed, group_by, |doc| counts_of(part, doc))?;
         }
-        use Population::{CasesDue, CasesOpened, Findings, Recorders};
-        for population in [CasesOpened, CasesDue, Recorders, Findings] {
+        for population in [Population::CasesOpened, Population::CasesDue] {
+            self.count_cases(
+                &mut sums,
+                population,
+                group_by.filter(|it| it.applies_to(population)),
+            )?;
+        }
+        for population in [Population::Recorders, Population::Findings] {
             let group_by = group_by.filter(|it| it.applies_to(population));
             for position in self.candidates(population)? {
                 let Some((record, counts)) = self.load(population, &position) else { continue };
@@ -120,6 +118,71 @@ impl<'a, K: KvRead> Counter<'a, K> {
             time: self.now,
             log_size: feed::log_size(self.kv),
         })
+    }
+
+    fn count_cases(
+        &self,
+        sums: &mut Sums,
+        population: Population,
+        group_by: Option<Dimension>,
+    ) -> Result<()> {
+        let (time, basis) = (cases::time_of(population), cases::basis(self.kv));
+        for (part, docs) in self.cases(population)? {
+            let indexed = |doc| cases::counts_of((part, doc), population, self.now, basis);
+            let mut read = HashMap::new();
+            // In a debug build, each test of the statistics also compares the index with the ledger.
+            for doc in docs.ones().filter(|doc| cfg!(debug_assertions) || indexed(*doc).is_none()) {
+                let position = (Timestamp::from_millis(part.number(time, doc)), part.case_id(doc)?);
+                let counts = self.load(population, &position).map(|it| it.1).unwrap_or_default();
+                debug_assert!(indexed(doc).is_none_or(|it| it == counts), "{position:?} is stale");
+                read.insert(doc, counts);
+            }
+            sums.add_indexed((part, &docs), time, group_by, |doc| {
+                indexed(doc).unwrap_or_else(|| read[&doc])
+            })?;
+        }
+        Ok(())
+    }
+
+    fn cases(&self, population: Population) -> Result<Vec<(&'a Part, FixedBitSet)>> {
+        if !self.filter.applies_to(population) {
+            return Ok(Vec::new());
+        }
+        self.view.cases(&self.condition(&self.filter.selectors, cases::time_of(population)))
+    }
+
+    /// Returns enough of the first cases that can count for a figure to fill a page, in order.
+    fn first_cases(
+        &self,
+        figure: AnyFigure,
+        after: Option<&Position>,
+        limit: usize,
+    ) -> Result<Vec<Position>> {
+        let (population, basis, mut all) = (figure.population(), cases::basis(self.kv), Vec::new());
+        for (part, docs) in self.cases(population)? {
+            for doc in docs.ones() {
+                let time = Timestamp::from_millis(part.number(cases::time_of(population), doc));
+                let counts = cases::counts_of((part, doc), population, self.now, basis);
+                if after.is_none_or(|it| it.0 <= time) && counts.is_none_or(|it| it.get(figure) > 0)
+                {
+                    all.push((time, part, doc, counts.is_some()));
+                }
+            }
+        }
+        all.sort_unstable_by_key(|it| it.0);
+        let (mut first, mut certain) = (Vec::new(), 0);
+        for of_one_time in all.chunk_by(|one, other| one.0 == other.0) {
+            for (time, part, doc, is_certain) in of_one_time {
+                let position = (*time, part.case_id(*doc)?);
+                certain += usize::from(*is_certain && Some(&position) > after);
+                first.push(position);
+            }
+            if certain > limit {
+                break;
+            }
+        }
+        first.sort_unstable();
+        Ok(first)
     }
 
     /// Units above the selected ones and colleagues of the selected officers would have only a part of
@@ -163,14 +226,20 @@ impl<'a, K: KvRead> Counter<'a, K> {
             });
             return paged(records, limit);
         }
-        let candidates = self.candidates(population)?.into_iter();
-        let records = candidates.filter(|it| Some(it) > after.as_ref()).map(|position| {
-            let found = self.load(population, &position).filter(|(record, counts)| {
-                // The ledger checks again, so that a wrong index cannot disclose a case.
-                counts.get(figure) > 0 && self.reader.may_read(self.kv, &record.record.record)
+        let candidates = match population {
+            Population::CasesOpened | Population::CasesDue => {
+                self.first_cases(figure, after.as_ref(), limit)?
+            }
+            _ => self.candidates(population)?,
+        };
+        let records =
+            candidates.into_iter().filter(|it| Some(it) > after.as_ref()).map(|position| {
+                let found = self.load(population, &position).filter(|(record, counts)| {
+                    // The ledger checks again, so that a wrong index cannot disclose a case.
+                    counts.get(figure) > 0 && self.reader.may_read(self.kv, &record.record.record)
+                });
+                Ok((position, found.map(|(record, _)| record)))
             });
-            Ok((position, found.map(|(record, _)| record)))
-        });
         paged(records, limit)
     }
 
@@ -181,11 +250,15 @@ impl<'a, K: KvRead> Counter<'a, K> {
     }
 
     fn evidence(&self, selectors: &[Selector]) -> Result<Vec<(&'a Part, FixedBitSet)>> {
+        self.view.items(&self.condition(selectors, Number::Sealed))
+    }
+
+    fn condition(&self, selectors: &[Selector], time: Number) -> Condition {
         let selected = selectors
             .iter()
             .map(|it| keywords(it.values.iter().map(|value| counted(it.dimension, value))));
-        let others = [self.within(Number::Sealed), in_units_and_cleared(&self.scope)];
-        self.view.items(&Condition::All(selected.chain(others).collect()))
+        let others = [self.within(time), in_units_and_cleared(&self.scope)];
+        Condition::All(selected.chain(others).collect())
     }
 
     fn first_evidence(
@@ -245,27 +318,14 @@ impl<'a, K: KvRead> Counter<'a, K> {
         }))
     }
 
-    /// Returns the cases, recorders or findings of the period that the reader may read, in order.
+    /// Returns the recorders or findings of the period that the reader may read, in order.
     fn candidates(&self, population: Population) -> Result<Vec<Position>> {
         let (period, mut found) = (self.filter.period, Vec::new());
         let is_readable = |it: &Revision| self.reader.may_read(self.kv, &it.record);
         match population {
             _ if !self.filter.applies_to(population) => {}
-            Population::Evidence => unreachable!("it is counted in the index"),
-            Population::CasesOpened | Population::CasesDue => {
-                let time =
-                    if population == Population::CasesDue { Number::Last } else { Number::First };
-                let mut all =
-                    Vec::from_iter(self.filter.selectors.iter().filter_map(case_keywords));
-                all.extend([self.within(time), in_units_and_cleared(&self.scope)]);
-                for (part, docs) in self.view.cases(&Condition::All(all))? {
-                    for doc in docs.ones() {
-                        found.push((
-                            Timestamp::from_millis(part.number(time, doc)),
-                            part.case_id(doc)?,
-                        ));
-                    }
-                }
+            Population::Evidence | Population::CasesOpened | Population::CasesDue => {
+                unreachable!("it is counted in the index")
             }
             // Nothing is silent in a period that has not started.
             Population::Recorders if period.since > self.now => {}
@@ -382,6 +442,9 @@ impl<'a, K: KvRead> Counter<'a, K> {
     }
 }
 
+/// The sum of consecutive documents of one day or month, with the time of the first.
+type Run = Option<(Timestamp, Counts)>;
+
 struct Sums {
     total: Counts,
     groups: BTreeMap<String, Counts>,
@@ -391,6 +454,40 @@ struct Sums {
 }
 
 impl Sums {
+    fn add_indexed(
+        &mut self,
+        (part, docs): (&Part, &FixedBitSet),
+        time: Number,
+        group_by: Option<Dimension>,
+        counts_of: impl Fn(usize) -> Counts,
+    ) -> Result<()> {
+        let mut run = Run::default();
+        for doc in docs.ones() {
+            if group_by.is_some_and(|it| it.is_time()) {
+                let time = Timestamp::from_millis(part.number(time, doc));
+                if !self.last.as_ref().is_some_and(|it| it.0.contains(time)) || run.is_none() {
+                    self.add_run(run.take(), group_by);
+                    self.add(&Counts::default(), time, group_by);
+                }
+                run.get_or_insert((time, Counts::default())).1 += &counts_of(doc);
+            } else {
+                self.total += &counts_of(doc);
+            }
+        }
+        self.add_run(run, group_by);
+        let Some(dimension) = group_by.filter(|it| !it.is_time()) else { return Ok(()) };
+        part.each_keyword(&counted(dimension, ""), docs, |key, docs| {
+            let sum = self.group(key);
+            docs.iter().for_each(|doc| *sum += &counts_of(*doc));
+        })
+    }
+
+    fn add_run(&mut self, run: Run, group_by: Option<Dimension>) {
+        if let Some((time, counts)) = run {
+            self.add(&counts, time, group_by);
+        }
+    }
+
     /// Adds to the total, and to a day or month if the groups are those.
     fn add(&mut self, counts: &Counts, time: Timestamp, group_by: Option<Dimension>) {
         self.total += counts;
@@ -416,21 +513,6 @@ fn counts_of(part: &Part, doc: usize) -> Counts {
     Counts::from_fn(|it| u64::from(flags & flag(it) != 0))
         .with(Figure::Hours, part.number(Number::DurationMs, doc).unsigned_abs())
         .with(Figure::MissingSegments, part.number(Number::MissingSegments, doc).unsigned_abs())
-}
-
-/// Returns a condition that spares reading most cases that a selector excludes.
-fn case_keywords(selector: &Selector) -> Option<Condition> {
-    let tag = match selector.dimension {
-        Dimension::CaseState => {
-            return Some(keywords(
-                selector.values.iter().map(|it| counted(Dimension::CaseState, it)),
-            ));
-        }
-        Dimension::OrgUnit => Tag::Unit,
-        Dimension::Officer if !selector.values.contains(&String::new()) => Tag::Owner,
-        _ => return None,
-    };
-    Some(keywords(selector.values.iter().map(|it| tag.of(it))))
 }
 
 fn or_empty(values: &[String]) -> impl Iterator<Item = &str> {

@@ -42,7 +42,8 @@ pub enum Event {
     Evidence(EvidenceId),
     /// Evidence was destroyed.
     Destroyed(EvidenceId),
-    /// Evidence was reviewed, or has failed its read-back. The feeds of readers do not report this.
+    /// Evidence was reviewed, has failed its read-back, or has had its gap explained. The feeds of
+    /// readers do not report this.
     Reviewed(EvidenceId),
     /// A case was opened or has changed.
     Case(String),
@@ -95,9 +96,26 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
                 let case = path.as_deref().and_then(|path| path.strip_prefix("case/"));
                 case.map_or(Event::Other, |case| Event::Case(case.to_owned()))
             }
+            (A::FindingClosed, _) => {
+                explained(kv, leaf.index).map_or(Event::Other, Event::Reviewed)
+            }
             _ => Event::Other,
         }
     })
+}
+
+fn explained(kv: &impl KvRead, index: LogIndex) -> Option<EvidenceId> {
+    let path = custody::entry_at(kv, index)?.record?;
+    match super::catalogue::current(kv, RecordKind::Finding, path.strip_prefix("finding/")?)?.record
+    {
+        Record::Finding(it) => crate::cases::recordings::explained_by(&it),
+        _ => None,
+    }
+}
+
+/// Returns whether a case has more than this many items.
+pub fn is_case_larger(kv: &impl KvRead, case: &str, items: usize) -> bool {
+    listing::page(kv, Listing::Case(case), None, items + 1).len() > items
 }
 
 /// Identifies the first `log_size` entries for one consumer. It differs in another cluster, and

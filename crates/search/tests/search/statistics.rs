@@ -414,3 +414,47 @@ fn r17_i8_an_officer_neither_fills_a_gap_nor_blames_a_colleague_nor_hides_a_vide
     let report = world.read(&custodian(), SampleName { sample: "S1".into() }).expect("drawn");
     assert_eq!(report.items.len(), 6);
 }
+
+#[test]
+fn r5_r17_a_case_is_counted_anew_when_its_evidence_its_gaps_or_the_policy_change() {
+    let mut world = World::new();
+    let incomplete = |world: &mut World| world.total(MARCH, &[])[Figure::IncompleteCases];
+    let reason = || "test".to_owned();
+    let assign = |world: &mut World, evidence, case: &str| {
+        let (case, stage) = (case.into(), Stage::Initiation);
+        world.must(AssignEvidence { evidence, case, stage, reason: Some(reason()) });
+    };
+    let segment = |number, start| Descriptor {
+        recording: Some("R".into()),
+        sequence: Some(number),
+        ..video(start)
+    };
+    world.officer("a", "traffic");
+    world.officer("b", "traffic");
+    for case in ["A", "B"] {
+        world.case(case, "traffic", "Stall", &["a", "b"]);
+    }
+    world.must(ChangeCaseStage { case: "A".into(), stage: Stage::Investigation, reason: None });
+    let first = world.upload("traffic", segment(1, -60));
+    assign(&mut world, first, "A");
+    assert_eq!(incomplete(&mut world), 1, "it lacks a document");
+    world.change_policy(|it| it.case_files.documents.clear());
+    assert_eq!(incomplete(&mut world), 0);
+    for (case, expected) in [("B", 1), ("A", 0)] {
+        assign(&mut world, first, case);
+        assert_eq!(incomplete(&mut world), expected, "its only item is in {case}");
+    }
+    let outside = world.upload("traffic", segment(3, -50));
+    assert_eq!(incomplete(&mut world), 1, "a gap follows its segment");
+    world.must(CreateFinding {
+        evidence: Some(outside),
+        case: None,
+        rule: Rule::R5,
+        text: reason(),
+        position_ms: None,
+        responsible: Some("city".into()),
+        due: None,
+    });
+    world.must(CloseFinding { finding: "F1".into(), reason: reason() });
+    assert_eq!(incomplete(&mut world), 0, "the gap is explained");
+}
