@@ -510,7 +510,7 @@ pub struct StatisticsArgs {
     #[arg(long, value_name = "DIR", default_value_os_t = std::env::temp_dir())]
     pub(crate) dir: PathBuf,
     /// Number of officers, each with a recorder
-    #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u64).range(50..=2000))]
+    #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u64).range(50..=10_000))]
     pub(crate) officers: u64,
     /// Number of recordings; with their segments and documents, each is about four items
     #[arg(long, default_value_t = 50_000, value_parser = count(LEDGER_RECORDS_MAX))]
@@ -521,6 +521,9 @@ pub struct StatisticsArgs {
     /// Keep the export in this new directory, with the custody log as log.jsonl
     #[arg(long, value_name = "DIR")]
     pub(crate) export: Option<PathBuf>,
+    /// Only generate the year, as this new data directory of `custosd dev --days-ahead 365`
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["export", "dir"])]
+    pub(crate) generate: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

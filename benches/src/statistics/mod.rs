@@ -44,7 +44,9 @@ pub(crate) async fn run(args: &StatisticsArgs, output: Output) -> Result<()> {
     let temp_dir = temp_dir(&args.dir)?;
     let (dir, random) = (temp_dir.path(), Rng::new());
     eprintln!("seed {}", random.get_seed());
-    let (data, log) = (dir.join("data"), dir.join("custosd.log"));
+    let data = std::path::absolute(args.generate.clone().unwrap_or(dir.join("data")))?;
+    ensure!(!data.exists(), "{} exists; name a new directory", data.display());
+    let log = dir.join("custosd.log");
     let start = |days_ahead: &'static str| {
         let data = &data;
         custosd::start(&log, move |command| {
@@ -55,11 +57,15 @@ pub(crate) async fn run(args: &StatisticsArgs, output: Output) -> Result<()> {
     };
     let server = start("0").await?;
     // The generated records have no shards.
-    custos(dir, &["repair", "pause"]).await?;
+    custos_as(dir, &data.join("client.toml").to_string_lossy(), &["repair", "pause"]).await?;
     server.stop().await?;
     let first_day =
         Timestamp::from_millis(SystemTime::UNIX_EPOCH.elapsed()?.as_millis().try_into()?);
     let expected = year::fill(&data.join("ledger"), first_day, args, random).await?;
+    if args.generate.is_some() {
+        eprintln!("generated {} items that are not secret", expected[Figure::Items]);
+        return Ok(());
+    }
 
     let server = start("365").await?;
     custos(

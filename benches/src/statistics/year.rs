@@ -106,10 +106,17 @@ pub(super) async fn fill(
     Ok(expected.take())
 }
 
+/// Returns one of 1,000 names of three characters.
+fn name(number: usize) -> String {
+    let parts =
+        [("王李张刘陈杨黄赵周吴", 1), ("建志晓文海永国小春明", 10), ("伟芳敏静强磊军洋勇艳", 100)];
+    parts.iter().filter_map(|(all, place)| all.chars().nth(number / place % 10)).collect()
+}
+
 fn person(number: usize, squad: usize) -> UpdatePerson {
     let person = Person {
         id: format!("officer-{number}"),
-        title: None,
+        title: Some(name(number)),
         role: Role::Officer,
         org_unit: format!("squad-{squad}"),
         certificate_no: Some(number.to_string()),
@@ -308,7 +315,7 @@ impl Day<'_> {
             case: id.to_owned(),
             case_type: CaseType::ALL[r.usize(..4)],
             org_unit: format!("squad-{squad}"),
-            title: None,
+            title: Some(format!("{}占道经营案", name(r.usize(..)))),
             location: None,
             officers,
             parties: Vec::new(),
