@@ -11,7 +11,14 @@ use toml::{Table, Value};
 const LAYERS: &[&[&str]] = &[
     &["custos-testkit"],
     &["custos-core", "custos-fsutil", "custos-kernels", "custos-rocksdb", "custos-verify"],
-    &["custos-codec", "custos-media", "custos-wire"],
+    &[
+        "custos-codec",
+        "custos-decoder",
+        "custos-media",
+        "custos-models",
+        "custos-transcript",
+        "custos-wire",
+    ],
     &["custos-ledger"],
     &["custos-ports", "custos-transport"],
     &[
@@ -30,6 +37,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-gateway",
         "custos-client",
         "custos-backup",
+        "custos-worker",
     ],
     &["custos-console", "custos-station"],
     &["custos-server", "custos-cli", "custos-xtask"],

@@ -1,0 +1,236 @@
+//! Opens recordings with ffmpeg, and runs it on them.
+
+pub(crate) mod copies;
+pub(crate) mod pictures;
+pub(crate) mod pieces;
+pub(crate) mod probe;
+mod timeline;
+
+use std::{
+    io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use self::probe::{Audio, Probe};
+use crate::{
+    Control, Limits, Program, Sandbox, Source,
+    error::{DecodeError, Reason, Result},
+    rebuild_index,
+    sandbox::{Output, append, program::locate},
+};
+
+const DEFAULT_DURATION_MAX: Duration = Duration::from_hours(8);
+const SIDE_PIXELS_MAX: u32 = 8192;
+/// Playlists and scripts, which name other files, are left out.
+const FORMATS: &str = "mov,matroska,avi,mpeg,mpegts,dhav,asf,flv,ogg,mxf,ivf,ifv,dv,rm,mjpeg,h264,hevc,\
+    m4v,mpegvideo,wav,w64,amr,mp3,aac,ac3,flac,aiff,caf,au,dss,gif,apng,jpeg_pipe,png_pipe,webp_pipe,\
+    bmp_pipe,tiff_pipe,j2k_pipe,jpegxl_pipe";
+/// The processor time of a run is limited to a base, and a multiple of the recording's duration.
+const PROCESSOR_TIME_BASE: Duration = Duration::from_mins(5);
+const PROCESSOR_TIME_FACTOR: u32 = 30;
+const PICTURE_BYTES_MAX: usize = 4 << 20;
+const SPEECH_SAMPLES_PER_SECOND: u32 = 16_000;
+const ORIGINAL: &str = "original";
+
+/// The programs ffmpeg and ffprobe.
+#[derive(Clone, Debug)]
+pub struct Ffmpeg {
+    sandbox: Sandbox,
+    ffmpeg: PathBuf,
+    ffprobe: PathBuf,
+    version: String,
+    duration_max: Duration,
+}
+
+impl Ffmpeg {
+    /// Whether both programs are in `PATH`.
+    pub fn is_installed() -> bool {
+        programs(None).is_ok()
+    }
+
+    /// Checks that ffmpeg runs in the sandbox. `program` is its path, and ffprobe lies beside it.
+    pub fn new(sandbox: Sandbox, program: Option<&Path>) -> Result<Self> {
+        let (ffmpeg, ffprobe) = programs(program)?;
+        let unusable = |why| Reason::MissingProgram.because(format!("{} {why}", ffmpeg.display()));
+        let about =
+            match sandbox.run(Program::new(&ffmpeg).arg("-encoders"), &Control::interactive()) {
+                Err(error) if error.reason.is_permanent() => {
+                    return Err(unusable("does not run; it must be ffmpeg itself, not a script"));
+                }
+                about => about?,
+            };
+        let version = about
+            .stderr
+            .split_once("ffmpeg version ")
+            .and_then(|it| it.1.split_whitespace().next());
+        let version = format!("ffmpeg {}", version.ok_or_else(|| unusable("is not ffmpeg"))?);
+        if !String::from_utf8_lossy(&about.stdout).contains(" libx264 ") {
+            return Err(unusable("lacks the encoder libx264"));
+        }
+        Ok(Self { sandbox, ffmpeg, ffprobe, version, duration_max: DEFAULT_DURATION_MAX })
+    }
+
+    /// Sets the duration above which a recording is refused. The default is eight hours.
+    #[must_use]
+    pub fn with_duration_max(self, duration_max: Duration) -> Self {
+        Self { duration_max, ..self }
+    }
+
+    /// Returns the name and version of the tool.
+    pub fn version(&self) -> &str {
+        &self.version
+    }
+
+    /// Finds out what a file holds, and checks that against the limits.
+    pub fn open(&self, source: Arc<dyn Source>, control: &Control) -> Result<Recording> {
+        let mut recording = Recording { tool: self.clone(), source, probe: Probe::default() };
+        recording.probe = recording.read_headers(control)?;
+        recording.settle_duration(control)?;
+        self.check_duration(recording.probe.duration)?;
+        Ok(recording)
+    }
+
+    /// Opens an MP4 that has no index, with the settings of a healthy file from the same recorder.
+    pub fn recover(
+        &self,
+        source: Arc<dyn Source>,
+        healthy: Arc<dyn Source>,
+        control: &Control,
+    ) -> Result<Recording> {
+        let opened = self.open(rebuild_index(source, &*healthy, control)?, control);
+        let tried = opened.and_then(|mut recording| {
+            recording.probe.is_reconstructed = true;
+            let (strict, trial) =
+                ("-xerror -err_detect explode", "-an -frames:v 5 -s 16x16 -f rawvideo");
+            recording.picture(strict, trial, control).map(|_| recording)
+        });
+        tried.map_err(|error| match error.reason {
+            Reason::Damaged | Reason::Unrecognized | Reason::NoIndex => {
+                Reason::Unrecoverable.because("the healthy file was recorded with other settings")
+            }
+            _ => error,
+        })
+    }
+
+    /// Also applies to output, because a file can be longer than it claims.
+    fn check_duration(&self, duration: Duration) -> Result<()> {
+        let [found, most] = [duration, self.duration_max].map(|it| it.as_secs().div_ceil(60));
+        match duration.as_secs() > self.duration_max.as_secs() {
+            true => Err(Reason::TooLong
+                .because(format!("the recording lasts {found} minutes; the limit is {most}"))),
+            false => Ok(()),
+        }
+    }
+}
+
+fn programs(ffmpeg: Option<&Path>) -> Result<(PathBuf, PathBuf)> {
+    let ffmpeg = locate(ffmpeg.unwrap_or("ffmpeg".as_ref()))?;
+    let ffprobe = locate(&ffmpeg.with_file_name("ffprobe"))?;
+    Ok((ffmpeg, ffprobe))
+}
+
+/// A video, sound recording or photo that is within the limits.
+#[derive(Clone)]
+pub struct Recording {
+    tool: Ffmpeg,
+    source: Arc<dyn Source>,
+    probe: Probe,
+}
+
+impl Recording {
+    /// Returns what the file holds.
+    pub fn probe(&self) -> &Probe {
+        &self.probe
+    }
+
+    /// Delivers the sound at 16 kHz in one channel. Silence fills its gaps, so that the number of a
+    /// sample tells its time.
+    pub fn sound(
+        &self,
+        control: &Control,
+        sink: &mut dyn FnMut(&[i16]) -> io::Result<()>,
+    ) -> Result<()> {
+        let audio = self
+            .probe
+            .audio
+            .as_ref()
+            .ok_or_else(|| Reason::NoSound.because("the file has no sound"))?;
+        let filter = self.resampling(audio, 0.0, SPEECH_SAMPLES_PER_SECOND);
+        let output = format!(
+            "{} -map 0:{} -af {filter} -ac 1 -flush_packets 0 -f s16le",
+            self.clock_keeper(),
+            audio.index
+        );
+        let (mut pending, mut count) = (Vec::new(), 0);
+        self.run("", &output, control, &mut |bytes| {
+            pending.extend_from_slice(bytes);
+            let samples: Vec<_> =
+                pending.as_chunks().0.iter().map(|it| i16::from_le_bytes(*it)).collect();
+            pending.drain(..2 * samples.len());
+            count += samples.len() as u64;
+            self.tool.check_duration(Duration::from_secs(count) / SPEECH_SAMPLES_PER_SECOND)?;
+            sink(&samples).map_err(DecodeError::output)
+        })
+    }
+
+    /// Returns an output that discards the picture. In a stream, ffmpeg would otherwise count time
+    /// from the start of the sound.
+    fn clock_keeper(&self) -> String {
+        let video = self.probe.video.as_ref().filter(|_| self.probe.is_stream());
+        video.map(|it| format!("-map 0:{} -c copy -f null -", it.index)).unwrap_or_default()
+    }
+
+    /// Returns the filters that make the sound continuous, and begin it after `lead` seconds.
+    fn resampling(&self, audio: &Audio, lead: f64, samples_per_second: u32) -> String {
+        let time = if audio.has_times { "PTS" } else { "N/SR/TB" };
+        // A rebuilt index knows the time of a piece of sound only from the frames around it.
+        let tolerance_seconds = if self.probe.is_reconstructed { 2.0 } else { 0.1 };
+        format!(
+            "asetpts={time}-{lead:.3}/TB,atrim=start=0,\
+             aresample={samples_per_second}:async=1:min_hard_comp={tolerance_seconds}:first_pts=0"
+        )
+    }
+
+    /// Returns ffmpeg or ffprobe with the original as its input.
+    fn program(&self, path: &Path, options: &str) -> Program {
+        let processor_time = PROCESSOR_TIME_BASE
+            + self.probe.duration.min(self.tool.duration_max) * PROCESSOR_TIME_FACTOR;
+        Program::new(path)
+            .limits(Limits { processor_time, ..Limits::default() })
+            .source(ORIGINAL, self.source.clone())
+            .args(["-v", "error", "-protocol_whitelist", "file", "-format_whitelist", FORMATS])
+            .args(["-max_pixels", &SIDE_PIXELS_MAX.pow(2).to_string()])
+            .args(options.split_whitespace())
+            .args(["-i", &Program::path(ORIGINAL)])
+    }
+
+    /// Runs ffmpeg with options for its input and its output. None has text from the file.
+    fn run(&self, input: &str, output: &str, control: &Control, stdout: Output) -> Result<()> {
+        let threads = control.threads().to_string();
+        let input =
+            format!("-nostdin -filter_threads 1 -threads {threads} -reinit_filter:v 0 {input}");
+        let program = self.program(&self.tool.ffmpeg, &input).args(output.split_whitespace());
+        self.tool
+            .sandbox
+            .stream(program.args(["-threads", &threads, "pipe:1"]), control, stdout)
+            .map(drop)
+    }
+
+    /// As [`Self::run`], for a small output.
+    fn picture(&self, input: &str, output: &str, control: &Control) -> Result<Vec<u8>> {
+        let mut picture = Vec::new();
+        self.run(input, output, control, &mut |it| append(&mut picture, it, PICTURE_BYTES_MAX))?;
+        if picture.is_empty() { Err(nothing_decoded()) } else { Ok(picture) }
+    }
+}
+
+fn nothing_decoded() -> DecodeError {
+    Reason::Damaged.because("nothing could be decoded")
+}
+
+/// Describes a run for the custody log.
+fn settings(input: &str, output: &str) -> String {
+    format!("{input} -i {ORIGINAL} {output}").split_whitespace().collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,153 @@
+//! Makes posters and sprites. They come from key frames, which cost little to decode.
+
+use std::time::Duration;
+
+use super::{Recording, copies::seek, nothing_decoded, probe::Video, settings};
+use crate::{
+    Control, Program,
+    error::{Reason, Result},
+};
+
+const POSTER_SIDE_PIXELS: u32 = 480;
+/// The first seconds often show the hand that switches the camera on.
+const POSTER_TIME_MAX: Duration = Duration::from_secs(10);
+const TILE_WIDTH: u32 = 160;
+const TILE_HEIGHT: u32 = 90;
+const TILES_MAX: u32 = 100;
+const COLUMNS: u32 = 10;
+/// From this interval on, a run of ffmpeg for each tile costs less than decoding all key frames.
+const SEEKING_INTERVAL_MIN: Duration = Duration::from_secs(10);
+/// Up to this many pixels per second, all frames are decoded, and tiles show their exact times.
+const EXACT_PIXEL_RATE_MAX: f64 = 3e6;
+/// What the loop filter would smooth is too fine to show in a small picture.
+const KEY_FRAMES: &str = "-skip_frame nokey -skip_loop_filter all";
+const JPEG: &str = "-frames:v 1 -pix_fmt yuvj420p -c:v mjpeg -q:v 5 -f image2pipe";
+const RAW: &str = "-pix_fmt rgb24 -f rawvideo";
+
+/// A small picture that stands for a video or photo.
+#[derive(Clone, Debug)]
+pub struct Poster {
+    /// At most 480 pixels wide and high.
+    pub jpeg: Vec<u8>,
+    /// The options of ffmpeg.
+    pub settings: String,
+}
+
+/// A grid of small pictures for the timeline.
+#[derive(Clone, Debug)]
+pub struct Sprite {
+    /// The tiles, row by row.
+    pub jpeg: Vec<u8>,
+    /// The options of ffmpeg.
+    pub settings: String,
+    /// Tile `n` shows the frame at `n` times this, or the key frame before it.
+    pub interval: Duration,
+    /// The number of tiles.
+    pub tiles: u32,
+    /// The number of tiles for which a row has room.
+    pub columns: u32,
+    /// In pixels.
+    pub tile_width: u32,
+    /// In pixels.
+    pub tile_height: u32,
+}
+
+impl Recording {
+    /// Makes a poster from an early frame.
+    pub fn poster(&self, control: &Control) -> Result<Poster> {
+        let scaling = fit(POSTER_SIDE_PIXELS, POSTER_SIDE_PIXELS);
+        let output = format!("-map 0:{} -vf setpts=N,{scaling} {JPEG}", self.video()?.index);
+        let can_seek = self.probe.has_index() || self.probe.is_stream();
+        let time =
+            if can_seek { POSTER_TIME_MAX.min(self.probe.duration / 4) } else { Duration::ZERO };
+        let (jpeg, settings) = self.jpeg(&seek(time), &output, control)?;
+        Ok(Poster { jpeg, settings })
+    }
+
+    /// Makes a sprite of at most 100 tiles, which are at least a second apart.
+    pub fn sprite(&self, control: &Control) -> Result<Sprite> {
+        let video = self.video()?;
+        let duration = self.probe.duration.as_secs_f64().max(1.0);
+        let seconds = (duration / f64::from(TILES_MAX)).ceil();
+        let (interval, tiles) =
+            (Duration::from_secs_f64(seconds), (duration / seconds).ceil() as u32);
+        let tile = format!("{},pad={TILE_WIDTH}:{TILE_HEIGHT}:-1:-1", fit(TILE_WIDTH, TILE_HEIGHT));
+        let rows = tiles.div_ceil(COLUMNS);
+        let grid = format!(
+            "tpad=stop={tiles}:stop_mode=clone,tile={COLUMNS}x{rows}:nb_frames={tiles} {JPEG}"
+        );
+        let filters = format!("-map 0:{} -vf {tile}", video.index);
+        let (jpeg, settings) = if interval >= SEEKING_INTERVAL_MIN && self.probe.has_index() {
+            let pixels = self.tiles_at((0..tiles).map(|it| interval * it), &filters, control)?;
+            (
+                self.arrange(pixels, &grid, control)?,
+                settings(&format!("-ss N*{seconds}"), &format!("{filters},{grid}")),
+            )
+        } else {
+            let is_small =
+                f64::from(video.width * video.height) * video.average_rate <= EXACT_PIXEL_RATE_MAX;
+            let output = format!("{filters},fps=1/{seconds}:start_time=0:round=up,{grid}");
+            self.jpeg(if is_small { "" } else { KEY_FRAMES }, &output, control)?
+        };
+        let (tile_width, tile_height) = (TILE_WIDTH, TILE_HEIGHT);
+        Ok(Sprite { jpeg, settings, interval, tiles, columns: COLUMNS, tile_width, tile_height })
+    }
+
+    fn video(&self) -> Result<&Video> {
+        self.probe
+            .video
+            .as_ref()
+            .ok_or_else(|| Reason::NoPicture.because("the file has no picture"))
+    }
+
+    /// Returns a picture and its settings. If the `shortcut` finds no frame, all are decoded.
+    fn jpeg(&self, shortcut: &str, output: &str, control: &Control) -> Result<(Vec<u8>, String)> {
+        match self.picture(shortcut, output, control) {
+            Err(error) if error.reason == Reason::Damaged && !shortcut.is_empty() => {
+                self.jpeg("", output, control)
+            }
+            picture => Ok((picture?, settings(shortcut, output))),
+        }
+    }
+
+    /// Returns the pixels of a tile for each time. A damaged place gives a black tile.
+    fn tiles_at(
+        &self,
+        times: impl Iterator<Item = Duration>,
+        filters: &str,
+        control: &Control,
+    ) -> Result<Vec<u8>> {
+        let output = format!("{filters},setpts=N -frames:v 1 {RAW}");
+        let (mut pixels, mut has_picture) = (Vec::new(), false);
+        for time in times {
+            let mut tile = match self.picture(
+                &format!("-skip_loop_filter all {}", seek(time)),
+                &output,
+                control,
+            ) {
+                Err(error) if error.reason == Reason::Damaged => Vec::new(),
+                tile => tile?,
+            };
+            has_picture |= !tile.is_empty();
+            tile.resize((3 * TILE_WIDTH * TILE_HEIGHT) as usize, 0);
+            pixels.append(&mut tile);
+        }
+        if has_picture { Ok(pixels) } else { Err(nothing_decoded()) }
+    }
+
+    fn arrange(&self, pixels: Vec<u8>, grid: &str, control: &Control) -> Result<Vec<u8>> {
+        let input = format!("{RAW} -s {TILE_WIDTH}x{TILE_HEIGHT} -i {}", Program::path("tiles"));
+        let options =
+            format!("-nostdin -v error -filter_threads 1 {input} -vf {grid} -threads 1 pipe:1");
+        let program = Program::new(&self.tool.ffmpeg).args(options.split_whitespace());
+        Ok(self.tool.sandbox.run(program.input("tiles", pixels), control)?.stdout)
+    }
+}
+
+/// Returns the filters that fit a picture into a box, with square pixels and even sides.
+fn fit(width: u32, height: u32) -> String {
+    format!(
+        "scale=w='2*ceil(min({width},{height}*dar)/2-0.01)':\
+         h='2*ceil(min({height},{width}/dar)/2-0.01)':flags=area,setsar=1"
+    )
+}
