@@ -14,6 +14,7 @@ import tempfile
 from pathlib import Path
 
 PROGRAMS = Path(os.environ["CUSTOS_BIN_DIR"]).resolve()
+os.environ["CUSTOS_MEDIA"] = "off"
 PERCENT_MAX = 3
 UPLOADED_BYTES = 400 << 20
 UPLOADS_MAX = 200

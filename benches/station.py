@@ -20,6 +20,7 @@ from itertools import pairwise
 from pathlib import Path
 
 PROGRAMS = Path(os.environ["CUSTOS_BIN_DIR"]).resolve()
+os.environ["CUSTOS_MEDIA"] = "off"
 CLIP = (Path(__file__).parent / "../crates/media/tests/files/clip.mp4").read_bytes()
 MIB = 1 << 20
 SHARE_OF_PUT_MIN = 0.9

@@ -37,6 +37,8 @@ pub(crate) async fn start_program(
     let mut command = Command::new(program);
     command.env_remove("RUST_LOG").env_remove("CUSTOS_LOG").stderr(log_to(log)?);
     custos_transport::memcpy::restore_tunables(command.as_std_mut());
+    // The store is measured without a media worker.
+    command.env("CUSTOS_MEDIA", "off");
     configure(&mut command);
     let started = ReadyChild::start("custosd", StopBy::Signal, command).await;
     started.with_context(|| log_tail(log))

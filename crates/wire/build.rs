@@ -8,10 +8,12 @@ use prost::Message;
 use prost_types::FileDescriptorSet;
 
 const PUBLIC: &str = "custos/v1";
-const INTERNAL_FILES: [&str; 3] = [
+const INTERNAL_FILES: &[&str] = &[
     "custos/internal/v1/ledger_service.proto",
+    "custos/internal/v1/preview_service.proto",
     "custos/internal/v1/raft_service.proto",
     "custos/internal/v1/shard_service.proto",
+    "custos/internal/v1/worker_service.proto",
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -48,6 +50,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".custos.internal.v1.WriteHead.header")
         .bytes(".custos.internal.v1.ReadResponse.data")
         .bytes(".custos.internal.v1.ReadHead.header")
+        .bytes(".custos.internal.v1.StoreFileRequest.data")
         .bytes(".custos.internal.v1.Entry.header")
         .compile_fds(without_public_services(protox::compile(INTERNAL_FILES, [&root])?))?;
     Ok(())

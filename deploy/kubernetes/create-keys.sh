@@ -70,6 +70,8 @@ apply secret generic custos-gateway-key --from-file="$dir/gateway-key"
 apply secret generic custos-backup-key --from-file="$dir/backup-key"
 issue backup --role backup --endpoint "https://custos.$namespace.svc:7400"
 store custos-backup-client --from-file="$dir/backup.toml"
+issue custos-media --role media --host localhost
+store custos-media-certificates
 if [ "$overlay" = production ]; then
     apply secret tls custos-authority --cert="$dir/ca.pem" --key="$dir/ca.key.pem"
 else
@@ -82,6 +84,6 @@ else
         rm "$dir/custos-gateway.pem"
         echo "to use the new names, run: kubectl -n $namespace rollout restart deployment custos-gateway"
     fi
-    issue custos-gateway --role gateway --host "custos.$namespace.svc,localhost${GATEWAY_HOSTS:+,$GATEWAY_HOSTS}"
+    issue custos-gateway --role gateway --host "custos.$namespace.svc,custos-gateway.$namespace.svc,localhost${GATEWAY_HOSTS:+,$GATEWAY_HOSTS}"
     store custos-gateway-certificates
 fi

@@ -7,17 +7,24 @@ import { setTimeout } from 'node:timers/promises';
 /** @typedef {{ secret: string, step: number }} App its key, and the time step of its last code */
 /** @typedef {{ id: string, method: string, origin: string, password: string, app: App, checkCode?: string }} Account */
 
-const STEP_MS = 30_000;
-const keyHolders = new WeakSet();
+/** @type {Map<string, string>} What each person would tell an administrator who asks. */
+export const checkCodes = new Map();
 
-/** @param {Page} page */
+const STEP_MS = 30_000;
+const securityKeys = new WeakMap();
+
+/**
+ * @param {Page} page
+ * @returns {Promise<(method: string, parameters?: object) => Promise<any>>} sends a command to the key
+ */
 export async function plugInSecurityKey(page) {
-  if (keyHolders.has(page)) return;
-  keyHolders.add(page);
+  if (securityKeys.has(page)) return securityKeys.get(page);
   const devTools = await page.context().newCDPSession(page);
   await devTools.send('WebAuthn.enable');
   const options = { protocol: 'ctap2', transport: 'usb', hasResidentKey: true, hasUserVerification: true, isUserVerified: true };
-  await devTools.send('WebAuthn.addVirtualAuthenticator', { options });
+  const key = await devTools.send('WebAuthn.addVirtualAuthenticator', { options });
+  securityKeys.set(page, (/** @type {string} */ method, parameters = {}) => devTools.send(`WebAuthn.${method}`, { ...key, ...parameters }));
+  return securityKeys.get(page);
 }
 
 /**
@@ -81,7 +88,9 @@ export async function enrol(page, link, { method = 'password', id, title } = {})
     await page.locator('#finish .primary').click();
   }
   await outcome(page);
-  return { ...account, checkCode: (await page.locator('#check-code').allInnerTexts())[0] };
+  const [checkCode] = await page.locator('#check-code').allInnerTexts();
+  checkCodes.set(account.id, checkCode);
+  return { ...account, checkCode };
 }
 
 /**

@@ -172,7 +172,8 @@ export async function afterGrowth(office) {
     await invite(office, 'qian', '钱伟', 'reviewer');
     const changes = await firstWaiting(bob);
     await look(bob, 'approvals-person');
-    assert.equal(await signedBySession(bob, '/approvals', { changes }), 'SIGNATURE_REQUIRED');
+    const code = accounts.qian.checkCode ?? '';
+    assert.equal(await signedBySession(bob, '/approvals', { changes, check_code: code }), 'SIGNATURE_REQUIRED');
     await go(ann, '/approvals');
     // The console does not offer her this button.
     await ann.locator('.request form').evaluate((/** @type {Element} */ form, /** @type {string} */ value) => {
@@ -181,6 +182,7 @@ export async function afterGrowth(office) {
     await signOutside(ann, keys.ann);
     await told(ann, /Another person must/);
     // She finds the browser of the other administrator open.
+    await bob.fill('[name=check_code]', code);
     await bob.click('button[name=changes]');
     await signOutside(bob, keys.ann);
     await told(bob, /此密钥未登记在您名下/);

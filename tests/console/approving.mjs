@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
+import { checkCodes } from './accounts.mjs';
 
 /** @typedef {any} Page A page of Playwright, which is installed without its types. */
 /** @typedef {{ name: string, file: string, passphrase: string, id: string, code: string }} Key */
@@ -94,14 +95,19 @@ export async function signOutside(page, key, code) {
 export async function approveAll(page, key, code) {
   await go(page, '/approvals');
   const buttons = page.locator('button[name=changes]');
-  if (await buttons.count() > 1) {
-    await page.click('[data-opens=approve-all]');
-    await page.click('#approve-all .primary');
-  } else {
-    await buttons.click();
-  }
-  if (key) await signOutside(page, key, code);
-  await buttons.first().waitFor({ state: 'detached' });
+  do {
+    const request = page.locator(`#${await buttons.first().getAttribute('value')}`);
+    const isEnrolment = await request.locator('[name=check_code]').count() > 0;
+    if (isEnrolment) await request.locator('[name=check_code]').fill(checkCodes.get(await request.locator('dd[translate=no]').innerText()));
+    if (!isEnrolment && await page.isVisible('[data-opens=approve-all]')) {
+      await page.click('[data-opens=approve-all]');
+      await page.click('#approve-all .primary');
+    } else {
+      await buttons.first().click();
+    }
+    if (key) await signOutside(page, key, code);
+    await request.waitFor({ state: 'detached' });
+  } while (await buttons.count() > 0);
 }
 
 /**

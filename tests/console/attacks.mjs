@@ -170,7 +170,7 @@ await step('a session needs its key, and its forms need its token', async () => 
   await thief.context().addCookies([{ ...session[0], value: 'chosen' }]);
   const { url } = await custos('wang.fei', 'login');
   await thief.goto(url);
-  await thief.waitForURL(/search/);
+  await thief.waitForURL(`${origin}/`);
   assert(!header(await thief.context().cookies()).includes('chosen'));
   await thief.goto(`${origin}/evidence/${video}`);
   await problem(thief, 'not-permitted');

@@ -22,9 +22,10 @@ const browser = await launch();
 const page = await signIn(browser, 'li.na', { locale: 'zh-CN' });
 
 await step('the search selects by stage and media type', async () => {
+  await page.getByText('更多条件').click();
   await page.getByLabel('媒体格式').fill('audio/wav');
   for (const [stage, shown] of [['service', '没有符合全部条件的'], ['investigation', '缺少结尾']]) {
-    await page.getByLabel('环节').selectOption(stage);
+    await page.locator('#filters').getByLabel('环节').selectOption(stage);
     await page.getByRole('button', { name: '检索' }).click();
     await page.getByText(shown).waitFor();
   }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 
-import { custos, ffmpeg, inspect, launch, origin, registerAgency, signIn, startServer, step, submit, watch, words } from './harness.mjs';
+import { custos, ffmpeg, inspect, launch, origin, registerAgency, signIn, startServer, step, submit, tab, watch, words } from './harness.mjs';
 
 await startServer();
 const [browser] = await Promise.all([launch(), registerAgency(), ffmpeg(words('-f lavfi -i testsrc2=d=1 -pix_fmt yuv420p clip.mp4'))]);
@@ -45,10 +45,10 @@ await step('the administrator reads the report of an agent, in Chinese', async (
   fs.writeFileSync('station.toml', 'state = "state"\n[[folder]]\npath = "inbox"\n');
   await custos('dock', words('station run station.toml --once'));
   const page = await signIn(browser, 'wang.fei', { locale: 'zh-CN' });
-  await page.getByRole('link', { name: '采集站' }).click();
+  await tab(page, '采集站');
   await page.getByRole('row', { name: 'dock-1' }).locator('time').waitFor();
   await page.getByText('记录仪未登记 BWC-9').waitFor();
-  await page.getByRole('row', { name: 'DR1 chen.jie' }).waitFor();
+  await page.getByRole('row', { name: 'DR1 Chen Jie' }).waitFor();
   await inspect(page, 'stations');
 });
 

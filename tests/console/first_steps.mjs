@@ -13,13 +13,13 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { enrol, signIn, signOut } from './accounts.mjs';
 import { approveAll } from './approving.mjs';
-import { driver, inspect, isLong, newPage, run, screenshots, step, submit, until, watch, words } from './harness.mjs';
+import { driver, inspect, isLong, newPage, run, screenshots, step, submit, tab, until, watch, words } from './harness.mjs';
 
 const { CUSTOS_LINK: link, CUSTOS_VIDEO: video, CUSTOS_FINGERPRINT: printed, CUSTOS_PROGRAM: program } = process.env;
 const { origin } = new URL(link);
 const sha256 = (file) => createHash('sha256').update(fs.readFileSync(file)).digest('hex');
 const click = (scope, name) => scope.getByRole('button', { name, exact: true }).click();
-const tabs = (page) => page.locator('header nav a').allInnerTexts();
+const tabs = (page) => page.locator('header nav a').allTextContents();
 const inspectIfLong = (page, name) => (isLong || screenshots) && inspect(page, name);
 
 // Chromium keeps the trusted certificates in the home directory.
@@ -54,9 +54,13 @@ const untrusting = await launchAt('untrusting');
 let admin = await pastWarning(untrusting);
 
 const first = await step('the first administrator enrols, and names the agency', async () => {
+  await admin.goto(link);
+  await admin.getByText('Install the certificate of this server first').waitFor();
+  await admin.getByLabel('without spaces').waitFor();
   const who = await enrol(admin, link, { id: 'wang.fei', title: '王飞' });
   await admin.waitForURL(/first-steps$/);
   await admin.getByText('This browser does not trust the server yet.').waitFor();
+  assert.match(await admin.innerText('.steps'), /Start with a custodian.*Invite the second administrator/s);
   await inspectIfLong(admin, 'first-steps-new');
   await admin.getByLabel('Name of the agency').fill('南城市场监管局');
   await admin.getByLabel('Time zone').selectOption('UTC+06:00');
@@ -101,7 +105,7 @@ const second = await step('the second administrator enrols', async () => {
   await click(admin, 'Invite an administrator');
   const page = await newPage(browser);
   await enrol(page, await invite(admin, '刘洋', 'liu.yang'));
-  await page.getByRole('link', { name: 'First steps' }).click();
+  await tab(page, 'First steps');
   await page.locator('#administrators-state').getByText('Done').waitFor();
   assert.equal(await missingRole(page, '(Custodian|Administrator)').count(), 0);
   return page;
@@ -148,7 +152,10 @@ const evidence = await step('the custodian uploads a video, across two sessions,
   await watch(custodian, id);
   await custodian.getByText('✓ Verified').waitFor();
   await until('the video plays', () => custodian.evaluate(() => document.querySelector('video').currentTime > 0));
-  assert.deepEqual(await tabs(custodian), words('Search Upload Tasks Grants Approvals Reviews Statistics Stations Cluster'));
+  assert.deepEqual(await tabs(custodian), [
+    ...words('Home Search Cases Upload Tasks Grants Approvals Holds Expiring Dispositions Reviews Statistics'),
+    'Custody log', 'Recorders', 'Stations', 'Import', 'System status',
+  ]);
   await inspectIfLong(custodian, 'first-video');
   assert.equal((await custodian.goto(`${origin}/people`)).status(), 403);
   return id;
@@ -162,9 +169,11 @@ await step('the player says why it does not verify, and why an administrator can
   await admin.goto(`${origin}/evidence/${evidence}`);
   await admin.getByText('Administrators cannot watch evidence.').waitFor();
   await inspectIfLong(admin, 'administrator-player');
-  assert.deepEqual(await tabs(admin), ['First steps', ...words('Search Tasks Approvals People Units Stations Cluster')]);
+  assert.deepEqual(await tabs(admin), [
+    ...words('Home Search Tasks Approvals'), 'Custody log', ...words('People Units Recorders Stations Import Policy'), 'System status', 'First steps',
+  ]);
   await admin.goto(origin);
-  assert.match(admin.url(), /search$/);
+  assert.equal(admin.url(), `${origin}/`);
 });
 
 await step('an error is in Chinese, and keeps what was typed', async () => {
@@ -193,7 +202,7 @@ if (isLong || screenshots) await step('administrators change people, units and s
   await click(row('郑义'), '禁止登录');
   await submit(admin, { 理由: '手机丢失' }, '禁止登录');
   await row('郑义').getByText('未设置登录方式').waitFor();
-  await click(row('郑义'), '重新邀请');
+  await click(row('郑义'), '邀请');
   assert((await enrol(await newPage(browser), await handOver(admin, {}, 'invitation'))).checkCode);
   const changed = { people: '郑义', units: '一中队', stations: 'dock-1' };
   for (const [screen, name] of Object.entries(changed).reverse()) {

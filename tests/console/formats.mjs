@@ -8,23 +8,10 @@ import {
   custos, decodedFrames, driver, ffmpeg, isLong, launch, matchingFrame, newPage, origin, registerAgency,
   repository, run, seek, shownFrame, startServer, until, upload, watch, words,
 } from './harness.mjs';
+import { FORMATS, H264, record } from './recordings.mjs';
 
-const H264 = '-c:v libx264 -preset veryfast -b:v 400k -sc_threshold 0 -c:a aac';
-const H265 = '-c:v libx265 -preset ultrafast -x265-params log-level=none:open-gop=0:scenecut=0 -c:a aac';
-const FORMATS = [
-  ['MP4, H.264, index last', 'last.mp4', H264],
-  ['MP4, H.264, index first', 'first.mp4', `${H264} -movflags faststart`],
-  ['MOV, H.264, PCM', 'pcm.mov', `${H264} -c:a pcm_s16le`],
-  ['Matroska, H.264', 'h264.mkv', H264],
-  ['WebM, VP9', 'vp9.webm', '-c:v libvpx-vp9 -deadline realtime -cpu-used 8 -c:a libopus'],
-  ['fragmented MP4, H.264', 'fragments.mp4', `${H264} -movflags frag_keyframe+empty_moov+default_base_moof`],
-  ['fragmented MP4 with absolute offsets', 'absolute.mp4', `${H264} -movflags frag_keyframe+empty_moov`],
-  ['MPEG-TS, H.264', 'h264.ts', H264],
-  ['MP4, H.265', 'h265.mp4', H265],
-  ['AVI, MPEG-4', 'mpeg4.avi', '-c:v mpeg4 -q:v 4 -c:a libmp3lame'],
-  ['MPEG-PS, MPEG-2', 'mpeg2.mpg', '-c:v mpeg2video -q:v 4 -c:a mp2'],
-];
-
+// The table is about originals. viewing.mjs has the viewing copies.
+process.env.CUSTOS_MEDIA = 'off';
 await startServer();
 const chromium = await launch();
 await registerAgency();
@@ -33,7 +20,7 @@ const firefox = isLong && await driver('puppeteer-core').launch({ browser: 'fire
 if (firefox) browsers.Firefox = await firefox.newPage();
 for (const page of Object.values(browsers)) {
   await page.goto((await custos('li.na', 'login')).url);
-  await until('it is signed in', () => page.url().endsWith('/search'));
+  await until('it is signed in', () => !page.url().includes('/sign-in'));
 }
 
 const screenOf = (page) => page.evaluate(() => ({ ...document.querySelector('.screen')?.dataset })).catch(() => ({}));
@@ -68,8 +55,7 @@ async function inVlc(url, frames) {
 }
 
 async function inspect([name, file, options]) {
-  // Without colours, because players guess the colour space differently.
-  await ffmpeg(words(`-f lavfi -i testsrc2=s=320x240:r=25:d=8,hue=s=0 -f lavfi -i sine=d=8 -g 50 ${options} ${file}`));
+  await record(file, options);
   const [evidence, frames] = await Promise.all([upload(file), decodedFrames(file)]);
   const { url } = await custos('li.na', words(`link create ${evidence} --purpose test`));
   assert.deepEqual(await decodedFrames(url), frames, name);

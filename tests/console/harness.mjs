@@ -10,7 +10,10 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
-const [custosd, custosProgram, drivers = process.env.CUSTOS_BROWSER_DIR, apiPort, consolePort, sparePortText] = process.argv.slice(2);
+const programs = process.env.CUSTOS_BIN_DIR;
+export const [custosd = `${programs}/custosd`, custosProgram = `${programs}/custos`] = process.argv.slice(2);
+const [drivers = process.env.CUSTOS_BROWSER_DIR, apiPort, consolePort, sparePortText] = process.argv.slice(4);
+export const ports = [apiPort, consolePort, sparePortText];
 export const driver = createRequire(path.join(drivers, 'package.json'));
 export const origin = `http://localhost:${consolePort}`;
 export const sparePort = Number(sparePortText);
@@ -61,6 +64,9 @@ process.on('uncaughtException', async (error) => {
   }
   process.exit(1);
 });
+
+// A media worker adds entries to the custody log. A script that needs one turns it on.
+process.env.CUSTOS_MEDIA ??= 'off';
 
 let server;
 process.on('exit', () => server?.kill('SIGKILL'));
@@ -115,6 +121,9 @@ export function launch(...args) {
 export async function newPage(browser, options) {
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, timezoneId: 'Asia/Shanghai', locale: 'en-GB', ...options });
   context.setDefaultTimeout(WAIT_MS);
+  if (process.env.CUSTOS_ASSETS) {
+    await context.route('**/assets/*/*', (route) => route.fulfill({ path: `${repository}/crates/console/assets/${path.basename(route.request().url())}` }));
+  }
   const page = await context.newPage();
   pages.push(page);
   page.on('pageerror', (error) => assert.fail(error.stack));
@@ -125,14 +134,24 @@ export async function newPage(browser, options) {
 export async function signIn(browser, person, options, base = origin) {
   const page = await newPage(browser, options);
   await page.goto((await custos(person, 'login')).url.replace(origin, base));
-  await page.waitForURL(/\/search$/);
+  await page.locator('body[data-csrf]').waitFor();
+  await page.goto(`${base}/search`);
   return page;
 }
 
+// Follows a link of the header, also one in a menu.
+export async function tab(page, name) {
+  await page.waitForLoadState();
+  const link = page.locator('header nav').getByRole('link', { name, exact: true, includeHidden: true });
+  if (await page.locator('#menu[aria-expanded=false]').isVisible()) await page.click('#menu');
+  if (!await link.isVisible()) await link.locator('xpath=ancestor::details/summary').click();
+  await Promise.all([page.waitForEvent('load'), link.click()]);
+}
+
 // Opens evidence, and starts to watch it.
-export async function watch(page, evidence, state = 'ready') {
+export async function watch(page, evidence, state = 'ready', purpose = 'review') {
   await page.goto(new URL(`/evidence/${evidence}`, page.url()).href);
-  await page.locator('#purpose input').fill('review');
+  await page.locator('#purpose input').fill(purpose);
   await page.keyboard.press('Enter');
   await page.locator(`.screen[data-state=${state}]`).waitFor();
 }
@@ -185,7 +204,7 @@ const axe = fs.readFileSync(driver.resolve('axe-core/axe.min.js'), 'utf8');
 
 // Checks a screen at both widths, and in both colour schemes.
 export async function inspect(page, name) {
-  await page.evaluate(() => { document.getElementById('notice').textContent = ''; });
+  await page.evaluate(() => { document.getElementById('notice')?.replaceChildren(); });
   await page.evaluate(axe);
   for (const [width, height] of [[390, 844], [1280, 800]]) {
     for (const colorScheme of ['dark', 'light']) {

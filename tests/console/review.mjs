@@ -41,7 +41,8 @@ await step('R16: a reviewer draws a sample, but only once', async () => {
     if (!isRepeated) await submit(reviewer, { Size: '100' }, 'Draw');
     else await reviewer.getByRole('button', { name: 'Draw', exact: true }).click();
   }
-  await reviewer.getByText('has already drawn S1').waitFor();
+  await reviewer.getByText('You have already drawn a sample').waitFor();
+  await reviewer.getByText('has already drawn S1').waitFor({ state: 'attached' });
   await reviewer.keyboard.press('Escape');
   await inspect(reviewer, 'reviews');
 });

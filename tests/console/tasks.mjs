@@ -16,7 +16,7 @@ for (const line of [
 
 const browser = await launch();
 for (const [locale, held, failed, advice] of [
-  ['en-GB', 'Held evidence without a good copy', 'Check failed', 'These safeguards'],
+  ['en-GB', 'Held evidence without a good copy', 'Check failed', 'Some safeguards'],
   ['zh-CN', '尚无完好副本的保全证据', '介质检测不合格', '保障措施'],
 ]) {
   await step(`a custodian sees a failed medium in ${locale}`, async () => {
@@ -27,6 +27,7 @@ for (const [locale, held, failed, advice] of [
       ['cluster', `${advice}.*require_signatures`],
     ]) {
       await page.goto(`${origin}/${path}`);
+      for (const fold of await page.locator('.technical > summary').all()) await fold.click();
       assert.match(await page.locator('main').innerText(), new RegExp(expected, 's'));
     }
   });

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import {
-  custos, entries, inspect, isLong, launch, origin, registerAgency, run, signIn, sparePort, startServer, step, until,
+  custos, custosProgram, entries, inspect, isLong, killServer, launch, origin, registerAgency, run, signIn, sparePort, startServer, step, until, words,
 } from './harness.mjs';
 
 const MIB = 1 << 20;
@@ -53,7 +53,7 @@ async function expectSealed(name) {
 }
 
 await step('an officer supplies a missing document from the page of its case', async () => {
-  assert.deepEqual(await page.locator('header nav a').allInnerTexts(), ['检索', '上传', '待办', '许可', '抽查', '统计']);
+  assert.deepEqual(await page.locator('header nav a').allTextContents(), ['首页', '检索', '案件', '上传', '待办', '调阅', '抽查', '统计']);
   await page.goto(`${base}/case?id=2026-0417`);
   await page.getByText('缺少文书：受理立案登记').getByRole('link').click();
   await page.waitForURL(/upload/);
@@ -148,6 +148,17 @@ async function memory() {
   return sums;
 }
 
+/** @param {() => Promise<unknown>} action must need less than 300 MiB more in the server and in the browser */
+async function expectLittleMemory(action) {
+  const [before, growth] = [await memory(), { custosd: 0, chromium: 0 }];
+  const done = action().then(() => true);
+  do {
+    for (const [name, now] of Object.entries(await memory())) growth[name] = Math.max(growth[name], Math.round(now - before[name]));
+  } while (!await Promise.race([done, page.waitForTimeout(500)]));
+  console.log('growth in MiB', growth);
+  assert(Object.keys(growth).every((name) => before[name] > 0 && growth[name] < 300));
+}
+
 if (isLong) await step('4 GiB need less than 300 MiB in the server and in the browser', async () => {
   fs.writeFileSync('huge.mp4', randomBytes(MIB));
   fs.truncateSync('huge.mp4', 4096 * MIB);
@@ -156,15 +167,29 @@ if (isLong) await step('4 GiB need less than 300 MiB in the server and in the br
   await page.locator('#sign-in button').click();
   await page.getByRole('link', { name: '上传', exact: true }).click();
   await page.waitForURL(/upload/);
-  const [before, growth] = [await memory(), { custosd: 0, chromium: 0 }];
-  await upload('huge.mp4');
-  while (['chosen', 'queued', 'hashing', 'sending', 'sealing'].includes(await page.locator('#files > li').getAttribute('data-state'))) {
-    for (const [name, now] of Object.entries(await memory())) growth[name] = Math.max(growth[name], Math.round(now - before[name]));
-    await page.waitForTimeout(500);
-  }
-  console.log('growth in MiB', growth);
+  await expectLittleMemory(async () => {
+    await upload('huge.mp4');
+    while (['chosen', 'queued', 'hashing', 'sending', 'sealing'].includes(await page.locator('#files > li').getAttribute('data-state'))) {
+      await page.waitForTimeout(500);
+    }
+  });
   assert.equal(await shown('huge', 'sha256'), (await run('sha256sum', 'huge.mp4')).toString().slice(0, 64));
-  assert(Object.keys(growth).every((name) => before[name] > 0 && growth[name] < 300));
+});
+
+if (isLong) await step('so does their package, which another program extracts', async () => {
+  const { id } = await custos('li.na', words(`grant apply --scope copy --purpose court --evidence ${await shown('huge', 'evidence_id')}`));
+  await custos('wu.gang', words(`grant approve ${id} --reason due`));
+  // A new process has no buffers left over from the upload.
+  await killServer();
+  await startServer();
+  await page.goto(`${origin}/grants/${id}`);
+  const download = async (/** @type {string} */ name) => (await Promise.all([page.waitForEvent('download'), page.getByText(name).click()]))[0].path();
+  let zip = '';
+  await expectLittleMemory(async () => { zip = await download('下载证据包'); });
+  await run('python3', '-m', 'zipfile', '-e', zip, 'court');
+  fs.rmSync(zip);
+  await run(custosProgram, 'verify', `court/证据包-${id}`, '--keys', await download('下载公钥文件'));
+  fs.rmSync('court', { recursive: true });
 });
 
 await browser.close();

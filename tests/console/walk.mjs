@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 
 import {
   IN_CASE, custos, custosAll, decodedFrames, entries, expectFrame, ffmpeg, inspect, launch, matchingFrame, newPage,
-  origin, registerAgency, screenshots, seek, signIn, startServer, step, submit, until, upload, words,
+  origin, registerAgency, screenshots, seek, signIn, startServer, step, submit, tab, until, upload, words,
 } from './harness.mjs';
 
 const footage = process.env.CUSTOS_FOOTAGE_DIR;
@@ -54,6 +54,7 @@ await step('the link of `custosd dev` signs in', async () => {
   countLoads(page);
   await page.goto(devLink);
   await page.getByRole('button', { name: 'dev-user 开发者' }).waitFor();
+  await tab(page, '检索');
   await page.getByLabel('关键词').fill('南门');
   await page.keyboard.press('Enter');
   await page.getByText('结果： 3').waitFor();
@@ -69,8 +70,12 @@ await step('a custodian finds the clip of an officer', async () => {
   await inspect(custodian, 'search');
   await custodian.getByLabel('Words').fill('南门');
   await custodian.getByLabel('Officer').fill('zhao min');
+  await custodian.getByRole('option', { name: 'Zhao Min' }).click();
   await custodian.getByRole('button', { name: 'Yesterday' }).click();
   await custodian.getByText('Results: 2').waitFor();
+  assert.match(await custodian.locator('tbody time').last().innerText(), / 14:30:00 ?$/);
+  await custodian.keyboard.press('Escape');
+  await custodian.keyboard.press('u');
   assert.match(await custodian.locator('tbody time').last().innerText(), / 14:30:00 \(06:30:00 UTC\)$/);
   await custodian.getByRole('link', { name: 'South Gate Market' }).click();
 });
@@ -161,7 +166,9 @@ await step('another officer applies for a grant', async () => {
 await step('the unit head approves both', async () => {
   const head = await signIn(browser, 'wu.gang');
   countLoads(head);
-  await head.getByRole('link', { name: 'Applications that wait for your decision: 2' }).waitFor();
+  await tab(head, 'Home');
+  await head.getByRole('link', { name: '2 Applications to decide' }).waitFor();
+  await inspect(head, 'home');
   await head.getByRole('link', { name: 'Tasks' }).click();
   await head.getByText('Applications without a decision').waitFor();
   await inspect(head, 'tasks');
@@ -180,7 +187,7 @@ await step('the unit head approves both', async () => {
   await head.getByRole('button', { name: 'Release' }).waitFor();
   await head.getByRole('row', { name: 'Initiation' }).getByText('Needs a record').waitFor();
   await inspect(head, 'case');
-  await head.getByRole('link', { name: 'Cluster' }).click();
+  await tab(head, 'System status');
   await head.getByText('Redundancy').waitFor();
   await inspect(head, 'cluster');
   await head.close();

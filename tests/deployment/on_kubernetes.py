@@ -5,7 +5,7 @@ import socket
 import subprocess
 import sys
 
-from manual import LONG, Client, Page, say, sh, wait_for
+from manual import LONG, ROOT, Client, Page, say, sh, wait_for
 
 SERVERS = "--selector 'app.kubernetes.io/component in (ledger,storage,gateway)'"
 page = Page()
@@ -61,6 +61,17 @@ def first_starts(count=20):
     assert len(origins) == count + 1
 
 
+def expect_media(client: Client) -> None:
+    """Workers confine ffmpeg in their pods, and make a viewing copy and pictures."""
+    page.run("Media workers")
+    evidence = json.loads(client.run("put", ROOT / "crates/media/tests/cameras/hev1.mp4", "--json"))["evidence_id"]
+    for job in "viewing-copy", "pictures":
+        client.run("derived", "make", evidence, job, "--wait")
+    assert b"sprite" in client.run("derived", "ls", evidence)
+    assert "seccomp" in sh("kubectl logs deployment/custos-media")
+    sh("kubectl scale deployment custos-media --replicas 0")
+
+
 def trial():
     page.run("First cluster on Kubernetes")
     client = connect()
@@ -75,6 +86,7 @@ def trial():
     if not LONG:
         return client.check()
 
+    expect_media(client)
     with client.load():
         page.run("Scale up")
         assert all(disk["slots"] > 0 for node in expect_whole(client, 5)["nodes"] for disk in node["disks"])

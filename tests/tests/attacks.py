@@ -118,6 +118,10 @@ def every_ledger_command():
             sample(envelope.repair.begin_moves)
         if field.name == "maintenance":
             envelope.maintenance.rewrap_keys.SetInParent()
+        if field.name == "derived":
+            sample(envelope.derived.abort_derived)
+        if field.name == "recover_evidence":
+            envelope.recover_evidence.origin.derivation.kind = "poster"
         if field.name == "token":
             sample(envelope.token.revoke_link)
         request = ledger_service.SubmitRequest(envelope=envelope.SerializeToString())

@@ -5,9 +5,13 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_core::{NodeIdentity, NodeRole, Role, Timestamp, is_node_name, text};
+use custos_core::{
+    NodeIdentity, NodeRole, Role, Timestamp,
+    derived::{WORKER_PREFIX, worker_name},
+    is_node_name, text,
+};
 use custos_fsutil::{DirectoryLock, Readers, create_directory};
-use rcgen::KeyPair;
+use rcgen::{KeyPair, PublicKeyData};
 use x509_parser::prelude::{CertificateRevocationList, FromDer, GeneralName, Pem, X509Certificate};
 
 use crate::{
@@ -32,6 +36,8 @@ pub enum Subject {
     },
     /// A person or service.
     Client(Role),
+    /// A process whose only role is `media`. The ledger registers its key like that of a client.
+    Worker,
 }
 
 /// The files of an authority, and of the certificates that it has issued. Each method returns the
@@ -117,6 +123,7 @@ impl Directory<'_> {
         let (certificate, key) = (certificate_path(self.path, name), key_path(self.path, name));
         match certificate.exists().then(|| self.subject(name)).transpose()? {
             Some(Subject::Client(role)) => return invalid(format!("{name} has the role {role}")),
+            Some(Subject::Worker) => return invalid(format!("{name} has the role media")),
             Some(Subject::Node { .. }) => self.renew(name, subject, renewals::VALID_DAYS, None)?,
             None => self.issue(name, subject, renewals::VALID_DAYS)?,
         };
@@ -169,6 +176,9 @@ impl Directory<'_> {
             let (mut roles, mut hosts) = (Vec::new(), Vec::new());
             for name in names.iter().flat_map(|it| &it.value.general_names) {
                 match *name {
+                    GeneralName::URI(uri) if worker_name(uri).is_some() => {
+                        return Ok(Subject::Worker);
+                    }
                     GeneralName::URI(uri) => {
                         roles.extend(uri.parse::<NodeIdentity>().map(|it| it.role))
                     }
@@ -204,7 +214,12 @@ impl Directory<'_> {
             Ok((it.raw_serial().to_vec(), it.public_key().raw.to_vec()))
         })?;
         let same_key = match subject {
-            Subject::Client(role) if key.is_none() => Some(role),
+            Subject::Client(role) if key.is_none() => {
+                Some(authority.renew_client(name, role, &public_key, self.now)?)
+            }
+            Subject::Worker if key.is_none() => {
+                Some(authority.certify_worker(name, &public_key, self.now)?)
+            }
             _ => None,
         };
         if same_key.is_some()
@@ -216,7 +231,7 @@ impl Directory<'_> {
         // A later revocation must also cover the replaced certificate.
         let earlier = self.earlier(name)? + &read(&path, "")?;
         write(self.earlier_path(name), &earlier, Readers::Everyone)?;
-        let Some(role) = same_key else {
+        let Some(certificate) = same_key else {
             return self.certify(
                 &authority,
                 name,
@@ -224,7 +239,6 @@ impl Directory<'_> {
                 &key.map_or_else(KeyPair::generate, Ok)?,
             );
         };
-        let certificate = authority.renew_client(name, role, &public_key, self.now)?;
         write(path.clone(), &certificate, Readers::Everyone)?;
         Ok(vec![path])
     }
@@ -319,6 +333,16 @@ impl Directory<'_> {
                 hosts.extend(hosts.is_empty().then(|| name.to_owned()));
                 authority.issue_node(name, &roles, hosts, key, self.now)
             }
+            Subject::Worker
+                if worker_name(&format!("custos://{WORKER_PREFIX}{name}")).is_none() =>
+            {
+                return invalid(format!(
+                    "NAME is {name:?}; must be 1 to 58 letters, digits, dots, underscores or hyphens"
+                ));
+            }
+            Subject::Worker => authority
+                .certify_worker(name, &key.subject_public_key_info(), self.now)
+                .map(|certificate| Issued { certificate, key: key.serialize_pem() }),
             Subject::Client(role) => authority.issue_client(name, role, key, self.now),
         };
         issued?.write(self.path, name)?;

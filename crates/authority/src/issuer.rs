@@ -4,7 +4,7 @@ use std::{
     time::Duration,
 };
 
-use custos_core::{NodeIdentity, NodeRole, Role, Timestamp};
+use custos_core::{NodeIdentity, NodeRole, Role, Timestamp, derived::WORKER_PREFIX};
 use custos_fsutil::{Readers, write_atomically};
 use data_encoding::HEXLOWER;
 use rcgen::{
@@ -182,6 +182,19 @@ impl Authority {
     ) -> Result<String, Error> {
         let key = rcgen::SubjectPublicKeyInfo::from_der(key)?;
         Ok(self.client_params(name, role, now).signed_by(&key, &self.issuer)?.pem())
+    }
+
+    /// Returns the certificate of a media worker in PEM, for a `SubjectPublicKeyInfo`.
+    pub(crate) fn certify_worker(
+        &self,
+        name: &str,
+        key: &[u8],
+        now: Timestamp,
+    ) -> Result<String, Error> {
+        let mut params = self.leaf_params(name, now);
+        params.subject_alt_names =
+            vec![SanType::URI(format!("custos://{WORKER_PREFIX}{name}").try_into()?)];
+        Ok(params.signed_by(&rcgen::SubjectPublicKeyInfo::from_der(key)?, &self.issuer)?.pem())
     }
 
     /// Signs the public key of a certificate signing request. Returns the certificate in PEM, and

@@ -7,6 +7,7 @@ use custos_backup::BackupError;
 use custos_client::ClientError;
 use custos_core::{ErrorKind, EvidenceId, Rejection, RejectionCode, Rule};
 use custos_exchange::policy_file::PolicyFileError;
+use custos_models::ModelError;
 
 use crate::{
     cluster::NameError,
@@ -60,6 +61,10 @@ pub(crate) enum CliError {
     Authority(#[from] custos_authority::AuthorityError),
     #[error(transparent)]
     Station(#[from] custos_station::StationError),
+    #[error(transparent)]
+    Model(#[from] ModelError),
+    #[error("cannot download {0}; name a mirror with --hub, or use `custos model import`")]
+    Download(#[from] custos_transport::WebError),
     #[error("standard output was closed")]
     StdoutClosed,
     /// Standard output was closed before the last byte of evidence.
@@ -127,6 +132,10 @@ impl CliError {
             Self::Output(error) => error.kind(),
             Self::Authority(error) => error.kind(),
             Self::Station(error) => error.kind(),
+            Self::Model(ModelError::Invalid(..)) => ErrorKind::Invalid,
+            Self::Model(ModelError::Damaged(..)) => ErrorKind::Integrity,
+            Self::Model(ModelError::Write(_, source)) => output_file::kind_of_write_error(source),
+            Self::Download(_) => ErrorKind::Unavailable,
             Self::NoEntries { .. }
             | Self::OnlyRejections { .. }
             | Self::Name { source: NameError::Nothing { .. }, .. } => ErrorKind::NotFound,

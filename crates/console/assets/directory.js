@@ -9,6 +9,8 @@ for (const role of document.querySelectorAll('select')) {
   for (const type of ['change', 'focusin']) form.addEventListener(type, () => showState(form, role.value));
 }
 
+for (const field of document.querySelectorAll('[name=origin]')) field.setAttribute('value', location.origin);
+
 // A new agency is probably in the zone of this computer, without its daylight saving time.
 if (document.querySelector('#agency [name=title][value=""]')) {
   const year = new Date().getFullYear();

@@ -21,6 +21,8 @@ export async function refresh(options) {
     const current = page.getElementById(region.id);
     if (!current) continue;
     localize(current);
+    const [before, after] = [region, current].map((it) => it.querySelectorAll('details'));
+    if (before.length === after.length) after.forEach((it, at) => { it.open = before[at].open; });
     if (current.innerHTML !== region.innerHTML) region.replaceChildren(...current.childNodes);
   }
   document.dispatchEvent(new Event('refreshed'));
@@ -31,26 +33,43 @@ function clearFailure(form) {
   for (const field of form.querySelectorAll('[aria-invalid]')) field.removeAttribute('aria-invalid');
 }
 
-// The ledger explains in English. Where the message suffices, that is one click away.
-function folded(detail, failure) {
-  if (!detail.textContent || (document.documentElement.lang === 'en' && !failure.isExplained)) return detail;
-  const details = document.createElement('details');
-  details.append(Object.assign(document.createElement('summary'), { textContent: text('details') }), detail);
-  return details;
+/**
+ * Marks the control for a field of a command, such as `person.org_unit`, and returns its label.
+ * @type {(form: HTMLFormElement, field?: string) => string | undefined}
+ */
+function markField(form, field) {
+  const names = [field, field?.split('.').pop().replace(/_ms$/, '')];
+  const named = names.map((name) => [...form.elements].find((it) => name && it.name === name)).find(Boolean);
+  const control = named?.closest('record-picker')?.querySelector('[role=combobox]') ?? named;
+  control?.closest('details')?.setAttribute('open', '');
+  control?.setAttribute('aria-invalid', 'true');
+  control?.focus();
+  return control?.labels?.[0]?.firstChild.textContent;
+}
+
+// The ledger explains in English. Where the message suffices, that is one click away, as the rule always is.
+function details(failure, label) {
+  const small = (textContent) => Object.assign(document.createElement('small'), { lang: 'en', textContent });
+  const whole = (failure.detail ?? '').replace(`${failure.field}:`, (name) => (label ? `${label}:` : name));
+  const isShown = document.documentElement.lang === 'en' && !failure.isExplained;
+  const [, folded, shown] = whole.match(isShown ? /^(?:(rejected by rule \w+): )?(.*)/s : /(.*)/s);
+  const fold = document.createElement('details');
+  fold.append(Object.assign(document.createElement('summary'), { textContent: text('details') }), small(folded));
+  return [shown && small(shown), folded && fold].filter(Boolean);
 }
 
 export function showFailure(form, failure) {
   clearFailure(form);
   if (failure.name === 'AbortError' && !failure.message) return;
+  // The message of an error of the browser itself is English.
+  if (failure instanceof TypeError || (failure instanceof DOMException && /^[ -~]*$/.test(failure.message) && document.documentElement.lang !== 'en')) {
+    failure = { message: text('browser-failed'), detail: failure.message };
+  }
   const output = form.querySelector('.failure');
-  const detail = document.createElement('small');
-  const label = form.elements[failure.field]?.labels?.[0]?.firstChild.textContent;
-  const textContent = (failure.detail ?? '').replace(`${failure.field}:`, (name) => (label ? `${label}:` : name));
-  Object.assign(detail, { lang: 'en', textContent });
-  if (output) output.replaceChildren(failure.message, folded(detail, failure));
-  else notify(`${failure.message} ${detail.textContent}`);
-  form.elements[failure.field]?.setAttribute?.('aria-invalid', 'true');
-  form.elements[failure.field]?.focus?.();
+  const more = details(failure, markField(form, failure.field));
+  if (failure.code === 'SIGNED_OUT') more.push(' ', Object.assign(document.createElement('a'), { href: '/sign-in', textContent: text('sign-in-again') }));
+  if (output) output.replaceChildren(failure.message, ...more);
+  else notify(failure.message);
 }
 
 export function openDialog(id, values = {}) {
@@ -174,6 +193,7 @@ export function startForms() {
   for (const input of document.querySelectorAll('input[data-instant]')) {
     input.value = inputValue(new Date(input.dataset.instant));
   }
+  for (const problem of document.querySelectorAll('form .failure[data-field]')) markField(problem.closest('form'), problem.dataset.field);
   document.addEventListener('submit', (event) => {
     const form = event.target;
     if (form.dataset.action) perform(form, event.submitter);
@@ -187,6 +207,8 @@ export function startForms() {
     if (opens) openDialog(opens, values);
     if (closes !== undefined) button.closest('dialog').close();
     if (prints !== undefined) print();
+    if (event.target.closest('[data-back]')) history.back();
+    if (event.target.closest('time:not(a *, button *), [data-utc]')) document.body.classList.toggle('utc');
     if (event.target.closest('[data-continues]')) sessionStorage.setItem('continues', true);
     if (copies) copy(button.form.elements[copies]);
     if (daysAgo !== undefined) choosePeriod(button.form, daysAgo, Number(days));

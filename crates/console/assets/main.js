@@ -1,6 +1,7 @@
 // Starts what a page needs.
 
 import { refresh, showFailure, startForms } from './forms.js';
+import { startNavigation } from './navigation.js';
 import { beginSignOn, completeSignOn, keepProven, leaveWhenSignedOut, prove, signIn } from './session.js';
 import { localize } from './times.js';
 
@@ -15,8 +16,9 @@ function startSignIn(form) {
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
     try {
+      const wanted = sessionStorage.getItem('wanted') ?? '/';
       await (link ? signIn(link) : completeSignOn(response));
-      location.replace('/');
+      location.replace(location.origin + (link ? '/' : wanted));
     } catch (failure) {
       showFailure(form, failure);
       element('signing-in').hidden = true;
@@ -67,19 +69,9 @@ function moveInTable(event) {
   link.focus();
 }
 
-function startSelection(form) {
-  const update = () => {
-    const count = form.querySelectorAll(':checked').length;
-    form.querySelector('button').disabled = count < 2;
-    for (const box of form.querySelectorAll('input')) box.disabled = count >= 4 && !box.checked;
-  };
-  form.addEventListener('change', update);
-  addEventListener('pageshow', update);
-  update();
-}
-
 localize(document);
 startForms();
+startNavigation(document.querySelector('header'));
 document.addEventListener('keydown', onKey);
 document.addEventListener('keydown', moveInTable);
 keepProven();
@@ -89,7 +81,6 @@ if (document.body.dataset.csrf) leaveWhenSignedOut();
 if (element('SIGNED_OUT') && location.pathname === '/') location.replace('/sign-in');
 element('to-sign-in')?.addEventListener('click', () => sessionStorage.setItem('wanted', location.pathname + location.search));
 if (element('PROOF_MISSING')) resume();
-if (element('selection')) startSelection(element('selection'));
 if (element('outdated')) {
   const update = async () => {
     const isCurrent = await refresh({ isBackground: true }).then(() => true, () => false);

@@ -1,9 +1,11 @@
 // Plays one or several videos on one clock. `position` is in seconds from the earliest start.
 
+import { clipFromCopy } from './copy.js';
 import { continues, notify, openDialog, showFailure } from './forms.js';
 import { startReview } from './review.js';
 import { Screen } from './screen.js';
 import { text } from './session.js';
+import { startSprites } from './sprite.js';
 import { saveStill } from './still.js';
 import { formatPosition, localTime, parsePosition } from './times.js';
 import { drawTrack } from './track.js';
@@ -14,6 +16,8 @@ const DRIFT_SECONDS_MAX = 0.4;
 const CLIP_SECONDS_DEFAULT = 30;
 // Less than any frame lasts.
 const FRAME_SEARCH_SECONDS = 1 / 61;
+// The overlay has the time of the server, which the viewer cannot set.
+const CLOCK_OFFSET_MS = Number(document.body.dataset.now) - Date.now();
 
 const element = (id) => document.getElementById(id);
 const clamp = (value, low, high) => Math.min(Math.max(value, low), high);
@@ -54,13 +58,13 @@ class Player {
   }
 
   seek(position) {
-    this.position = clamp(position, 0, this.duration);
+    this.position = clamp(position, 0, this.duration || Infinity);
     for (const screen of this.#ready()) screen.time = this.position - screen.offset;
     this.#tick();
   }
 
   play(isPlaying) {
-    if (isPlaying && this.position >= this.duration - 0.05) this.seek(0);
+    if (isPlaying && this.duration > 0 && this.position >= this.duration - 0.05) this.seek(0);
     this.isPlaying = isPlaying;
     this.#tick();
   }
@@ -173,6 +177,8 @@ class Player {
       const from = this.marks.start ?? (this.moment < end - 1 ? this.moment : 0);
       const to = this.marks.end ?? Math.min(end, from + CLIP_SECONDS_DEFAULT);
       openDialog('share-dialog', { start: formatPosition(from, 1), end: formatPosition(to, 1) });
+      const screen = this.selected;
+      if (screen.secret && !screen.isPortable) clipFromCopy(element('share-dialog').querySelector('form'), screen);
     });
     element('timeline').addEventListener('input', ({ target }) => this.seek(Number(target.value)));
     element('position').addEventListener('focus', ({ target }) => target.select());
@@ -196,7 +202,7 @@ class Player {
   }
 
   #positionOf(note) {
-    const { offset, start } = this.screens.find((it) => it.evidence === note.dataset.evidence);
+    const { offset, start } = this.screens.find((it) => it.evidence === note.dataset.evidence) ?? this.selected;
     return offset + note.dataset.seek / 1000 - start;
   }
 
@@ -250,7 +256,7 @@ class Player {
 
   async #showTrack(screen) {
     const figure = element('track');
-    if (!figure || figure.dataset.requested) return;
+    if (!figure || !screen.secret || figure.dataset.requested) return;
     figure.dataset.requested = true;
     drawTrack(figure, await screen.json('track').catch(() => []));
   }
@@ -306,9 +312,15 @@ class Player {
       setText('marks', start === undefined ? '' : `${formatPosition(start, 1)} – ${end ? formatPosition(end, 1) : ''}`);
     }
 
+    if (this.announced !== this.moment) this.root.dispatchEvent(new CustomEvent('moment', { detail: this.announced = this.moment }));
+
+    const now = localTime(new Date(Date.now() + CLOCK_OFFSET_MS));
     const notes = [...document.querySelectorAll('[data-seek]')];
     for (const screen of this.screens) {
       const { offset, start } = screen;
+      screen.wanted = clamp(position - offset, 0, screen.duration || Infinity);
+      const overlay = screen.element.querySelector('.overlay').dataset;
+      if (overlay.time !== now) overlay.time = now;
       const parts = [['extent', 0, screen.duration]];
       parts.push(...screen.received.map((it) => [screen.isVerified ? 'verified' : 'unverified', ...it]));
       if (this.marks.start !== undefined && screen === this.screens[0]) {
@@ -330,5 +342,6 @@ class Player {
   }
 }
 
-const player = new Player(element('player'));
+export const player = new Player(element('player'));
+startSprites(player);
 if (element('review')) startReview(player);

@@ -11,9 +11,9 @@ export function startReview(player) {
 
   const form = element('verdict');
   if (!form) return;
-  // A format that the browser cannot show is watched in another program.
-  const isOpened = () => ['ready', 'stopped'].includes(player.selected.state);
+  let isOpened = false;
   const update = () => {
+    isOpened ||= player.selected.state === 'ready';
     const hasFault = form.querySelector(':checked') !== null;
     const { position } = form.elements;
     if (hasFault && element('fault').hidden) {
@@ -21,10 +21,16 @@ export function startReview(player) {
       position.value = formatPosition(player.moment, 1);
     }
     Object.assign(element('fault'), { hidden: !hasFault, disabled: !hasFault });
-    Object.assign(element('pass'), { hidden: hasFault, disabled: hasFault || !isOpened() });
+    Object.assign(element('pass'), { hidden: hasFault, disabled: hasFault || !isOpened });
+    element('unwatched').hidden = isOpened || player.selected.state !== 'stopped';
   };
   form.addEventListener('change', update);
   player.selected.element.addEventListener('statechange', update);
+  // A format that the browser cannot show is watched in another program.
+  element('external-player').querySelector('form').addEventListener('performed', () => {
+    isOpened = true;
+    update();
+  });
   addEventListener('pageshow', update);
   update();
 }

@@ -1,23 +1,28 @@
 // One video of a player: its link, its verification, and its recovery from interruptions.
 
+import { followCopy, prepareCopy } from './copy.js';
 import { canPlay, feed } from './playlist.js';
-import { act, request } from './session.js';
+import { Preview } from './preview.js';
+import { act, post, request } from './session.js';
 import { startVerification } from './verification.js';
+import { closeDocument, showDocument } from './viewer.js';
 
 // The browser has data for minutes ahead, so only the page can stop it when the access ends.
 const CHECK_MS = 400;
 // Errors at one position after which the recording counts as damaged.
 const ERRORS_MAX = 3;
+// A browser reports a little late that it decodes the sound.
+const SOUND_MS = 1500;
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 const verification = startVerification();
 
-// The state is `closed`, `loading`, `ready` or `stopped`.
+// The state is `closed`, `loading`, `ready` or `stopped`. The source is `original`, `preview` or `copy`.
 export class Screen {
   constructor(element) {
     const { evidence, blake3, kind, grant, link, captured, start, duration } = element.dataset;
-    Object.assign(this, { element, evidence, blake3, kind, grant, link, state: 'closed' });
+    Object.assign(this, { element, evidence, blake3, kind, grant, link, state: 'closed', wanted: 0 });
     this.video = element.querySelector('video');
     // Seconds: where the file starts in the evidence, its first timestamp, and its length.
     [this.start, this.first, this.duration] = [start / 1000, 0, duration / 1000];
@@ -31,6 +36,7 @@ export class Screen {
       element.querySelector('[data-offset]').textContent = data.offset;
       this.stop(data.problem);
     });
+    element.querySelector('[data-retry]').addEventListener('click', () => this.#retry());
     if (element.dataset.permitted !== 'true') this.stop('not-permitted');
   }
 
@@ -42,6 +48,21 @@ export class Screen {
     this.video.currentTime = this.first + Math.min(Math.max(seconds, 0), this.duration);
   }
 
+  get source() {
+    return this.element.dataset.source;
+  }
+
+  // Whether every browser plays a clip of the original.
+  get isPortable() {
+    const { type, codecs = [] } = this.layout ?? {};
+    return this.source === 'original' && codecs.length > 0 && type !== 'video/x-msvideo'
+      && codecs.every((it) => /^(h264|vp8|vp9|av1|aac|mp3|opus|vorbis|flac)$/.test(it));
+  }
+
+  get #isRecording() {
+    return ['video', 'audio'].includes(this.kind);
+  }
+
   get #storageKey() {
     return `link ${this.evidence} ${this.grant}`;
   }
@@ -51,7 +72,10 @@ export class Screen {
     const secret = this.link || sessionStorage.getItem(this.#storageKey);
     if (!secret || this.state !== 'closed') return false;
     this.secret = secret;
-    if (!this.link && !await this.#check().catch(() => false)) return false;
+    if (!this.link && !await this.#check().catch(() => false)) {
+      this.secret = undefined;
+      return false;
+    }
     this.#start();
     return true;
   }
@@ -60,6 +84,14 @@ export class Screen {
   async open(purpose) {
     if (this.state !== 'closed') return;
     const { evidence, grant } = this;
+    const copy = this.#isRecording ? await prepareCopy(evidence, grant) : { state: 'unrequested' };
+    // The custody log must not have a view of something that nobody could see.
+    if (copy.state === 'failed' && !document.getElementById('track')) {
+      this.#explain(copy);
+      this.stop('unsupported');
+      return;
+    }
+    this.needsCopy = copy.state !== 'unrequested';
     this.secret = (await act('view', { evidence, grant, purpose })).secret;
     sessionStorage.setItem(this.#storageKey, this.secret);
     this.#start();
@@ -69,17 +101,26 @@ export class Screen {
     return (await request(`/links/${this.secret}/${name}`)).json();
   }
 
+  urlOf(hash, name) {
+    const isVerified = this.element.dataset.worker === 'running';
+    return `${isVerified ? `/verified/${hash}` : '/links'}/${this.secret}/${name}`;
+  }
+
   stop(problem) {
     if (this.state === 'stopped') return;
     this.#show('stopped', problem);
+    this.#unload();
+    closeDocument(this.element);
+  }
+
+  #unload() {
     this.received = [];
     this.feeding?.abort();
     this.video.removeAttribute('src');
     this.video.load();
-    this.element.querySelector('img')?.remove();
   }
 
-  // Remembers what the browser has received. With a worker, it has received nothing unverified.
+  // Remembers  // Remembers what the browser has received. With a worker, it has received nothing unverified.
   noteReceived() {
     const { buffered } = this.video;
     const parts = Array.from({ length: buffered.length }, (_, at) =>
@@ -91,6 +132,7 @@ export class Screen {
       else merged.push([from, to]);
     }
     this.received = merged;
+    this.element.dataset.waits = this.video.seeking || (this.video.readyState < 3 && !this.video.paused);
     if (this.video.webkitAudioDecodedByteCount > 0) this.element.dataset.silent = false;
   }
 
@@ -106,29 +148,104 @@ export class Screen {
   async #start() {
     this.#show('loading');
     this.#watch();
-    while (!this.layout && this.state === 'loading') {
+    const layout = await this.#layout('layout');
+    this.element.dataset.worker = await verification;
+    if (this.state !== 'loading') return;
+    this.#choose(layout, this.blake3, 'content');
+    if (layout.is_withheld || this.needsCopy) this.#useCopy(layout.is_withheld ? 'withheld' : 'unsupported');
+    else if (this.#isRecording && !layout.type.startsWith('image/')) this.#load();
+    else if (!await showDocument(this.element, this.url, layout)) this.stop('unsupported');
+    else if (this.state === 'loading') this.#show('ready');
+  }
+
+  // Returns nothing if the screen has stopped.
+  async #layout(name) {
+    while (this.state !== 'stopped') {
       try {
-        this.layout = await this.json('layout');
+        return await this.json(name);
       } catch (failure) {
         if (failure.code === 'integrity') this.stop('unreadable');
         await sleep(CHECK_MS);
       }
     }
-    this.element.dataset.worker = await verification;
-    this.isVerified = this.element.dataset.worker === 'running';
-    if (this.state !== 'loading') return;
-    this.element.dataset.verified = this.isVerified;
-    const base = this.isVerified ? `/verified/${this.blake3}/${this.secret}/` : `/links/${this.secret}/`;
-    this.url = `${base}content`;
-    this.usesPlaylist = canPlay(this.layout);
-    if (this.layout.type.startsWith('image/')) this.#showImage();
-    else if (['video', 'audio'].includes(this.kind)) this.#load();
-    else this.stop('unsupported');
+    return undefined;
+  }
+
+  #choose(layout, hash, name) {
+    Object.assign(this, { layout, url: this.urlOf(hash, name), usesPlaylist: canPlay(layout), hasPlayed: false });
+    this.#label(layout.derived ? 'copy' : 'original');
+    this.element.dataset.reconstructed = layout.derived?.facts.times === 'reconstructed';
+    // The worker knows better than the uploader whether there is a picture.
+    if (layout.derived && layout.type.startsWith('audio/')) this.kind = 'audio';
+  }
+
+  #label(source) {
+    this.isVerified = source !== 'preview' && this.element.dataset.worker === 'running';
+    Object.assign(this.element.dataset, { source, verified: this.isVerified });
+    [this.errors, this.frameLength] = [0, undefined];
+  }
+
+  // Changes to the viewing copy, with a preview until it is sealed. If there can be none, it stops with
+  // `problem`. Without a problem, the original goes on.
+  async #useCopy(problem) {
+    if (this.source !== 'original' || this.hasAskedForCopy) {
+      if (problem) this.stop(problem);
+      return;
+    }
+    this.hasAskedForCopy = true;
+    const original = this.layout;
+    for await (const copy of followCopy(this.secret)) {
+      const layout = copy.state === 'sealed' && await this.#layout('copy-layout');
+      if (this.state === 'stopped') return;
+      for (const it of this.element.querySelectorAll('[data-percent]')) it.textContent = copy.percent ?? 0;
+      if (layout) {
+        this.#choose(layout, copy.blake3, 'copy-content');
+        this.duration = layout.duration_ms / 1000 || this.duration;
+      } else if (copy.state === 'failed') {
+        this.#explain(copy);
+        if (problem) this.stop(problem);
+        if (problem || this.source === 'original') return;
+        this.#choose(original, this.blake3, 'content');
+      } else if (this.source === 'original') {
+        this.#label('preview');
+      } else {
+        continue;
+      }
+      this.#show('loading');
+      this.#unload();
+      this.#load();
+    }
+  }
+
+  #explain({ code, reason }) {
+    this.element.querySelector('[data-reason]').textContent = reason;
+    this.element.dataset.retries = code !== 'unavailable';
+  }
+
+  async #retry() {
+    const base = this.secret ? `/links/${this.secret}` : `/evidence/${this.evidence}`;
+    // The new page shows what has come of it.
+    await post(`${base}/viewing-copy`, { grant: this.grant, retry: 1 }).catch(() => {});
+    location.reload();
+  }
+
+  // A browser without media sources waits for the sealed copy.
+  #loadPreview() {
+    this.first = 0;
+    if (!window.MediaSource) return;
+    new Preview(this.video, `/links/${this.secret}/preview`, (head) => {
+      this.duration = head.duration_ms / 1000;
+      this.element.dataset.reconstructed = head.is_reconstructed;
+    }).feed(this.wanted, this.feeding.signal);
   }
 
   #load() {
     this.feeding?.abort();
     this.feeding = new AbortController();
+    if (this.source === 'preview') {
+      this.#loadPreview();
+      return;
+    }
     // Firefox counts from the first timestamp of a file, and others from 0.
     this.first = 'mozHasAudio' in this.video ? 0 : this.layout.first_ms / 1000;
     if (!this.usesPlaylist) {
@@ -141,39 +258,41 @@ export class Screen {
     });
   }
 
-  #showImage() {
-    const image = Object.assign(new Image(), { alt: this.video.ariaLabel, src: this.url });
-    image.onload = () => this.state === 'loading' && this.#show('ready');
-    image.onerror = () => this.stop('unsupported');
-    this.video.after(image);
-  }
-
   #onLoaded() {
     if (this.state !== 'loading') return;
     // Without a decoder for the picture, some browsers play the sound and report no error.
-    if (this.kind === 'video' && this.video.videoWidth === 0) {
-      this.stop('unsupported');
+    if (this.kind === 'video' && this.video.videoWidth === 0 && this.source !== 'preview') {
+      this.#useCopy('unsupported');
       return;
     }
     const stated = this.video.duration - this.first;
     if (!this.duration && Number.isFinite(stated)) this.duration = stated;
     // The same holds for the sound.
     const isSilent = this.video.mozHasAudio === false || this.video.webkitAudioDecodedByteCount === 0;
-    this.element.dataset.silent = isSilent && this.layout.has_audio;
+    this.element.dataset.silent = isSilent && Boolean(this.layout.has_audio);
+    setTimeout(() => {
+      this.noteReceived();
+      if (this.state === 'ready' && this.element.dataset.silent === 'true' && !this.isPortable) this.#useCopy();
+    }, SOUND_MS);
     this.hasPlayed = true;
     this.#show('ready');
   }
 
   async #onError() {
     if (this.state === 'stopped') return;
-    const position = Math.floor(this.video.currentTime);
+    const [position, { source }] = [Math.floor(this.video.currentTime), this];
     this.#show('loading');
     let isInterrupted = Date.now() - this.offlineAt < 2000;
     while (this.state === 'loading' && !await this.#check().catch(() => false)) {
       isInterrupted = true;
       await sleep(CHECK_MS);
     }
-    if (this.state !== 'loading') return;
+    if (this.state !== 'loading' || this.source !== source) return;
+    if (source === 'preview') {
+      // After that, the sealed copy follows.
+      if (++this.errors < ERRORS_MAX) this.#load();
+      return;
+    }
     const isUnsupported = !isInterrupted && !this.hasPlayed && !this.usesPlaylist;
     // The browser may play the file directly.
     if (!isInterrupted && !this.hasPlayed) this.usesPlaylist = false;
@@ -181,8 +300,8 @@ export class Screen {
       this.errors = position === this.errorPosition ? this.errors + 1 : 1;
       this.errorPosition = position;
     }
-    if (this.errors >= ERRORS_MAX) this.stop('damaged');
-    else if (isUnsupported) this.stop('unsupported');
+    if (this.errors >= ERRORS_MAX) this.#useCopy('damaged');
+    else if (isUnsupported) this.#useCopy('unsupported');
     else this.#load();
   }
 

@@ -15,6 +15,8 @@ export async function saveStill(screen) {
     `BLAKE3 ${blake3}`,
     `${text(screen.isVerified ? 'verified' : 'not-verified')}  ${text('entry')} ${screen.layout.log_index}`,
   ];
+  const labels = [...screen.element.querySelectorAll('[data-caption]')].filter((it) => it.offsetParent);
+  if (labels.length > 0) lines.push(labels.map((it) => it.dataset.caption).join('  '));
   const canvas = document.createElement('canvas');
   canvas.width = Math.max(video.videoWidth, WIDTH_MIN);
   const size = Math.floor(canvas.width / 50);

@@ -26,10 +26,21 @@ export function parsePosition(text) {
   return text.trim() ? text.split(/[:：]/).reduce((sum, part) => sum * 60 + Number(part), 0) : NaN;
 }
 
-// Shows each time in the zone of the viewer, with the recorded UTC beside it.
+/**
+ * Names the zone of the viewer, unless it is that of the agency.
+ * @param {Date} date
+ */
+function otherZone(date) {
+  const minutes = -date.getTimezoneOffset();
+  if (minutes === Number(document.body.dataset.utcOffset ?? minutes)) return '';
+  return ` UTC${minutes < 0 ? '-' : '+'}${pad(Math.floor(Math.abs(minutes) / 60))}:${pad(Math.abs(minutes) % 60)}`;
+}
+
+// Shows each time in the zone of the viewer, with the recorded UTC a click away.
 export function localize(root) {
   for (const element of root.querySelectorAll('[data-zone]')) {
-    element.textContent = `(${Intl.DateTimeFormat().resolvedOptions().timeZone})`;
+    const parts = Intl.DateTimeFormat(document.documentElement.lang, { timeZoneName: 'long' }).formatToParts();
+    element.textContent = `(${parts.find((it) => it.type === 'timeZoneName').value})`;
   }
   for (const element of root.querySelectorAll('time[datetime]:not([title])')) {
     const date = new Date(element.dateTime);
@@ -38,6 +49,6 @@ export function localize(root) {
     const [local, utc] = [localTime(date), element.textContent];
     const original = document.createElement('small');
     original.textContent = `(${utc.slice(utc.startsWith(local.slice(0, 10)) ? 11 : 5)})`;
-    element.replaceChildren(local, ' ', original);
+    element.replaceChildren(local, otherZone(date), ' ', original);
   }
 }

@@ -1,6 +1,7 @@
 
 // The service worker. It answers requests for /verified/HASH/SECRET/content with bytes that it has
 // verified against HASH. The server has no such path, so a player cannot bypass it unnoticed.
+// In the same way, `copy-content` and `sprite-content` are derived files of the link.
 // The server puts blake3.js in front of this file.
 
 const FRAME_BYTES = 64 << 10;
@@ -19,10 +20,10 @@ self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim(
 self.addEventListener('message', (event) => event.waitUntil(self.clients.claim()));
 self.addEventListener('fetch', (event) => {
   const url = new URL(event.request.url);
-  const [, prefix, hash, secret] = url.pathname.split('/');
+  const [, prefix, hash, secret, name = ''] = url.pathname.split('/');
   if (prefix !== 'verified' || url.origin !== location.origin) return;
-  const key = `${hash}/${secret}`;
-  if (!files.has(key)) files.set(key, new VerifiedFile(hash, secret));
+  const key = `${hash}/${secret}/${name}`;
+  if (!files.has(key)) files.set(key, new VerifiedFile(hash, secret, /^(copy|sprite)-/.exec(name)?.[0] ?? ''));
   if (files.size > FILES_MAX) files.delete(files.keys().next().value);
   event.respondWith(files.get(key).respond(event.request));
 });
@@ -35,8 +36,8 @@ class Refused extends Error {
 }
 
 class VerifiedFile {
-  constructor(hash, secret) {
-    Object.assign(this, { hash, secret });
+  constructor(hash, secret, prefix) {
+    Object.assign(this, { hash, secret, prefix });
   }
 
   async respond(request) {
@@ -108,7 +109,7 @@ class VerifiedFile {
     const deadline = Date.now() + RETRY_MS_MAX;
     for (;;) {
       try {
-        const response = await fetch(`/links/${this.secret}/${name}`, {
+        const response = await fetch(`/links/${this.secret}/${this.prefix}${name}`, {
           headers: { accept: 'application/json', 'x-custos-background': '1', ...headers },
           signal: AbortSignal.timeout(RETRY_MS_MAX),
         });
@@ -127,7 +128,8 @@ class VerifiedFile {
   // Players retry for ever, so their page must stop them.
   async report(error) {
     const problem = error instanceof Mismatch ? 'mismatch' : error.code === 'integrity' && 'unreadable';
-    if (!problem) return;
+    // The recording plays without its sprite.
+    if (!problem || this.prefix === 'sprite-') return;
     this.header = null;
     for (const client of await self.clients.matchAll()) {
       client.postMessage({ secret: this.secret, problem, offset: error.offset });

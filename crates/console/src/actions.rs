@@ -10,11 +10,11 @@ use custos_core::{
     Actor, Calendar, Timestamp,
     media::Position,
     records::{
-        AnyCommand, ApproveDisposition, ApproveGrant, AssignEvidence, AssignVolume,
-        CancelDisposition, Clip, CloseFinding, ConfirmClock, CreateFinding, CreateGrant,
-        CreateHold, CreateLegalReview, CreateNote, CreateReview, CreateSample, DeclineHold,
-        DenyGrant, DismissMatch, EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record,
-        RecordGrantArrival, RejectChange, ReleaseHold, ReplyToFinding, ReviewHold, RevokeGrant,
+        AnyCommand, ApproveDisposition, ApproveGrant, AssignVolume, CancelDisposition, Clip,
+        CloseFinding, ConfirmClock, CreateFinding, CreateGrant, CreateHold, CreateLegalReview,
+        CreateNote, CreateReview, CreateSample, DeclineHold, DenyGrant, DismissMatch,
+        EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, RecordGrantArrival,
+        RejectChange, ReleaseHold, ReplyToFinding, ReviewHold, RevokeGrant,
     },
     search::{Search, SearchFilter},
     when::Direction,
@@ -29,6 +29,7 @@ use crate::{
     form::{self, Form},
     links::to_json,
     page::Page,
+    pages::case_url,
     session::Viewer,
     signing::{self, Submitted},
 };
@@ -87,7 +88,9 @@ pub(crate) async fn perform(
             if let ("hold", Some(hold)) = (name.as_str(), records.first()) {
                 message += &coverage(&console, &page, &actor, hold.id()).await;
             }
-            json!({ "message": message })
+            // The dialogs of a case are made for one of its revisions.
+            let case = records.first().filter(|it| matches!(it, Record::Case(_)));
+            json!({ "message": message, "next": case.map(|it| case_url(it.id())) })
         }
     };
     Ok(to_json(&result))
@@ -147,13 +150,6 @@ fn command(
             text: form.text("text"),
             supersedes: None,
             position_ms: position("position")?,
-        }
-        .into(),
-        "assign" => AssignEvidence {
-            evidence: form.required("evidence")?,
-            case: form.text("case"),
-            stage: form.required("stage")?,
-            reason: form.optional("reason"),
         }
         .into(),
         "hold" => CreateHold {

@@ -3,7 +3,10 @@
 use askama::Template;
 use axum::{
     body::Body,
-    http::{HeaderValue, StatusCode, header::CONTENT_TYPE},
+    http::{
+        HeaderValue, StatusCode,
+        header::{CONTENT_LENGTH, CONTENT_TYPE},
+    },
     response::{IntoResponse, Response},
 };
 use custos_core::{ErrorKind, RejectionCode, Rule};
@@ -11,7 +14,7 @@ use custos_gateway::GatewayError;
 use custos_wire::{FieldError, WireError};
 use serde_json::json;
 
-use crate::{explanations, language::Language, page::Page};
+use crate::{advice, explanations, language::Language, page::Page};
 
 /// Why a request has failed. Its response has no body until [`Failure::describe`] adds one.
 #[derive(Debug, Clone)]
@@ -37,8 +40,51 @@ pub(crate) enum Failure {
 struct FailurePage<'a> {
     page: Page,
     code: &'a str,
-    message: &'a str,
+    headline: &'a str,
+    advice: &'a str,
     detail: &'a str,
+}
+
+/// A rejected value of a form that is sent as a query. The form shows it with `{{ problem|safe }}`.
+#[derive(Template, Default)]
+#[template(path = "problem.html")]
+pub(crate) struct Problem {
+    message: &'static str,
+    field: String,
+    summary: &'static str,
+    detail: String,
+}
+
+impl Page {
+    /// Turns a rejection of what the viewer has typed into a [`Problem`], and keeps other failures.
+    pub(crate) fn attempt<T>(
+        &self,
+        result: Result<T, Failure>,
+    ) -> Result<(Option<T>, Problem), Failure> {
+        let failure = match result {
+            Err(it)
+                if matches!(it.status().as_u16(), 400 | 404 | 409)
+                    || it.is(RejectionCode::IndexRebuilding) =>
+            {
+                it
+            }
+            other => return other.map(|it| (Some(it), Problem::default())),
+        };
+        let problem = Problem {
+            message: failure.message(self.language),
+            field: failure.field().unwrap_or_default().to_owned(),
+            summary: self.t("Technical details", "技术详情（英文）"),
+            detail: failure.detail().to_owned(),
+        };
+        Ok((None, problem))
+    }
+}
+
+/// Splits a message into what has happened, and what to do.
+pub(crate) fn sentences(message: &str) -> (&str, &str) {
+    let end = [". ", "。"].iter().find_map(|it| Some(message.find(it)? + it.len()));
+    let (first, rest) = message.split_at(end.unwrap_or(message.len()));
+    (first.trim_end(), rest)
 }
 
 impl Failure {
@@ -48,6 +94,31 @@ impl Failure {
 
     pub(crate) fn said(field: &'static str, english: &'static str, chinese: &'static str) -> Self {
         Self::Said { field, texts: (english, chinese) }
+    }
+
+    /// Returns the failure of a handler, or one for an address that the router itself has rejected.
+    pub(crate) fn take_from(response: &mut Response) -> Option<Self> {
+        let media_type = response.headers().get(CONTENT_TYPE);
+        let is_of_router = match response.status() {
+            StatusCode::METHOD_NOT_ALLOWED => true,
+            StatusCode::BAD_REQUEST => {
+                media_type.is_some_and(|it| it.as_bytes().starts_with(b"text/plain"))
+            }
+            _ => false,
+        };
+        response.extensions_mut().remove().or_else(|| is_of_router.then(Self::not_found))
+    }
+
+    fn field(&self) -> Option<&str> {
+        match self {
+            Self::Error(error) => error.field.as_deref(),
+            Self::Said { field, .. } => Some(field),
+            _ => None,
+        }
+    }
+
+    fn detail(&self) -> &str {
+        if let Self::Error(error) = self { &error.message } else { "" }
     }
 
     pub(crate) fn is(&self, code: RejectionCode) -> bool {
@@ -109,9 +180,8 @@ impl Failure {
         }
     }
 
-    /// Says what has happened. The ledger explains it in English only.
+    /// Says what has happened, and what to do. The ledger explains it in English only.
     pub(crate) fn message(&self, language: Language) -> &'static str {
-        use {ErrorKind as Kind, RejectionCode as Code};
         let general = match self {
             Self::Said { texts, .. } => *texts,
             Self::SignedOut | Self::ProofMissing => ("You are not signed in.", "您尚未登录。"),
@@ -120,60 +190,15 @@ impl Failure {
                 "This link is unknown, has expired or was revoked.",
                 "此链接无效、已过期或已被撤销。",
             ),
-            Self::Error(error) => match (error.code, error.kind) {
-                (Some(Code::CodeRequired), _) => {
-                    ("The code is missing or wrong.", "提取码缺失或不正确。")
+            Self::Error(error) => match (error.code, error.rule, self.field()) {
+                (Some(RejectionCode::InvalidState), Some(Rule::R16), Some("evidence")) => {
+                    ("Watch the recording before you give a verdict.", "请先查阅录像，再作出结论。")
                 }
-                (Some(Code::ClearanceTooLow), _) => {
-                    ("This is classified above your clearance.", "该内容的密级高于您的权限。")
+                (Some(RejectionCode::SelfApproval), Some(Rule::I8), _) => {
+                    ("Another person must decide.", "须由他人审批。")
                 }
-                (Some(Code::InvalidState), _) if error.rule == Some(Rule::R16) => {
-                    match error.field.as_deref() {
-                        Some("evidence") => (
-                            "Watch the recording before you give a verdict.",
-                            "请先查阅录像，再作出结论。",
-                        ),
-                        Some("since") => {
-                            ("There are no recordings in this period.", "该期间没有音像记录。")
-                        }
-                        _ => ("The rules do not allow this.", "按规定不允许此操作。"),
-                    }
-                }
-                (Some(Code::SelfApproval), _) if error.rule != Some(Rule::I8) => {
-                    ("Another person must do this.", "须由他人办理。")
-                }
-                (Some(Code::SelfApproval), _) => ("Another person must decide.", "须由他人审批。"),
-                (Some(Code::EvidenceDestroyed), _) => {
-                    ("The evidence was destroyed.", "该证据已销毁。")
-                }
-                (Some(Code::GrantExpired | Code::GrantInactive | Code::GrantExhausted), _) => {
-                    ("The grant is no longer valid.", "该许可已失效。")
-                }
-                (Some(Code::IndexRebuilding), _) => (
-                    "The search index is being rebuilt. Try again in a few minutes.",
-                    "检索索引正在重建，请几分钟后重试。",
-                ),
-                (Some(Code::FieldTooLong), _) => {
-                    ("The text is too long. Shorten it.", "内容过长，请删减。一个汉字占 3 个字节。")
-                }
-                (_, Kind::Invalid) => ("A value is not valid.", "输入的内容无效。"),
-                (_, Kind::PermissionDenied) => {
-                    ("You do not have the permission.", "您没有相应权限。")
-                }
-                (_, Kind::FailedPrecondition) => {
-                    ("The rules do not allow this.", "按规定不允许此操作。")
-                }
-                (_, Kind::Aborted) => {
-                    ("Somebody has changed this meanwhile.", "该记录已被他人修改。")
-                }
-                (_, Kind::NotFound) => ("This does not exist.", "未找到该内容。"),
-                (_, Kind::Integrity) => {
-                    ("The stored data cannot be verified.", "存储的数据未通过校验。")
-                }
-                (_, Kind::Unavailable | Kind::Exhausted | Kind::Unknown) => {
-                    ("Custos is not available now. Try again.", "Custos 暂时不可用，请重试。")
-                }
-                (_, Kind::Internal) => ("Custos has an internal error.", "Custos 发生内部错误。"),
+                (Some(code), ..) => advice::of_code(code),
+                (None, ..) => advice::of_kind(error.kind),
             },
         };
         let (english, chinese) = self.explanation().unwrap_or(general);
@@ -189,21 +214,17 @@ impl Failure {
     ) {
         let accept = accept.and_then(|it| it.to_str().ok()).unwrap_or_default();
         let (code, message) = (self.code(), self.message(page.language));
-        let (detail, field) = match &self {
-            Self::Error(error) => (error.message.as_str(), error.field.as_deref()),
-            Self::Said { field, .. } => ("", Some(*field)),
-            _ => ("", None),
-        };
-        let detail = &*custos_core::text::printable::line(detail);
+        let detail = &*custos_core::text::printable::line(self.detail());
         if response.status() == StatusCode::INTERNAL_SERVER_ERROR {
             tracing::warn!(error = detail, "a request of the console has failed");
         }
         let (media_type, body) = if accept.contains("text/html") {
-            let html = crate::page::html(&FailurePage { page, code, message, detail });
+            let (headline, advice) = sentences(message);
+            let html = crate::page::html(&FailurePage { page, code, headline, advice, detail });
             ("text/html; charset=utf-8", html)
         } else if accept.contains("application/json") {
             let object = json!({
-                "code": code, "message": message, "detail": detail, "field": field,
+                "code": code, "message": message, "detail": detail, "field": self.field(),
                 "is_explained": self.explanation().is_some(),
             });
             ("application/json", object.to_string())
@@ -214,6 +235,7 @@ impl Failure {
             )
         };
         response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+        response.headers_mut().remove(CONTENT_LENGTH);
         *response.body_mut() = Body::from(body);
     }
 }

@@ -1,6 +1,8 @@
 //! The languages of the console. Texts are written in both where they are used; this file has the
 //! names of values.
 
+use std::{collections::HashMap, sync::LazyLock};
+
 /// English or simplified Chinese.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Language {
@@ -28,9 +30,11 @@ impl Language {
 
     /// Translates the name of a value, such as `unit-head`.
     pub(crate) fn name(self, name: &str) -> String {
-        let chinese =
-            CHINESE.split_whitespace().find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
-        match chinese.filter(|_| self == Self::Chinese) {
+        // Of two rows with the same name, the first counts.
+        static NAMES: LazyLock<HashMap<&str, &str>> = LazyLock::new(|| {
+            CHINESE.split_whitespace().rev().filter_map(|it| it.split_once('=')).collect()
+        });
+        match NAMES.get(name).copied().filter(|_| self == Self::Chinese) {
             Some(chinese) => chinese.to_owned(),
             None if name == "audio-visual" => "Video and audio".to_owned(),
             None => {
@@ -68,13 +72,13 @@ const CHINESE: &str = "
     no-recording=非音像内容 invalid-signature=签名无效 missing-signature=缺少签名 failed-read-back=回读失败
     missing-notes=缺少说明 important=重要
 
-    genesis=创建日志 upload-opened=开始上传 sealed=封存 upload-aborted=中止上传 viewed=查阅
-    rejected=拒绝 cluster-changed=集群变更 damage-found=发现损坏 damage-repaired=修复损坏
-    directory-changed=名录变更 policy-set=设定规则 clock-confirmed=确认时钟 case-opened=立案
+    genesis=启用保管记录 upload-opened=开始上传 sealed=封存 upload-aborted=中止上传 viewed=查阅
+    rejected=拒绝 cluster-changed=系统变更 damage-found=发现损坏 damage-repaired=修复损坏
+    directory-changed=名录变更 policy-set=修改管理规则 clock-confirmed=确认时钟 case-opened=立案
     case-changed=案件变更 case-closed=结案 case-archived=案件归档 case-reopened=重新办理 assigned=归入案件
     noted=添加备注 evidence-updated=更正描述 related=建立关联 classified=定密 retention-extended=延长保存期
     copy-registered=登记副本 hold-placed=设置保全 hold-release-requested=申请解除保全 hold-released=解除保全
-    grant-requested=申请许可 grant-approved=批准许可 grant-denied=驳回许可 grant-revoked=撤销许可
+    grant-requested=申请调阅 grant-approved=批准调阅 grant-denied=驳回调阅 grant-revoked=撤销调阅授权
     copied=复制 taken-out=调取原件 disposition-proposed=提议销毁 disposition-approved=批准销毁
     disposition-cancelled=取消销毁 disposition-executed=执行销毁 destroyed=已销毁 watch-opened=订阅变更
     signed-in=登录 signed-out=退出登录 link-created=创建链接 link-revoked=撤销链接
@@ -94,7 +98,7 @@ const CHINESE: &str = "
 
     unit=部门 recorder=记录仪 case-type=执法类别 case-state=案件状态 stage=环节 volume=日常监管卷 day=日 month=月
     items=证据数 audio-visual=音像记录 hours=记录时长（小时） missing-segments=缺失片段 unassigned=未关联
-    late-uploads=逾期上传 gaps=中断 missing-notices=未告知 failed-reviews=审查不合格 cases=立案数
+    late-uploads=逾期上传 gaps=中断 missing-notices=未标记告知时间 failed-reviews=审查不合格 cases=立案数
     incomplete-cases=案卷不齐 archives-due=应归档 late-archives=逾期归档 recorders=记录仪数
     silent-recorders=闲置记录仪 findings=问题数 overdue-findings=逾期问题 upload-rate=上传率
     assignment-rate=关联率 timeliness-rate=及时率 continuity-rate=连续率 review-rate=抽查率 pass-rate=合格率
@@ -105,6 +109,8 @@ const CHINESE: &str = "
     error=故障 notice=提示
     witness-split=见证方发现日志分叉 witness-silent=见证方未联署 time-stamp-silent=时间戳服务未签发
     station-silent=采集站失联 station-behind=采集站上传积压 backup-stale=备份未完成 alarms-undelivered=告警未送达
+
+    viewing-copy=播放副本 poster=缩略图 sprite=进度条预览图 pictures=缩略图 transcript=语音转写 correction=转写更正
 
     no-location=无地点 no-officers=无执法人员 no-copy=无副本 check-failed=介质检测不合格 check-due=检测到期
     ambiguous=匹配多个案件 not-permitted=签署人无权归案 rule-withdrawn=规则已撤回
@@ -139,6 +145,7 @@ mod tests {
         check!(HoldReason, LegalOpinion, ReviewTag, SampleItemState, Dimension, AnyFigure, Cause);
         check!(ClusterAlarmKind);
         assert_eq!(Language::English.name("unit-head"), "Unit head");
+        assert_eq!(Language::Chinese.name("询问笔录"), "询问笔录");
     }
 
     #[test]

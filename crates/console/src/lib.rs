@@ -7,13 +7,16 @@
 
 mod account;
 mod actions;
+mod advice;
 mod assets;
 mod explanations;
 mod failure;
+mod finding_texts;
 mod form;
 mod joining;
 mod language;
 mod links;
+mod names;
 mod page;
 mod pages;
 mod range;
@@ -25,6 +28,7 @@ mod tabs;
 mod throttles;
 mod throughput;
 mod uploads;
+mod viewing;
 mod wording;
 
 use std::{
@@ -98,7 +102,7 @@ impl Console {
     /// Returns the handler of all requests. Each must have its [`ClientAddress`].
     pub fn router(self) -> Router {
         let signed_in = Router::new()
-            .route("/", get(pages::first_steps::home))
+            .route("/", get(pages::home::show))
             .route("/first-steps", get(pages::first_steps::show))
             .route("/agency", post(pages::units::save_agency))
             .route("/units", get(pages::units::show).post(pages::units::save))
@@ -125,7 +129,15 @@ impl Console {
             .route("/stations", get(pages::stations::show).post(pages::stations::save))
             .route("/stations/invite", post(pages::stations::invite))
             .route("/cluster", get(pages::cluster::show))
+            .merge(pages::administration::routes())
             .merge(pages::approvals::routes())
+            .merge(pages::transcript::routes())
+            .merge(viewing::signed_in_routes())
+            .merge(pages::cases::routes())
+            .merge(pages::grant::routes())
+            .merge(pages::holds::routes())
+            .merge(pages::expiring::routes())
+            .merge(pages::dispositions::routes())
             .route("/actions/{name}", post(actions::perform))
             .merge(account::signed_in_routes())
             .route_layer(from_fn_with_state(self.clone(), session::require));
@@ -142,6 +154,7 @@ impl Console {
             .route("/stations/authority", get(joining::authority))
             .route("/stations/certificate", post(joining::certificate))
             .merge(account::public_routes())
+            .merge(viewing::public_routes())
             .merge(signed_in)
             .fallback(async || Failure::not_found())
             .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
@@ -167,13 +180,13 @@ impl Console {
         format!(
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
              worker-src 'self'; media-src 'self' blob:; form-action 'self'; base-uri 'none'; \
-             frame-ancestors 'none'; img-src 'self' {}",
+             frame-src blob:; frame-ancestors 'none'; img-src 'self' {}",
             tile_origin.join("/")
         )
     }
 }
 
-/// Gives each request its [`Page`], formats failures, and adds the headers of all responses.
+/// Gives each request its [`Page`], formats failures, fills in names, and adds the headers of all responses.
 async fn frame(State(console): State<Console>, mut request: Request, next: Next) -> Response {
     let page = Page::new(&console, request.uri().path(), request.headers());
     let accept = request.headers().get(header::ACCEPT).cloned();
@@ -182,13 +195,13 @@ async fn frame(State(console): State<Console>, mut request: Request, next: Next)
     if response.status() == StatusCode::PAYLOAD_TOO_LARGE {
         let reason = format!("has more than {BODY_BYTES_MAX} bytes; a note can have at most 4096");
         let rejection = Rejection::new(RejectionCode::FieldTooLong, Rule::I10, "form", reason);
-        response.headers_mut().remove(header::CONTENT_LENGTH);
         response.extensions_mut().insert(Failure::Error(rejection.into()));
     }
-    if let Some(failure) = response.extensions_mut().remove::<Failure>() {
-        let page = response.extensions_mut().remove().unwrap_or(page);
-        failure.describe(page, accept.as_ref(), &mut response);
+    let page = response.extensions_mut().remove().unwrap_or(page);
+    if let Some(failure) = Failure::take_from(&mut response) {
+        failure.describe(page.clone(), accept.as_ref(), &mut response);
     }
+    let mut response = names::fill_in(&console, &page, response).await;
     let policy = console.content_security_policy();
     let defaults = [
         ("content-security-policy", policy.trim_end()),

@@ -14,10 +14,15 @@ use axum::{
     },
     response::{IntoResponse, Response},
 };
-use custos_core::{Descriptor, EvidenceRecord, RejectionCode, media::Container, text::printable};
+use custos_core::{
+    Descriptor, EvidenceRecord, RejectionCode,
+    derived::{DerivedFile, DerivedKind},
+    media::Container,
+    text::printable,
+};
 use custos_gateway::{
     Gateway, GatewayError,
-    playback::{LinkFile, READ_BYTES_MAX},
+    playback::{LinkFile, READ_BYTES_MAX, is_withheld},
 };
 use custos_ledger::tokens::{TokenAccess, TokenKind, id_of};
 use custos_media::Playlist;
@@ -32,6 +37,7 @@ use crate::{
     form::Form,
     range::{self, Selection},
     session::cookie,
+    viewing,
 };
 
 /// A stream asks the ledger again before it reads, if it has not done so for this long.
@@ -96,7 +102,7 @@ pub(crate) async fn serve(
     headers: HeaderMap,
     query: Form,
 ) -> Result<Response, Failure> {
-    let access = match console.link(&secret, &headers).await {
+    let mut access = match console.link(&secret, &headers).await {
         // Browsers would show a dialog instead of the page that asks for the code.
         Err(failure)
             if failure.is(RejectionCode::CodeRequired)
@@ -107,11 +113,28 @@ pub(crate) async fn serve(
         }
         access => access?,
     };
-    if resource == "status" {
-        return Ok(to_json(&json!({})));
+    let (mut kind, resource) = match resource.split_once('-') {
+        Some(("copy", rest)) => (Some(DerivedKind::ViewingCopy), rest),
+        Some(("sprite", rest)) => (Some(DerivedKind::Sprite), rest),
+        _ => (None, resource.as_str()),
+    };
+    match resource {
+        "status" => return Ok(to_json(&json!({}))),
+        _ if kind.is_some() || !is_withheld(&access) => {}
+        "layout" => return Ok(to_json(&json!({ "is_withheld": true }))),
+        "proof" | "track" => {}
+        // Other players know only one address.
+        _ => kind = Some(DerivedKind::ViewingCopy),
     }
-    let file = console.gateway.open_link_file(&access).await?;
-    Ok(match resource.as_str() {
+    if kind == Some(DerivedKind::ViewingCopy) {
+        access = console.wait_for_copy(&secret, access).await?;
+    }
+    let file = match kind {
+        Some(kind) => console.gateway.open_derived_link_file(&access, kind).await?,
+        None => Some(console.gateway.open_link_file(&access).await?),
+    };
+    let file = file.ok_or_else(Failure::not_found)?;
+    Ok(match resource {
         "content" | "content.ts" | "content.mp4" => {
             let name = [(CONTENT_DISPOSITION, disposition(&download_name(&access, &file)))];
             (name, content(console.gateway, secret, file, &method, &headers).await?).into_response()
@@ -122,11 +145,18 @@ pub(crate) async fn serve(
         }
         "playlist.m3u8" => {
             let playlist = file.playlist().await?.ok_or_else(Failure::not_found)?;
-            let name = if media_type(&file) == "video/mp2t" { "content.ts" } else { "content.mp4" };
+            let name = match media_type(&file) {
+                _ if kind.is_some() => "copy-content.mp4",
+                "video/mp2t" => "content.ts",
+                _ => "content.mp4",
+            };
             let media_type = [(CONTENT_TYPE, "application/vnd.apple.mpegurl")];
             (media_type, playlist_text(&playlist, name)).into_response()
         }
-        "layout" => to_json(&layout(&file).await?),
+        "layout" => {
+            let derived = console.derived_file(&access, file.record().evidence_id).await?;
+            to_json(&layout(&file, derived.as_ref()).await?)
+        }
         "track" => to_json(&json!(file.gps_track().await?)),
         _ => return Err(Failure::not_found()),
     })
@@ -137,7 +167,7 @@ pub(crate) fn to_json(value: &Value) -> Response {
 }
 
 /// Describes the file for the service worker, which assembles it from verified parts.
-async fn layout(file: &LinkFile) -> Result<Value, Failure> {
+async fn layout(file: &LinkFile, derived: Option<&DerivedFile>) -> Result<Value, Failure> {
     let layout = file.layout();
     let media = file.record().parts.media.as_deref();
     let keeps_times = media.is_some_and(|it| it.container == Container::Matroska);
@@ -158,6 +188,8 @@ async fn layout(file: &LinkFile) -> Result<Value, Failure> {
         "codecs": codecs,
         "has_audio": media.is_some_and(|it| it.audio_codec.is_some()),
         "playlist": playlist,
+        "duration_ms": media.and_then(|it| it.duration_ms),
+        "derived": derived.map(viewing::describe),
         "log_index": file.log_index(),
     }))
 }
@@ -185,11 +217,15 @@ async fn content(
         }
     };
     let length = (range.end - range.start).to_string();
+    let policy = match media_type(&file) {
+        BINARY => "sandbox; default-src 'none'",
+        _ => "default-src 'none'; media-src 'self'; img-src 'self'",
+    };
     let fixed = [
         (CONTENT_TYPE, media_type(&file)),
         (ACCEPT_RANGES, "bytes"),
         // The content comes from an uploader, and must not act as a page of the console.
-        (CONTENT_SECURITY_POLICY, "default-src 'none'; media-src 'self'; img-src 'self'"),
+        (CONTENT_SECURITY_POLICY, policy),
     ];
     let body = match method == Method::HEAD || range.is_empty() {
         true => Body::empty(),
@@ -265,7 +301,7 @@ fn download_name(access: &TokenAccess, file: &LinkFile) -> String {
 }
 
 /// Names a file that a browser plays, or else saves (RFC 6266).
-fn disposition(name: &str) -> String {
+pub(crate) fn disposition(name: &str) -> String {
     let name = name.replace(printable::is_disturbing, "_");
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     let plain = name.replace(|c| !is_plain(c) && !" ()".contains(c), "_");

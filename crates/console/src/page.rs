@@ -1,6 +1,6 @@
 //! What all templates use: language, viewer, and the formats of values.
 
-use std::fmt::Display;
+use std::{fmt::Display, sync::Arc};
 
 use askama::{Template, filters::Safe};
 use axum::{
@@ -18,6 +18,7 @@ use custos_ledger::tokens::Permission;
 use crate::{
     Console, assets,
     language::Language,
+    names::Placeholders,
     session::{self, Viewer},
 };
 
@@ -31,8 +32,11 @@ pub(crate) struct Page {
     pub(crate) now: Timestamp,
     /// Empty on pages that need no session.
     pub(crate) doubtful: DoubtfulTimes,
+    /// The agency's time zone, on pages that need a session.
+    pub(crate) utc_offset_minutes: Option<i32>,
     pub(crate) proof_cookie: String,
     pub(crate) path: String,
+    pub(crate) placeholders: Arc<Placeholders>,
 }
 
 impl Page {
@@ -45,8 +49,10 @@ impl Page {
             own_clock: console.gateway.now(),
             now: console.gateway.cluster_time(),
             doubtful: DoubtfulTimes::default(),
+            utc_offset_minutes: None,
             proof_cookie: console.cookie_name("proof"),
             path: path.to_owned(),
+            placeholders: Arc::new(Placeholders::new(console.gateway.new_secret())),
         }
     }
 
@@ -101,7 +107,7 @@ impl Page {
                 "Landmarks, signatures and receipts are required",
                 "须有现场标志、签名和送达回证",
             ),
-            _ => "",
+            _ => self.t("The records rules must be kept", "须遵守记录管理规定"),
         }
     }
 
@@ -123,14 +129,22 @@ impl Page {
             Requirement::NoticeDetails => self.t("In an electronic notice: ", "电子告知缺少："),
         };
         let names: Vec<_> = item.names.iter().map(|it| self.name(it.replace('_', "-"))).collect();
-        format!("{text}{}", names.join(", "))
+        format!("{text}{}", names.join(self.t(", ", "、")))
+    }
+
+    /// Names a volume such as `traffic/inspection/2026-03`.
+    pub(crate) fn volume(&self, volume: &str) -> String {
+        match Vec::from_iter(volume.rsplitn(3, '/'))[..] {
+            [period, kind, unit] => format!("{} · {} · {period}", self.unit(unit), self.name(kind)),
+            _ => volume.to_owned(),
+        }
     }
 
     pub(crate) fn asset(&self, name: &str) -> String {
         format!("/assets/{}/{name}", *assets::VERSION)
     }
 
-    /// Writes a time in UTC, as it is recorded. A script adds the time in the zone of the viewer.
+    /// Writes a time in UTC, as it is recorded. A script shows it in the zone of the viewer.
     pub(crate) fn time(&self, time: &Timestamp) -> Safe<String> {
         let text = time.to_string();
         let shown = text.get(..19).unwrap_or(&text).replace('T', " ");

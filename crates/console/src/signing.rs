@@ -17,7 +17,11 @@ use custos_wire::{
     statement::{self, Statement},
 };
 use data_encoding::BASE64;
-use futures::future::try_join_all;
+use futures::{
+    FutureExt, StreamExt,
+    future::{BoxFuture, try_join_all},
+    stream,
+};
 use serde_json::{Value, json};
 
 use crate::{
@@ -29,11 +33,17 @@ use crate::{
     session::Viewer,
 };
 
-pub(crate) enum Submitted {
+/// Commands or queries of one request that are at the ledger at the same time.
+pub(crate) const CONCURRENT_MAX: usize = 8;
+
+/// What has become of one command, with the record that it has changed.
+type Outcome = Result<Option<Record>, Failure>;
+
+pub(crate) enum Submitted<T = Record> {
     /// The handler must return this response.
     NeedsSignatures(Response),
     /// The changed records. A command that was only proposed gives a [`Record::Change`].
-    Done(Vec<Record>),
+    Done(Vec<T>),
 }
 
 /// A command, and the revision that its record must have.
@@ -73,6 +83,42 @@ impl Console {
         form: &Form,
         commands: Vec<Conditional>,
     ) -> Result<Submitted, Failure> {
+        let executions = match self.prepare(viewer, form, commands).await? {
+            Submitted::NeedsSignatures(response) => {
+                return Ok(Submitted::NeedsSignatures(response));
+            }
+            Submitted::Done(executions) => executions,
+        };
+        let mut records = Vec::new();
+        for execution in executions {
+            records.extend(execution.await?);
+        }
+        Ok(Submitted::Done(records))
+    }
+
+    /// Has independent commands signed together, and executes all of them.
+    pub(crate) async fn submit_each(
+        &self,
+        viewer: &Viewer,
+        form: &Form,
+        commands: Vec<AnyCommand>,
+    ) -> Result<Submitted<Outcome>, Failure> {
+        let commands = commands.into_iter().map(|it| (it, None)).collect();
+        Ok(match self.prepare(viewer, form, commands).await? {
+            Submitted::NeedsSignatures(response) => Submitted::NeedsSignatures(response),
+            Submitted::Done(all) => {
+                Submitted::Done(stream::iter(all).buffered(CONCURRENT_MAX).collect().boxed().await)
+            }
+        })
+    }
+
+    /// Gives each command its signature and its request ID. Nothing is executed yet.
+    async fn prepare(
+        &self,
+        viewer: &Viewer,
+        form: &Form,
+        commands: Vec<Conditional>,
+    ) -> Result<Submitted<BoxFuture<'static, Outcome>>, Failure> {
         let signed =
             commands.iter().filter_map(|(it, at)| Some((it, statement::to_sign(it, *at)?)));
         let signed: Vec<_> = signed.collect();
@@ -89,7 +135,7 @@ impl Console {
         };
         let signatures = pasted.clone().unwrap_or_else(|| form.text("signature"));
         let mut signatures = signatures.split_whitespace();
-        let (mut request_id, mut records) =
+        let (mut request_id, mut executions) =
             (parse_request_id(&form.text("request_id"))?, Vec::new());
         if let Some(pasted) = &pasted {
             // The ledger remembers a rejection, which must not answer a corrected signature.
@@ -99,14 +145,19 @@ impl Console {
             let signature = statement::to_sign(&command, None).and_then(|_| signatures.next());
             let actor = if signature.is_some() { &signer } else { &viewer.actor };
             let parts = AnyCommandParts { request_id, expected_revision, command };
-            match self.gateway.with_signature(signature).execute(actor, parts).await {
-                Ok((_, revision)) => records.extend(revision.map(|it| it.record)),
-                Err(error) if pasted.is_some() => return Err(explained(error.into())),
-                Err(error) => return Err(error.into()),
-            }
+            let (gateway, actor) = (self.gateway.with_signature(signature), actor.clone());
+            let is_pasted = pasted.is_some();
+            let execution = async move {
+                match gateway.execute(&actor, parts).await {
+                    Ok((_, revision)) => Ok(revision.map(|it| it.record)),
+                    Err(error) if is_pasted => Err(explained(error.into())),
+                    Err(error) => Err(error.into()),
+                }
+            };
+            executions.push(execution.boxed());
             request_id = derived_id(request_id, "next");
         }
-        Ok(Submitted::Done(records))
+        Ok(Submitted::Done(executions))
     }
 
     async fn ask_for_signatures(

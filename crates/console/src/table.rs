@@ -15,6 +15,7 @@ pub(crate) struct Table {
     headings: Vec<&'static str>,
     rows: Vec<(Vec<Cell>, Vec<Button>)>,
     if_empty: &'static str,
+    more: Option<String>,
 }
 
 impl Table {
@@ -25,12 +26,17 @@ impl Table {
         rows: impl IntoIterator<Item = ([Cell; COLUMNS], Vec<Button>)>,
     ) -> Self {
         let rows = rows.into_iter().map(|(cells, buttons)| (cells.into(), buttons)).collect();
-        Self { page: page.clone(), headings: headings.into(), rows, if_empty: "" }
+        Self { page: page.clone(), headings: headings.into(), rows, if_empty: "", more: None }
     }
 
     /// Sets the text that replaces a table without rows.
     pub(crate) fn if_empty(self, if_empty: &'static str) -> Self {
         Self { if_empty, ..self }
+    }
+
+    /// Adds a link to the next page, if there is one.
+    pub(crate) fn more(self, more: Option<String>) -> Self {
+        Self { more, ..self }
     }
 
     fn has_buttons(&self) -> bool {
@@ -54,11 +60,23 @@ pub(crate) struct Cell {
     link: Option<String>,
     note: String,
     time: Option<Timestamp>,
+    /// Stands in place of the text.
+    at: Option<Timestamp>,
+    is_number: bool,
+    is_note_an_id: bool,
 }
 
 impl Cell {
     pub(crate) fn text(text: impl Display) -> Self {
         Self { text: text.to_string(), ..Self::default() }
+    }
+
+    pub(crate) fn at(time: Timestamp) -> Self {
+        Self { at: Some(time), ..Self::default() }
+    }
+
+    pub(crate) fn number(number: impl Display) -> Self {
+        Self { is_number: true, ..Self::text(number) }
     }
 
     pub(crate) fn tag(tone: Tone, text: impl Display) -> Self {
@@ -79,28 +97,39 @@ impl Cell {
         Self { note: note.to_string(), ..self }
     }
 
+    /// Adds a small line with an ID, which is the same in all languages.
+    pub(crate) fn id(self, id: impl Display) -> Self {
+        Self { is_note_an_id: true, ..self.note(id) }
+    }
+
     /// Ends the small line with a time.
     pub(crate) fn time(self, time: Timestamp) -> Self {
         Self { time: Some(time), ..self }
     }
 }
 
-/// Opens a dialog of the page.
+/// Opens a dialog of the page, or another page.
 #[derive(Template)]
 #[template(
     ext = "html",
-    source = r#"<button data-opens="{{ dialog }}"
-        {%- for (name, value) in fields %} data-{{ name }}="{{ value }}"{% endfor %}>{{ label }}</button>"#
+    source = r#"{% if let Some(url) = url %}<a class="button" href="{{ url }}">{{ label }}</a>
+        {%- else %}<button data-opens="{{ dialog }}"
+        {%- for (name, value) in fields %} data-{{ name }}="{{ value }}"{% endfor %}>{{ label }}</button>{% endif %}"#
 )]
 pub(crate) struct Button {
     dialog: &'static str,
+    url: Option<String>,
     label: &'static str,
     fields: Vec<(&'static str, String)>,
 }
 
 impl Button {
     pub(crate) fn opens(dialog: &'static str, label: &'static str) -> Self {
-        Self { dialog, label, fields: Vec::new() }
+        Self { dialog, url: None, label, fields: Vec::new() }
+    }
+
+    pub(crate) fn link(url: impl Display, label: &'static str) -> Self {
+        Self { url: Some(url.to_string()), ..Self::opens("", label) }
     }
 
     /// Fills a field of the dialog.

@@ -1,40 +1,127 @@
-//! The tabs of the header. Each role sees only the screens that it can use.
+//! The navigation of the header. Each role sees only the screens that it can use.
 
 use custos_core::Role;
 use custos_ledger::tokens::Permission;
 
 use crate::page::Page;
 
+/// More tabs than these do not fit beside each other, and are grouped in menus.
+const TABS_IN_A_ROW_MAX: usize = 8;
+/// Screens without a tab, and the tabs that lead to them.
+const PARENTS: [(&str, &str); 7] = [
+    ("case", "cases"),
+    ("evidence", "search"),
+    ("side-by-side", "search"),
+    ("samples", "reviews"),
+    ("review", "reviews"),
+    ("findings", "reviews"),
+    ("assessment", "statistics"),
+];
+
 pub(crate) struct Tab {
     pub(crate) path: &'static str,
     /// The shortcut, which is the same for all roles; empty if there is none.
     pub(crate) key: &'static str,
     pub(crate) label: &'static str,
+    pub(crate) is_current: bool,
+}
+
+pub(crate) struct TabGroup {
+    /// The label of its menu; empty if the tabs are in the header itself.
+    pub(crate) menu: &'static str,
+    pub(crate) tabs: Vec<Tab>,
+}
+
+impl TabGroup {
+    pub(crate) fn is_current(&self) -> bool {
+        self.tabs.iter().any(|it| it.is_current)
+    }
 }
 
 impl Page {
-    pub(crate) fn tabs(&self) -> Vec<Tab> {
-        let registers = self.may(Permission::Register);
-        // Officers read their own figures and findings.
-        let supervises = self.may(Permission::Supervise) || self.role() == Some(Role::Officer);
-        let approves = registers || self.may(Permission::Approve) || self.may(Permission::Propose);
-        let looks_after_system = registers || self.may(Permission::Watch);
-        let tabs = [
-            ("/first-steps", "", self.t("First steps", "初始设置"), self.is_for_administrator()),
+    pub(crate) fn approves(&self) -> bool {
+        [Permission::Register, Permission::Approve, Permission::Propose]
+            .into_iter()
+            .any(|it| self.may(it))
+    }
+
+    /// Officers read their own figures and findings.
+    pub(crate) fn supervises(&self) -> bool {
+        self.may(Permission::Supervise) || self.role() == Some(Role::Officer)
+    }
+
+    pub(crate) fn looks_after_system(&self) -> bool {
+        self.may(Permission::Register) || self.may(Permission::Watch)
+    }
+
+    pub(crate) fn tabs(&self) -> Vec<TabGroup> {
+        let (registers, keeps) = (self.may(Permission::Register), self.may(Permission::ReviewHold));
+        let daily = [
+            ("/", "0", self.t("Home", "首页"), true),
             ("/search", "1", self.t("Search", "检索"), true),
+            ("/cases", "", self.t("Cases", "案件"), !self.is_for_administrator()),
             ("/upload", "8", self.t("Upload", "上传"), self.may_upload()),
             ("/tasks", "2", self.t("Tasks", "待办"), true),
-            ("/grants", "3", self.t("Grants", "许可"), self.may(Permission::Apply)),
-            ("/approvals", "9", self.t("Approvals", "审批"), approves),
-            ("/reviews", "4", self.t("Reviews", "抽查"), supervises),
-            ("/statistics", "5", self.t("Statistics", "统计"), supervises),
+            ("/grants", "3", self.t("Grants", "调阅"), self.may(Permission::Apply)),
+            ("/approvals", "9", self.t("Approvals", "审批"), self.approves()),
+        ];
+        let custody = [
+            ("/holds", "", self.t("Holds", "保全"), keeps),
+            ("/expiring", "", self.t("Expiring", "到期证据"), keeps),
+            (
+                "/dispositions",
+                "",
+                self.t("Dispositions", "销毁"),
+                self.may(Permission::CancelDisposition),
+            ),
+        ];
+        let supervision = [
+            ("/reviews", "4", self.t("Reviews", "抽查"), self.supervises()),
+            ("/statistics", "5", self.t("Statistics", "统计"), self.supervises()),
+            ("/log", "", self.t("Custody log", "保管记录"), self.looks_after_system()),
+        ];
+        let administration = [
             ("/people", "", self.t("People", "人员"), registers),
             ("/units", "", self.t("Units", "部门"), registers),
-            ("/stations", "7", self.t("Stations", "采集站"), looks_after_system),
-            ("/cluster", "6", self.t("Cluster", "集群"), looks_after_system),
+            ("/recorders", "", self.t("Recorders", "记录仪"), self.may(Permission::Issue)),
+            ("/stations", "7", self.t("Stations", "采集站"), self.looks_after_system()),
+            ("/import", "", self.t("Import", "导入"), self.may(Permission::Issue)),
+            (
+                "/policy",
+                "",
+                self.t("Policy", "管理规则"),
+                registers || self.role() == Some(Role::Auditor),
+            ),
+            ("/cluster", "6", self.t("System status", "系统状态"), self.looks_after_system()),
+            ("/first-steps", "", self.t("First steps", "初始设置"), self.is_for_administrator()),
         ];
-        let shown =
-            |(path, key, label, is_usable)| bool::then_some(is_usable, Tab { path, key, label });
-        tabs.into_iter().filter_map(shown).collect()
+        let mut groups = vec![
+            self.tab_group("", &daily),
+            self.tab_group(self.t("Custody", "保管"), &custody),
+            self.tab_group(self.t("Supervision", "监督"), &supervision),
+            self.tab_group(self.t("Manage", "管理"), &administration),
+        ];
+        let all_fit = groups.iter().map(|it| it.tabs.len()).sum::<usize>() <= TABS_IN_A_ROW_MAX;
+        for group in groups.iter_mut().filter(|it| all_fit || it.tabs.len() < 2) {
+            group.menu = "";
+        }
+        groups
+    }
+
+    /// Each row has a path, a shortcut, a label, and whether the viewer can use the screen.
+    fn tab_group(
+        &self,
+        menu: &'static str,
+        rows: &[(&'static str, &'static str, &'static str, bool)],
+    ) -> TabGroup {
+        let screen = self.path.split('/').nth(1).unwrap_or_default();
+        let current = PARENTS.iter().find(|it| it.0 == screen).map_or(screen, |it| it.1);
+        let tabs = rows.iter().filter(|it| it.3).map(|&(path, key, label, _)| Tab {
+            path,
+            key,
+            label,
+            is_current: &path[1..] == current,
+        });
+        TabGroup { menu, tabs: tabs.collect() }
     }
 }

@@ -4,6 +4,7 @@
 //! person, so any gateway can continue an upload, and a repeated one returns the first receipt. `POST`
 //! tells where to continue, and `PUT` sends the rest.
 
+use std::collections::BTreeSet;
 use std::{future::ready, path::Path, time::Duration};
 
 use axum::{Extension, body::Body, extract::State, response::Response};
@@ -109,7 +110,11 @@ async fn describe(console: &Console, actor: &Actor, form: &Form) -> Result<Descr
 }
 
 /// Returns the certificate numbers for a list of numbers and full names.
-async fn officers(console: &Console, actor: &Actor, list: &str) -> Result<Vec<String>, Failure> {
+pub(crate) async fn officers(
+    console: &Console,
+    actor: &Actor,
+    list: &str,
+) -> Result<Vec<String>, Failure> {
     let typed = text::split_list(list).map(str::to_owned);
     let references: Vec<_> =
         typed.map(|text| Reference { kind: ReferenceKind::Officer, text }).collect();
@@ -133,7 +138,10 @@ async fn officers(console: &Console, actor: &Actor, list: &str) -> Result<Vec<St
             )),
         }
     };
-    references.into_iter().map(number).collect()
+    let (mut numbers, mut seen) =
+        (references.into_iter().map(number).collect::<Result<Vec<_>, _>>()?, BTreeSet::new());
+    numbers.retain(|it| seen.insert(it.clone()));
+    Ok(numbers)
 }
 
 fn sealed(receipt: &Receipt) -> Response {

@@ -3,9 +3,10 @@
 
 use std::sync::LazyLock;
 
+use custos_core::media::UtcOffset;
 use serde_json::Value;
 
-use crate::language::Language;
+use crate::{language::Language, page::Page};
 
 static WORDS: LazyLock<Value> = LazyLock::new(|| {
     let page = include_str!("../../../docs/verifiers/approve.html");
@@ -15,6 +16,64 @@ static WORDS: LazyLock<Value> = LazyLock::new(|| {
 
 /// Members that tell a person nothing.
 const TECHNICAL: [&str; 5] = ["command", "etag", "blake3", "code_key", "invitation"];
+
+/// The ledger puts this in place of the reasons in a record that is classified above its reader.
+pub(crate) const WITHHELD: &str = "(classified)";
+
+/// Words that the console has instead, because its forms use them: table, name, English and Chinese.
+const OWN_WORDS: [[&str; 4]; 8] = [
+    ["fields", "full_name", "Full name", "姓名"],
+    ["fields", "user_name", "User name", "用户名"],
+    ["fields", "id", "ID", "编号"],
+    ["fields", "clearance", "May read up to", "可查阅的最高密级"],
+    ["fields", "utc_offset_minutes", "Time zone", "时区"],
+    ["fields", "mib_per_day", "MiB a day", "每日上限（MiB）"],
+    [
+        "reasons",
+        "touches liberty or major property",
+        "Touches liberty or major property",
+        "涉及人身自由或重大财产",
+    ],
+    ["reasons", "no case file accounts for it", "No case file accounts for it", "没有对应的案卷"],
+];
+
+/// Replaces the IDs of the people and units that a request refers to with their names.
+pub(crate) fn with_names(page: &Page, mut value: Value) -> Value {
+    for (name, member) in value.as_object_mut().into_iter().flatten() {
+        *member = match (name.as_str(), member.take()) {
+            ("org_unit" | "parent", Value::String(id)) => page.unit(id).into(),
+            ("holder" | "placed_by" | "integration", Value::String(id)) => page.person(id).into(),
+            ("officer", Value::String(number)) => page.officers(&[number]).into(),
+            ("person", mut person @ Value::Object(_)) => {
+                person["user_name"] = person["id"].take();
+                person["full_name"] = person["title"].take();
+                with_names(page, person)
+            }
+            ("unit_quotas", Value::Array(mut quotas)) => {
+                quotas.iter_mut().for_each(|it| it["org_unit"] = it["id"].take());
+                quotas.into_iter().map(|it| with_names(page, it)).collect()
+            }
+            (_, other) => with_names(page, other),
+        };
+    }
+    value
+}
+
+/// Removes the rows that two values share from their lists, so that a deleted row shifts no other.
+fn drop_shared_rows(new: &mut Value, old: &mut Value) {
+    match (new, old) {
+        (Value::Object(new), Value::Object(old)) => {
+            for (name, member) in new {
+                old.get_mut(name).into_iter().for_each(|old| drop_shared_rows(member, old));
+            }
+        }
+        (Value::Array(new), Value::Array(old)) => new.retain(|row| {
+            let shared = old.iter().position(|it| row.is_object() && it == row);
+            shared.map(|at| old.remove(at)).is_none()
+        }),
+        _ => {}
+    }
+}
 
 /// One value of a request.
 pub(crate) struct Line {
@@ -29,11 +88,28 @@ pub(crate) struct Wording(pub(crate) Language);
 
 impl Wording {
     fn find(self, table: &str, name: &str) -> Option<&'static str> {
-        WORDS[table][name][self.0.choose(0, 1)].as_str()
+        let own = OWN_WORDS.iter().find(|it| it[..2] == [table, name]);
+        let own = own.map(|it| self.0.choose(it[2], it[3]));
+        own.or_else(|| WORDS[table][name][self.0.choose(0, 1)].as_str())
     }
 
     fn word(self, table: &str, name: &str) -> String {
         self.find(table, name).unwrap_or(name).to_owned()
+    }
+
+    pub(crate) fn label(self, member: &str) -> String {
+        self.word("fields", member)
+    }
+
+    /// Returns whether a line has an ID, which is the same in all languages.
+    pub(crate) fn has_id(self, line: &Line) -> bool {
+        ["id", "user_name", "station", "key"].iter().any(|it| self.label(it) == line.label)
+    }
+
+    /// Describes only the values in which an object differs from an earlier one.
+    pub(crate) fn changes(self, mut new: Value, mut old: Value) -> Vec<Line> {
+        drop_shared_rows(&mut new, &mut old);
+        self.lines(&new, &old).into_iter().filter(|it| it.before.is_some()).collect()
     }
 
     pub(crate) fn title(self, command: &str) -> String {
@@ -70,10 +146,7 @@ impl Wording {
                 }
                 Value::Object(_) => lines.extend(self.flatten(&format!("{label} · "), value)),
                 Value::Array(items) if items.iter().any(Value::is_object) => {
-                    let numbered = items.iter().zip(1..);
-                    lines.extend(
-                        numbered.map(|(it, at)| (format!("{label} {at}"), self.text(name, it))),
-                    );
+                    lines.extend(items.iter().map(|it| (label.clone(), self.text(name, it))));
                 }
                 _ => lines.push((label, self.text(name, value))),
             }
@@ -81,7 +154,7 @@ impl Wording {
         lines
     }
 
-    fn text(self, name: &str, value: &Value) -> String {
+    pub(crate) fn text(self, name: &str, value: &Value) -> String {
         let [comma, colon, semicolon] = self.0.choose([", ", ": ", "; "], ["、", "：", "；"]);
         match value {
             Value::Array(items) => {
@@ -91,10 +164,17 @@ impl Wording {
                 let member = |(name, it)| self.word("fields", name) + colon + &self.text(name, it);
                 Vec::from_iter(members(value).map(member)).join(semicolon)
             }
+            Value::String(text) if text == WITHHELD => {
+                self.0.choose(WITHHELD, "（涉密）").to_owned()
+            }
             Value::String(text) if is_listed("choices", name) => self.word("values", text),
             // The approval page asks for the key, and must get it from its holder.
             Value::String(text) if name == "key" => text.chars().take(15).chain(['…']).collect(),
+            Value::String(text) if name == "reason" => self.word("reasons", text),
             Value::String(text) => text.clone(),
+            Value::Number(it) if name == "utc_offset_minutes" => {
+                UtcOffset(it.as_i64().unwrap_or(0) as i32).to_string()
+            }
             _ => self.word("values", &value.to_string()),
         }
     }
@@ -114,7 +194,11 @@ fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
     let is_empty = |it: &Value| it.is_null() || it.as_array().is_some_and(Vec::is_empty);
     let mut shown: Vec<_> =
         all.filter(|it| !TECHNICAL.contains(&it.0) && !is_empty(it.1)).collect();
-    shown.sort_by_key(|it| position("first", it.0).unwrap_or(usize::MAX));
+    shown.sort_by_key(|(name, _)| match *name {
+        "full_name" | "name" => 0,
+        "user_name" => 1,
+        _ => position("first", name).unwrap_or(usize::MAX),
+    });
     shown.into_iter()
 }
 
@@ -144,8 +228,7 @@ mod tests {
 
     #[test]
     fn the_policy_has_chinese_words() {
-        let mut policy = RecordsPolicy::standard();
-        policy.supervision.sample_weights.iter_mut().for_each(|it| it.reason.clear());
+        let policy = RecordsPolicy::standard();
         let request = json!({ "policy": policy, "settings": PolicySettings::standard() });
         let lines = CHINESE.lines(&request, &Value::Null).into_iter().map(|it| it.label + &it.text);
         let english: Vec<_> =

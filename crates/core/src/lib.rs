@@ -13,6 +13,7 @@ mod actor;
 mod cluster;
 pub mod continuity;
 mod custody;
+pub mod derived;
 mod descriptor;
 pub mod details;
 mod error;

@@ -15,6 +15,8 @@ use crate::{
 
 /// Most phrases of a search.
 pub const PHRASES_MAX: usize = 16;
+/// Most items of [`Refinement::among`].
+pub const AMONG_MAX: usize = 10_000;
 const DAY_MINUTES: u32 = 24 * 60;
 
 /// Selects evidence that matches all given fields. `custos.v1.SearchFilter` describes them.
@@ -212,6 +214,13 @@ pub struct Refinement {
     pub causes: Vec<Cause>,
     pub undescribed: bool,
     pub important: bool,
+    pub mine: bool,
+    pub unassigned: bool,
+    pub expires_before: Option<Timestamp>,
+    pub expires_since: Option<Timestamp>,
+    pub declassifying: bool,
+    pub lenient: bool,
+    pub among: Vec<EvidenceId>,
 }
 
 impl Refinement {
@@ -225,15 +234,14 @@ impl Refinement {
     /// # Errors
     /// A rejection of kind `Invalid` that names the field.
     pub fn check(&self) -> Result<(), Rejection> {
-        let (count, max) = (self.causes.len(), Cause::ALL.len());
-        if count > max {
-            let reason = format!("has {count} items; must have at most {max}");
-            return Err(Rejection::new(
-                RejectionCode::TooManyItems,
-                Rule::R15,
-                "refinement.causes",
-                reason,
-            ));
+        for (field, count, max) in [
+            ("refinement.causes", self.causes.len(), Cause::ALL.len()),
+            ("refinement.among", self.among.len(), AMONG_MAX),
+        ] {
+            if count > max {
+                let reason = format!("has {count} items; must have at most {max}");
+                return Err(Rejection::new(RejectionCode::TooManyItems, Rule::R15, field, reason));
+            }
         }
         for (field, text) in
             [("refinement.volume", &self.volume), ("refinement.media_type", &self.media_type)]

@@ -31,6 +31,7 @@ macro_rules! work_lists {
 }
 
 const SEALED: [&str; 2] = ["Sealed", "封存时间"];
+const REQUESTED: [&str; 2] = ["Requested", "申请时间"];
 
 work_lists! {
     Undescribed = "undescribed",
@@ -43,6 +44,10 @@ work_lists! {
         ["Held evidence without a good copy", "尚无完好副本的保全证据"], SEALED;
     MediaToCheck = "media-to-check",
         ["Media to check or replace", "待检测或更换的介质"], ["Due", "处理期限"];
+    EvidenceToDeclassify = "evidence-to-declassify",
+        ["Evidence whose lower classification waits for approval", "待批准降低密级的证据"], REQUESTED;
+    CasesToDeclassify = "cases-to-declassify",
+        ["Cases whose lower classification waits for approval", "待批准降低密级的案件"], REQUESTED;
 }
 
 /// Something that a person must do. It ends with its cause.

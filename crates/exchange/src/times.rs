@@ -3,11 +3,14 @@
 use std::ops::Range;
 
 use custos_core::{
-    Period, Timestamp,
+    Calendar, Period, Timestamp,
     text::quoted,
     when::{self, Direction},
 };
-use jiff::{fmt::strtime, tz::TimeZone};
+use jiff::{
+    fmt::strtime,
+    tz::{Offset, TimeZone},
+};
 
 /// The longest day, at the end of summer time.
 const DAY_MILLIS_MAX: i64 = 25 * 3_600_000;
@@ -22,6 +25,13 @@ pub struct Times {
     pub zone: TimeZone,
     /// A pattern of `strptime`, for times that do not begin with the year.
     pub format: Option<String>,
+}
+
+impl From<Calendar> for Times {
+    fn from(calendar: Calendar) -> Self {
+        let offset = Offset::from_seconds(calendar.utc_offset_minutes.saturating_mul(60));
+        Self { zone: TimeZone::fixed(offset.unwrap_or(Offset::UTC)), format: None }
+    }
 }
 
 impl Times {

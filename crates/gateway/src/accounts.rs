@@ -20,14 +20,18 @@ use sha2::{Digest, Sha256};
 use crate::{Gateway, GatewayError};
 
 impl Gateway {
-    /// Returns all accounts and invitations that the reader may see.
+    /// Returns the accounts and invitations of all pages of a query.
     ///
     /// # Errors
     /// The ledger rejects the reader or does not respond.
-    pub async fn accounts(&self, reader: &Actor) -> Result<Vec<AccountStatus>, GatewayError> {
+    pub async fn accounts(
+        &self,
+        reader: &Actor,
+        query: ListAccounts,
+    ) -> Result<Vec<AccountStatus>, GatewayError> {
         let (mut all, mut after) = (Vec::new(), None);
         loop {
-            let query = ListAccounts { own: false, after, limit: PAGE_ITEMS_MAX };
+            let query = ListAccounts { after, limit: PAGE_ITEMS_MAX, ..query.clone() };
             let page = self.account_page(reader, query).await?;
             all.extend(page.accounts);
             after = page.next;

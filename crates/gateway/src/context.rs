@@ -23,7 +23,7 @@ use crate::{
     cluster_time::ClusterTime,
     delayed_destructions::DelayedDestructions,
     parser::{PARSER_BYTES, PARSERS_PER_CLIENT_MAX},
-    playback::{DamageReports, Hedging, ParsedFiles, SharedReads},
+    playback::{DamageReports, Hedging, ParsedFiles, Previews, SharedReads},
     stores::{HealthLimits, StoreAccess, StoreDeadlines, Stores},
     upload::{ActiveUploads, HashPool},
     watch::Watches,
@@ -180,8 +180,12 @@ pub(crate) struct Inner {
     pub(crate) delayed_destructions: DelayedDestructions,
     pub(crate) cluster_time: ClusterTime,
     pub(crate) watches: Watches,
+    pub(crate) spoken_words: crate::transcripts::SpokenWords,
     pub(crate) own_alarms: parking_lot::Mutex<Vec<custos_core::health::ClusterAlarm>>,
+    /// When somebody has last asked this gateway for a job.
+    pub(crate) job_requested_at: parking_lot::Mutex<Option<tokio::time::Instant>>,
     pub(crate) parsed_files: ParsedFiles,
+    pub(crate) previews: Arc<Previews>,
 }
 
 impl Gateway {
@@ -216,8 +220,11 @@ impl Gateway {
             delayed_destructions: DelayedDestructions::default(),
             cluster_time: ClusterTime::default(),
             watches: Watches::default(),
+            spoken_words: Default::default(),
             own_alarms: Default::default(),
+            job_requested_at: Default::default(),
             parsed_files: ParsedFiles::default(),
+            previews: Arc::default(),
             options,
             deps,
         };

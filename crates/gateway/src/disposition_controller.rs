@@ -8,14 +8,18 @@
 use std::time::Duration;
 
 use custos_core::{
-    Actor, DiskState, ErrorKind, EvidenceId, RejectionCode, Timestamp,
+    Actor, ClusterMap, DiskState, ErrorKind, EvidenceId, RejectionCode, Timestamp,
     records::{
         AnyCommand, ClockQuery, CompleteDestruction, DestructionRecord, Disposition,
         DispositionState, EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind,
         RecordList, RecordName,
     },
 };
-use custos_ledger::{Command, GetDestructionRecord, GetEvidence, GetRetentionStatus};
+use custos_ledger::{
+    Command, GetDestructionRecord, GetEvidence, GetRetentionStatus, GetShardPolicy,
+    derived::{ListDerivedShards, Shards},
+    maintenance::PROTOCOL_2,
+};
 use custos_ports::{DeletionAuthorization, LedgerError, RemovalReason, remains_key};
 use futures::{StreamExt, stream};
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -150,7 +154,7 @@ impl Gateway {
         record
     }
 
-    /// Deletes all shards of evidence, then records its destruction.
+    /// Deletes all shards of evidence and of its derived files, then records its destruction.
     async fn destroy(&self, disposition: &str, evidence: EvidenceId) -> Result<(), GatewayError> {
         let name = RecordName { kind: RecordKind::Evidence, id: evidence.to_string() };
         let found = self.read(name).await?.map(|found| found.record);
@@ -164,9 +168,40 @@ impl Gateway {
         let authorization =
             DeletionAuthorization { reason: RemovalReason::Disposition, ledger_index };
         let map = self.inner.deps.cluster.refresh().await?;
-        let disks: Vec<_> = map.disks_in_service().map(|disk| disk.disk_id).collect();
-        let group = record.placement_group;
         let is_retry = self.inner.delayed_destructions.reason(evidence).is_some();
+        let shards = Shards { id: evidence, placement_group: record.placement_group };
+        let mut removed = self.remove_shards(&map, shards, authorization, is_retry).await;
+        if self.protocol().await? >= PROTOCOL_2 {
+            for shards in self.read(ListDerivedShards { original: evidence }).await? {
+                // An aborted upload has an authorization of its own.
+                let authorization =
+                    self.read(GetShardPolicy(shards.id)).await?.deletion.unwrap_or(authorization);
+                removed =
+                    removed.and(self.remove_shards(&map, shards, authorization, is_retry).await);
+            }
+        }
+        removed?;
+        if let Some(disk) = map.disks.iter().find(|disk| disk.state == DiskState::Released) {
+            let message = format!(
+                "disk {} is released and can still have shards: add it to a node, or erase and \
+                 decommission it",
+                disk.disk_id
+            );
+            return Err(GatewayError::new(ErrorKind::Unavailable, message));
+        }
+        let complete = CompleteDestruction { disposition: disposition.to_owned(), evidence };
+        self.submit(&Actor::system(), records(complete)).await?;
+        Ok(())
+    }
+
+    async fn remove_shards(
+        &self,
+        map: &ClusterMap,
+        Shards { id: evidence, placement_group: group }: Shards,
+        authorization: DeletionAuthorization,
+        is_retry: bool,
+    ) -> Result<(), GatewayError> {
+        let disks: Vec<_> = map.disks_in_service().map(|disk| disk.disk_id).collect();
         let removals = stream::iter(disks).map(|disk| async move {
             let store = self.store(disk);
             // One shard shows with few requests whether a lock still holds.
@@ -179,18 +214,7 @@ impl Gateway {
         });
         // A lock on one disk must not keep the shards on the others.
         let outcomes: Vec<_> = removals.buffer_unordered(CONCURRENT_DISKS_MAX).collect().await;
-        outcomes.into_iter().collect::<Result<(), _>>()?;
-        if let Some(disk) = map.disks.iter().find(|disk| disk.state == DiskState::Released) {
-            let message = format!(
-                "disk {} is released and can still have shards: add it to a node, or erase and \
-                 decommission it",
-                disk.disk_id
-            );
-            return Err(GatewayError::new(ErrorKind::Unavailable, message));
-        }
-        let complete = CompleteDestruction { disposition: disposition.to_owned(), evidence };
-        self.submit(&Actor::system(), records(complete)).await?;
-        Ok(())
+        Ok(outcomes.into_iter().collect::<Result<(), _>>()?)
     }
 }
 

@@ -4,14 +4,16 @@
 use custos_core::{
     Actor,
     limits::PAGE_ITEMS_MAX,
+    records::{Record, RecordKind},
     search::{RefinedSearch, Refinement, Search, SortKey},
-    tasks::WorkList,
+    tasks::{Task, WorkList},
 };
 use custos_ledger::{
+    finding::FindRecords,
     maintenance::PROTOCOL_2,
     tasks::{ListTasks, TaskPage},
 };
-use custos_wire::ProtoField;
+use custos_wire::{FieldError, ProtoField};
 
 use crate::{Gateway, GatewayError};
 
@@ -25,6 +27,7 @@ fn search_for(query: &ListTasks) -> Option<RefinedSearch> {
     search.filter.org_unit.clone_from(&query.org_unit);
     match query.list {
         WorkList::Undescribed => refinement.undescribed = true,
+        WorkList::EvidenceToDeclassify => refinement.declassifying = true,
         // Most of the results have a copy.
         WorkList::HeldWithoutCopy => {
             (search.filter.held, search.limit) = (Some(true), PAGE_ITEMS_MAX)
@@ -48,6 +51,9 @@ impl Gateway {
         if self.protocol().await? < PROTOCOL_2 {
             return Ok(TaskPage::default());
         }
+        if query.list == WorkList::CasesToDeclassify {
+            return self.cases_to_declassify(reader, query).await;
+        }
         for _ in 0..EMPTY_PAGES_MAX {
             let page = match search_for(&query) {
                 Some(search) => self.found_tasks(reader, search, query.clone()).await?,
@@ -59,6 +65,29 @@ impl Gateway {
             query.after = page.next;
         }
         Ok(TaskPage { tasks: Vec::new(), next: query.after })
+    }
+
+    async fn cases_to_declassify(
+        &self,
+        reader: &Actor,
+        ListTasks { org_unit, after, limit, .. }: ListTasks,
+    ) -> Result<TaskPage, GatewayError> {
+        let offset = after.map_or(Ok(0), |it| it.parse::<usize>());
+        let offset = offset.map_err(|it| FieldError::new(it).in_field("page_token"))?;
+        let all = FindRecords::of(RecordKind::Case);
+        let query = FindRecords { declassifying: true, org_unit, offset, limit, ..all };
+        let found = self.read_as(reader, query).await?;
+        let next = Some(offset + found.items.len()).filter(|it| (*it as u64) < found.total);
+        let tasks = found.items.into_iter().filter_map(|it| {
+            let Record::Case(case) = it.record else { return None };
+            let request = case.classification_request?;
+            let mut task = Task::new(RecordKind::Case.name(), &case.id);
+            (task.case, task.org_unit) = (Some(case.id), Some(case.org_unit));
+            (task.person, task.time) = (Some(request.actor), Some(request.at));
+            task.detail = case.title.unwrap_or_default();
+            Some(task)
+        });
+        Ok(TaskPage { tasks: tasks.collect(), next: next.map(|it| it.to_string()) })
     }
 
     async fn found_tasks(

@@ -10,7 +10,7 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-use crate::Checkpoints;
+use crate::{Checkpoints, log_search::LogSearch};
 
 /// Pause between two updates of an index that is current. A search adds what is newer.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
@@ -32,6 +32,7 @@ pub struct IndexedLedger {
     store: RaftStoreHandle,
     checkpoints: Checkpoints,
     index: Arc<SearchIndex<RaftStoreHandle>>,
+    log: LogSearch,
     searches: Arc<Semaphore>,
 }
 
@@ -41,8 +42,15 @@ impl IndexedLedger {
     pub async fn start(checkpoints: Checkpoints, dir: PathBuf, tasks: &mut JoinSet<()>) -> Self {
         let store = checkpoints.store().clone();
         let index = Arc::new(SearchIndex::new(dir, store.clone()));
-        let ledger =
-            Self { store, checkpoints, index, searches: Arc::new(Semaphore::new(SEARCHES_MAX)) };
+        let log = LogSearch::new(store.clone());
+        tasks.spawn(log.clone().follow());
+        let ledger = Self {
+            store,
+            checkpoints,
+            index,
+            log,
+            searches: Arc::new(Semaphore::new(SEARCHES_MAX)),
+        };
         // The task continues after a timeout or an error.
         let _ = timeout(OPEN_WAIT, ledger.run(|index| index.update(Commit::WhenFull))).await;
         tasks.spawn(ledger.clone().follow());
@@ -126,19 +134,26 @@ impl Ledger for IndexedLedger {
             Query::By { reader, query }
                 if matches!(
                     *query,
-                    Query::Search(_) | Query::Statistics(_) | Query::Counted(_)
-                ) =>
+                    Query::FindEntries(_)
+                        | Query::Releases
+                        | Query::Search(_)
+                        | Query::Statistics(_)
+                        | Query::Counted(_)
+                ) || matches!(&*query, Query::Find(it) if it.needs_index()) =>
             {
                 (reader, *query)
             }
             _ => return self.store.query(query).await,
         };
         self.store.wait_until_current().await?;
+        let log = self.log.clone();
         self.run_in_turn(move |index| match query {
+            Query::FindEntries(_) | Query::Releases => log.answer(&reader, &query),
             Query::Search(it) => index.search(&reader, &*it).map(QueryResponse::Search),
             Query::Statistics(it) => {
                 index.statistics(&reader, &it).map(|it| QueryResponse::Statistics(Box::new(it)))
             }
+            Query::Find(it) => index.cases(&reader, &it).map(QueryResponse::Found),
             Query::Counted(it) => index.counted(&reader, &it).map(QueryResponse::Counted),
             _ => unreachable!("the state machine answers the others"),
         })

@@ -14,6 +14,7 @@ mod checkpoints;
 mod endorser;
 mod endorser_health;
 mod indexed_ledger;
+mod log_search;
 mod provider;
 mod raft_admin;
 mod raft_service;

@@ -8,7 +8,10 @@ use custos_core::{
 };
 
 use crate::{
-    maintenance::MaintenanceCommand, proofs::Publication, repair::RepairCommand,
+    derived::{DerivedCommand, DerivedOutcome, Origin},
+    maintenance::MaintenanceCommand,
+    proofs::Publication,
+    repair::RepairCommand,
     tokens::TokenCommand,
 };
 
@@ -251,6 +254,8 @@ pub enum Command {
     Repair(RepairCommand),
     /// A command on sessions of browsers or links for playback.
     Token(TokenCommand),
+    /// A command on derived files or their jobs. Needs protocol 2.
+    Derived(Box<DerivedCommand>),
     /// Stores signatures over the custody log. It is not an entry of that log.
     Publish(Publication),
     /// Seals evidence again that a restore has lost.
@@ -284,6 +289,8 @@ pub struct RecoverEvidence {
     pub parts: SealedParts,
     /// Of the recovery key, for the [`digest`](Self::digest). Empty in a recovery record.
     pub signature: Vec<u8>,
+    /// Present for a derived file.
+    pub origin: Option<Origin>,
 }
 
 /// A request to view, copy or take out evidence.
@@ -344,7 +351,7 @@ pub enum Outcome {
         /// The gateway must send [`ChargeUpload`](crate::maintenance::ChargeUpload).
         has_quota: bool,
     },
-    /// The [`MaintenanceCommand`] was executed.
+    /// The [`MaintenanceCommand`] was executed, or a job has changed.
     Maintained,
     /// The upload with this key is already sealed.
     AlreadySealed(Box<EvidenceRecord>),
@@ -379,6 +386,8 @@ pub enum Outcome {
     TokenSaved,
     /// The signatures are stored, or newer ones.
     Published,
+    /// The custody log has the reads for which these keys are released.
+    Derived(Box<DerivedOutcome>),
 }
 
 /// An outcome that the command cannot have.
@@ -405,6 +414,7 @@ outcomes! {
     Outcome::Sealed => Box<EvidenceRecord>,
     Outcome::ViewRecorded => Box<ViewSession>,
     Outcome::Aborted | Outcome::BackupRecorded => LogIndex,
+    Outcome::Derived => Box<DerivedOutcome>,
     Outcome::MapChanged => Epoch,
     Outcome::KeyAdopted => [u8; 8],
     Outcome::LedgerMemberAdmitted | Outcome::LedgerMemberRetired => LedgerMember,

@@ -14,6 +14,7 @@ mod command;
 mod convert;
 mod custody;
 mod decode_error;
+pub mod derived;
 mod envelope;
 mod evidence;
 pub mod filing;
@@ -56,7 +57,7 @@ pub use query::types::{
     GroupPage, LedgerQuery, ListChanges, ListDamage, ListEntries, ListEvidence, ListGroupItems,
     ListLedgerMembers, ProveConsistency, ProveInclusion, Query, QueryResponse, ReadAs, ShardPolicy,
 };
-pub use query::{catalogue, feed, preview, query, tasks};
+pub use query::{audit, catalogue, feed, finding, preview, query, staffing, tasks};
 pub use retention::settings::GetSettings;
 pub use stamp::{ClockReading, Stamp};
 pub use stored::successor::{NotASuccessor, check_successor};

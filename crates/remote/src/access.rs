@@ -87,6 +87,7 @@ pub fn submitters(command: &Command) -> &'static [NodeRole] {
         | Command::RecordView { .. }
         | Command::RecordWatch { .. }
         | Command::Token(_)
+        | Command::Derived(_)
         | Command::RemoveDisk { .. }
         | Command::ReleaseDisk { .. }
         | Command::RevokeNode { .. }
@@ -148,7 +149,9 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Links
         | Query::Inspections(_)
         | Query::Details(_)
+        | Query::Derived(_)
         | Query::CaseRecordings(_)
+        | Query::Find(_)
         | Query::Zone(_)
         | Query::Filing(_)
         | Query::Preview(_)
@@ -159,6 +162,9 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::Alarms(_)
         | Query::CopyFailures(_)
         | Query::Accounts(_)
+        | Query::FindEntries(_)
+        | Query::Releases
+        | Query::Staffing
         | Query::Invitation(_)
         | Query::SignOn
         | Query::Permissions(_)

@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use custos_core::{
     Actor, ClusterMap, NodeIdentity, NodeRole, Rejection, RejectionCode, Role, Rule, Timestamp,
+    derived::{WORKER_PREFIX, worker_name},
 };
 use custos_wire::WireError;
 use tonic::{
@@ -13,10 +14,12 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 const NAME_BYTES_MAX: usize = 64;
 
 /// The client of a connection, as its certificate names it: a person or service of the public API,
-/// or a node of the cluster.
+/// a media worker, or a node of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Identity {
     Actor(Actor),
+    /// Only the services for workers accept it.
+    Worker(Actor),
     Node {
         /// One for each role of the node.
         nodes: Vec<NodeIdentity>,
@@ -37,12 +40,19 @@ impl Caller {
         Self(Arc::new(certificate.ok_or_else(|| "is missing".to_owned()).and_then(parse)))
     }
 
+    /// Returns the media worker in the process of a gateway, which needs no certificate.
+    #[must_use]
+    pub fn local_worker() -> Self {
+        let worker = Actor { name: format!("{WORKER_PREFIX}local"), ..Actor::system() };
+        Self(Arc::new(Ok(Identity::Worker(worker))))
+    }
+
     /// Returns a name that all certificates of one person, service or node share. It is empty if
     /// the certificate names nobody.
     #[must_use]
     pub fn name(&self) -> String {
         match &*self.0 {
-            Ok(Identity::Actor(actor)) => actor.name.clone(),
+            Ok(Identity::Actor(actor) | Identity::Worker(actor)) => actor.name.clone(),
             Ok(Identity::Node { nodes, .. }) => nodes[0].to_string(),
             Err(_) => String::new(),
         }
@@ -52,7 +62,9 @@ impl Caller {
     #[must_use]
     pub fn description(&self) -> Option<String> {
         Some(match self.0.as_ref().as_ref().ok()? {
-            Identity::Actor(actor) => format!("{} ({})", actor.name, actor.role),
+            Identity::Actor(actor) | Identity::Worker(actor) => {
+                format!("{} ({})", actor.name, actor.role)
+            }
             Identity::Node { nodes, .. } => {
                 nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
             }
@@ -85,11 +97,26 @@ pub(crate) fn actor_in(extensions: &Extensions) -> Result<Actor, WireError> {
     match &*caller_of(extensions).0 {
         Err(reason) => Err(rejected(Rule::R26, reason)),
         Ok(Identity::Actor(actor)) => Ok(actor.clone()),
+        Ok(Identity::Worker(worker)) => Err(rejected(
+            Rule::I8,
+            format!("is that of worker {}; must name a person", worker.name),
+        )),
         Ok(Identity::Node { nodes, .. }) => {
             let nodes: Vec<_> = nodes.iter().map(ToString::to_string).collect();
             let reason = format!("is that of node {}; must name a person", nodes.join(" and "));
             Err(rejected(Rule::I8, reason))
         }
+    }
+}
+
+/// Returns the media worker from the client certificate of the connection.
+///
+/// # Errors
+/// If the caller is anybody else.
+pub fn worker_of<T>(request: &Request<T>) -> Result<Actor, WireError> {
+    match &*caller_of(request.extensions()).0 {
+        Ok(Identity::Worker(worker)) => Ok(worker.clone()),
+        _ => Err(rejected(Rule::I8, "must name only a node with the role media")),
     }
 }
 
@@ -101,7 +128,9 @@ pub(crate) fn actor_in(extensions: &Extensions) -> Result<Actor, WireError> {
 pub fn node_of(extensions: &Extensions, roles: &[NodeRole]) -> Result<NodeIdentity, WireError> {
     let found = match &*caller_of(extensions).0 {
         Err(reason) => return Err(rejected(Rule::R26, reason)),
-        Ok(Identity::Actor(actor)) => format!("is that of {} ({})", actor.name, actor.role),
+        Ok(Identity::Actor(actor) | Identity::Worker(actor)) => {
+            format!("is that of {} ({})", actor.name, actor.role)
+        }
         Ok(Identity::Node { nodes, .. }) => {
             let permitted = roles.iter().find_map(|role| nodes.iter().find(|it| it.role == *role));
             if let Some(node) = permitted {
@@ -143,7 +172,9 @@ pub fn check_not_revoked(extensions: &Extensions, map: &ClusterMap) -> Result<()
 /// Returns the caller for the custody log, if the certificate names one.
 pub(crate) fn caller_name(extensions: &Extensions) -> Option<String> {
     match caller_of(extensions).0.as_ref().as_ref().ok()? {
-        Identity::Actor(actor) => Some(format!("{} ({})", actor.name, actor.role)),
+        Identity::Actor(actor) | Identity::Worker(actor) => {
+            Some(format!("{} ({})", actor.name, actor.role))
+        }
         Identity::Node { nodes, .. } => nodes.first().map(ToString::to_string),
     }
 }
@@ -164,6 +195,12 @@ fn parse(certificate: &[u8]) -> Result<Identity, String> {
     if !nodes.is_empty() {
         return Ok(Identity::Node { nodes, issued_at: issued_at(&parsed) });
     }
+    let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, parsed.public_key().raw);
+    let fingerprint = digest.as_ref().try_into().expect("SHA-256 gives 32 bytes");
+    if let Some(name) = worker_in(&parsed) {
+        // Its key is registered like that of any other service that reads content (ADR 54).
+        return Ok(Identity::Worker(Actor { name, role: Role::Playback, fingerprint }));
+    }
     let subject = parsed.subject();
     let name = subject
         .iter_common_name()
@@ -177,8 +214,6 @@ fn parse(certificate: &[u8]) -> Result<Identity, String> {
         // Commands of the role `system` come from Custos itself, never from a client.
         .filter(|role| *role != Role::System)
         .ok_or("has no valid role (OU)")?;
-    let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, parsed.public_key().raw);
-    let fingerprint = digest.as_ref().try_into().expect("SHA-256 gives 32 bytes");
     Ok(Identity::Actor(Actor { name: name.to_owned(), role, fingerprint }))
 }
 
@@ -205,10 +240,22 @@ pub fn nodes_in(certificate: &X509Certificate<'_>) -> Result<Vec<NodeIdentity>, 
     let names = names.map_err(|_| "has invalid subject alternative names")?;
     let names = names.map(|it| it.value.general_names.as_slice()).unwrap_or_default();
     let uris = names.iter().filter_map(|name| match name {
-        GeneralName::URI(uri) if uri.starts_with("custos:") => Some(uri),
+        GeneralName::URI(uri) if uri.starts_with("custos:") && worker_name(uri).is_none() => {
+            Some(uri)
+        }
         _ => None,
     });
     uris.map(|uri| uri.parse().map_err(|error| format!("names {error}"))).collect()
+}
+
+/// Returns the media worker that a certificate names, such as `media/pool`.
+#[must_use]
+pub fn worker_in(certificate: &X509Certificate<'_>) -> Option<String> {
+    let names = certificate.subject_alternative_name().ok()??;
+    names.value.general_names.iter().find_map(|name| match name {
+        GeneralName::URI(uri) => worker_name(uri).map(str::to_owned),
+        _ => None,
+    })
 }
 
 pub(crate) fn rejected(rule: Rule, reason: impl Into<String>) -> WireError {

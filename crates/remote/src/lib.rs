@@ -31,6 +31,6 @@ pub use channels::{Channels, PeerTls, code_name};
 pub use cluster::{ClusterOptions, ClusterPeers, NodeClient};
 pub use error::PeerError;
 pub use group::{JoinReply, Joined, RaftTransport};
-pub use identity::{Caller, actor_of, check_not_revoked, node_of, nodes_in};
+pub use identity::{Caller, actor_of, check_not_revoked, node_of, nodes_in, worker_in, worker_of};
 pub use ledger::{BackupParts, RemoteLedger, RemoteLedgerOptions};
 pub use shard_store::{Deadlines, RemoteShardStore};

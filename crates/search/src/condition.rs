@@ -3,22 +3,24 @@
 use std::{cell::OnceCell, collections::BTreeMap, ops::Range};
 
 use custos_core::{
-    Actor, Rejection, RejectionCode, Role, Rule, Timestamp,
-    records::{CaseState, Classification, EvidenceFilter, Hold},
+    Actor, EvidenceKind, Rejection, RejectionCode, Role, Rule, Timestamp,
+    records::{CaseState, CaseType, Classification, EvidenceFilter, Hold},
     reference::ReferenceKind,
     search::{RefinedSearch, Refinement, SearchFilter, TimeOfDay},
     statistics::Dimension,
 };
 use custos_ledger::{
     KvRead,
-    catalogue::{ReadScope, Reader, agency_of},
+    catalogue::{ReadScope, Reader, agency_of, current_policy, in_dispositions},
     references::{Comparison, registered},
 };
 use rustc_hash::FxHashSet;
 
 use self::Condition::{All, Any};
 use crate::{
+    cases,
     document::{Number, Tag, Text, counted, plain_media_type, uploader},
+    names,
     text::Tokens,
 };
 
@@ -31,6 +33,8 @@ pub(crate) enum Condition {
     /// Has one of these sorted keywords.
     Keywords(Vec<String>),
     Phrase(Text, Tokens),
+    /// Has a token that starts with this text.
+    Prefix(Text, String),
     Since(i64),
     Until(i64),
     TimeOfDay(TimeOfDay),
@@ -47,7 +51,7 @@ pub(crate) fn keywords(keywords: impl IntoIterator<Item = String>) -> Condition 
     Condition::Keywords(keywords)
 }
 
-fn not(condition: Condition) -> Condition {
+pub(crate) fn not(condition: Condition) -> Condition {
     Condition::Not(Box::new(condition))
 }
 
@@ -99,12 +103,27 @@ pub(crate) fn of_search(
         role: Role::Station,
         ..Actor::system()
     });
+    let Refinement { mine, unassigned, expires_before, declassifying, lenient, among, .. } =
+        refinement;
+    // A registered ID means only itself.
+    let is_part = |kind, text: &str| *lenient && registered(kv, kind, text).is_empty();
     let fields = [
         evidence.map(|it| vec![Tag::Evidence.of(it)]),
         recording.as_ref().map(|it| Tag::Recording.alike(it)),
-        case.as_ref().map(|it| naming(kv, ReferenceKind::Case, Tag::Case, it)),
-        officer.as_ref().map(|it| naming(kv, ReferenceKind::Officer, Tag::Officer, it)),
-        recorder.as_ref().map(|it| naming(kv, ReferenceKind::Recorder, Tag::Recorder, it)),
+        officer.as_ref().map(|it| {
+            let mut any = naming(kv, ReferenceKind::Officer, Tag::Officer, it);
+            any.extend(lenient.then(|| names::of_officer(kv, reader, it)).unwrap_or_default());
+            any
+        }),
+        recorder.as_ref().map(|it| {
+            let mut any = naming(kv, ReferenceKind::Recorder, Tag::Recorder, it);
+            any.extend(names::serial(it).filter(|_| is_part(ReferenceKind::Recorder, it)));
+            any
+        }),
+        (!among.is_empty()).then(|| among.iter().map(|it| Tag::Evidence.of(it)).collect()),
+        mine.then(|| names::evidence_of(&actor.name, scope.certificate_no.as_deref())),
+        unassigned.then(|| vec![Tag::Unassigned.of("")]),
+        declassifying.then(|| vec![Tag::Declassifying.of("")]),
         station.as_ref().map(|it| vec![uploader(it)]),
         org_unit.as_ref().map(|it| vec![Tag::Unit.of(spelled(kv, ReferenceKind::OrgUnit, it))]),
         kind.map(|it| vec![Tag::Kind.of(it)]),
@@ -115,6 +134,20 @@ pub(crate) fn of_search(
         important.then(|| vec![Tag::Important.of("")]),
     ];
     let mut all: Vec<_> = fields.into_iter().flatten().map(keywords).collect();
+    if let Some(case) = case {
+        let mut any = vec![keywords(naming(kv, ReferenceKind::Case, Tag::Case, case))];
+        if is_part(ReferenceKind::Case, case) && cases::words_of(case).next().is_some() {
+            any.push(in_readable_case(cases::has_words(case)));
+        }
+        all.push(Any(any));
+    }
+    if let Some(time) = expires_before {
+        all.extend([
+            expiring(kv, *time),
+            not(keywords(in_dispositions(kv).map(|it| Tag::Evidence.of(it)))),
+        ]);
+    }
+    all.extend(refinement.expires_since.map(|it| not(expiring(kv, it))));
     if !findings.is_empty() || !causes.is_empty() {
         let names = findings.iter().map(|it| it.name()).chain(causes.iter().map(|it| it.name()));
         all.push(keywords(names.map(|it| Tag::Finding.of(it))));
@@ -136,8 +169,15 @@ pub(crate) fn of_search(
     }
     all.extend(since.map(|it| Condition::Since(it.as_millis())));
     all.extend(until.map(|it| Condition::Until(it.as_millis())));
+    let mut meant =
+        if *lenient { names::of_phrases(kv, reader, text) } else { Vec::new() }.into_iter();
     for text in text {
-        all.push(has_phrase(phrase("filter.text", text)?, Text::Evidence, Text::Case));
+        let mut any = vec![has_phrase(phrase("filter.text", text)?, Text::Evidence, Text::Case)];
+        if let Some(meant) = meant.next() {
+            any.push(keywords(meant));
+            any.extend(names::serial(text).map(|it| in_readable_case(keywords([it]))));
+        }
+        all.push(Any(any));
     }
     all.extend(case_type.map(|it| in_readable_case(keywords([Tag::CaseType.of(it)]))));
     if let Some(is_held) = *held {
@@ -151,6 +191,28 @@ pub(crate) fn of_search(
     let higher = Classification::ALL.iter().filter(|it| **it > highest);
     all.push(not(item_or_case(higher.map(|it| Tag::Classification.of(it)))));
     Ok(All(all))
+}
+
+/// The indexed retention ends before a time, and the current policy does not extend it. Follows
+/// `retention_status::retain_until` of the ledger, which alone decides about destruction.
+fn expiring(kv: &impl KvRead, before: Timestamp) -> Condition {
+    let (policy, before) = (current_policy(kv), before.as_millis());
+    let mut by_days: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    let kinds = EvidenceKind::ALL.iter().map(|it| (policy.days_of_kind(*it), Tag::Kind.of(it)));
+    let types =
+        CaseType::ALL.iter().map(|it| (policy.days_of_case_type(*it), Tag::CaseType.of(it)));
+    let levels = Classification::ALL.iter();
+    let levels = levels.map(|it| (policy.days_of_classification(*it), Tag::Classification.of(it)));
+    for (days, keyword) in kinds.chain(types).chain(levels) {
+        by_days.entry(days).or_default().push(keyword);
+    }
+    let classes = by_days.into_iter().map(|(days, any)| (days, item_or_case(any.into_iter())));
+    let unassigned = (policy.days_unassigned(), Condition::Within(Number::Case, 0..1));
+    let kept = classes.chain([unassigned]).map(|(days, class)| {
+        let since = before.saturating_sub(i64::from(days) * 86_400_000);
+        All(vec![Condition::Within(Number::RetainedFrom, since..i64::MAX), class])
+    });
+    All(vec![Condition::Within(Number::RetainedUntil, i64::MIN..before), not(Any(kept.collect()))])
 }
 
 /// Returns the keywords of every spelling of a reference, unless it is one of several registered twins.

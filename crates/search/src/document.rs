@@ -13,6 +13,7 @@ use custos_core::{
 use custos_ledger::{
     KvRead,
     catalogue::{self, Item, ancestors_of},
+    finding::numbers_in,
 };
 
 use crate::{
@@ -67,6 +68,11 @@ pub(crate) enum Tag {
     Consent,
     Undescribed,
     Important,
+    Unassigned,
+    /// A lower classification waits for approval.
+    Declassifying,
+    /// A number in the ID of the case, or of the recorder of the evidence, without leading zeros.
+    Serial,
 }
 
 impl Tag {
@@ -96,7 +102,8 @@ impl Tag {
     }
 }
 
-/// Returns the keyword of evidence that is attributed to a person, who owns it as an uploader does.
+/// Returns the keyword of evidence that is attributed to a person, who owns it as an uploader does. A
+/// case has it for its custodian.
 pub(crate) fn holder(person: &str) -> String {
     Tag::Uploader.of(format_args!("holder/{person}"))
 }
@@ -158,12 +165,16 @@ fn refining_keywords(kv: &impl KvRead, item: &Item) -> Vec<String> {
     let is_notice = item.record.descriptor.is_notice()
         || (descriptor.kind == EvidenceKind::Electronic
             && Descriptor { stage: item.metadata.stage, ..descriptor.clone() }.is_notice());
+    let EvidenceMetadata { case, volume, requested_classification, .. } = &item.metadata;
     Tag::Volume
-        .all(item.metadata.volume.iter().flat_map(|it| paths(it)))
+        .all(volume.iter().flat_map(|it| paths(it)))
         .chain(Tag::MediaType.all(media_type.iter().flat_map(|it| paths(it))))
         .chain(is_notice.then(|| Tag::Consent.of(descriptor.consent.is_some())))
         .chain((!item.missing_basics(kv).is_empty()).then(|| Tag::Undescribed.of("")))
         .chain(item.details.important.then(|| Tag::Important.of("")))
+        .chain((case.is_none() && volume.is_none()).then(|| Tag::Unassigned.of("")))
+        .chain(requested_classification.map(|_| Tag::Declassifying.of("")))
+        .chain(Tag::Serial.all(numbers_in(&fold(descriptor.recorder.as_deref().unwrap_or("")))))
         .collect()
 }
 
@@ -197,10 +208,13 @@ pub(crate) enum Number {
     MissingSegments,
     /// The figures to which the evidence adds 1.
     Flags,
+    RetainedFrom,
+    /// A later policy, or a higher classification of the case, can have extended it.
+    RetainedUntil,
 }
 
 pub(crate) const TEXTS: [&str; 3] = ["text", "location", "case_text"];
-pub(crate) const NUMBERS: [&str; 12] = [
+pub(crate) const NUMBERS: [&str; 14] = [
     "first",
     "last",
     "id_high",
@@ -213,6 +227,8 @@ pub(crate) const NUMBERS: [&str; 12] = [
     "duration_ms",
     "missing_segments",
     "flags",
+    "retained_from",
+    "retained_until",
 ];
 
 #[derive(Debug, Clone, Default)]
@@ -244,13 +260,18 @@ impl Document {
         ];
         keywords.extend(Tag::Unit.all(ancestors_of(kv, &case.org_unit)));
         keywords.extend(Tag::Owner.all(&case.officers));
+        keywords.push(holder(&case.custodian));
+        keywords.extend(Tag::Serial.all(numbers_in(&fold(&case.id))));
+        keywords.extend(case.requested_classification.map(|_| Tag::Declassifying.of("")));
+        keywords.extend(crate::statistics::cases::keywords(kv, case));
         keywords.sort_unstable();
         let mut document = Self { key, keywords, ..Self::default() };
         let parties = case.parties.iter().map(|it| &it.name);
         document.texts[Text::Case as usize] =
-            Tokens::of(case.title.iter().chain(&case.location).chain(parties));
+            Tokens::of(case.title.iter().chain(&case.location).chain(parties).chain([&case.id]));
         document.texts[Text::Location as usize] = Tokens::of(&case.location);
         document.numbers[Number::Case as usize] = hash(&case.id);
+        document.numbers[Number::Flags as usize] = crate::statistics::cases::flags(kv, case);
         document.numbers[Number::First as usize] = case.opened_at.as_millis();
         document.numbers[Number::Last as usize] = case.archive_due.map_or(0, Timestamp::as_millis);
         document
@@ -332,6 +353,7 @@ impl Document {
         let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(it, _)| flag(it));
         let flags = flags.chain(item.lacks_note(kv).then(|| flag(AnyFigure::MissingNotes))).sum();
         let duration = if is_audio_visual { duration_ms(item) } else { 0 };
+        let [retained_from, retained_until] = item.retention(kv).map(Timestamp::as_millis);
         let entered = item.entered_at(kv).as_millis();
         Self {
             key,
@@ -350,6 +372,8 @@ impl Document {
                 duration,
                 0,
                 flags,
+                retained_from,
+                retained_until,
             ],
             hold_times,
             findings: Vec::new(),
@@ -473,7 +497,7 @@ fn place(item: &Item) -> i64 {
     }
 }
 
-fn hash(text: &str) -> i64 {
+pub(crate) fn hash(text: &str) -> i64 {
     let hash = blake3::hash(text.as_bytes());
     i64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }

@@ -13,13 +13,19 @@ use custos_core::{
     search::{RefinedSearch, SearchPage},
     statistics::{CountedPage, GetStatistics, ListAnyCounted, Statistics},
 };
-use custos_ledger::{KvRead, catalogue::Reader, feed};
+use custos_ledger::{
+    KvRead,
+    catalogue::Reader,
+    feed,
+    finding::{FindRecords, FoundRecords},
+};
 use custos_ports::{LedgerError, LedgerState, names_shortage};
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use tantivy::TantivyError;
 use tracing::{info, warn};
 
 use crate::{
+    cases,
     condition::{self, Condition, keywords},
     document::Tag,
     projection::{Projection, position_at},
@@ -195,6 +201,19 @@ impl<S: LedgerState> SearchIndex<S> {
             let reader = Reader::new(&kv, actor)?;
             let condition = condition::of_search(&kv, actor, &reader, search)?;
             self.guarded(|| results::page(&kv, &reader, search, view, &condition))
+        })
+    }
+
+    /// Finds the cases that `actor` may read.
+    ///
+    /// # Errors
+    /// As [`search`](Self::search).
+    pub fn cases(&self, actor: &Actor, query: &FindRecords) -> Result<FoundRecords, LedgerError> {
+        query.check()?;
+        self.with_view(|kv, view| {
+            let reader = Reader::new(&kv, actor)?;
+            let scope = reader.scope(&kv)?;
+            self.guarded(|| cases::page(&kv, (actor, &reader, &scope), query, view))
         })
     }
 

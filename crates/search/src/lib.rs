@@ -10,13 +10,15 @@
 //!   keeps it in memory until `store` commits it to tantivy.
 //! - A search becomes a `condition`, which the `view` evaluates. `results` reads the matches from
 //!   the ledger.
-//! - `statistics` adds up numbers of the same documents.
+//! - `statistics` adds up numbers of the same documents, and `cases` finds cases among them.
 
+mod cases;
 mod condition;
 mod conflicts;
 mod document;
 mod findings;
 mod index;
+mod names;
 mod projection;
 mod results;
 mod statistics;

@@ -75,43 +75,56 @@ impl Projection {
             }
             end += 1;
         }
-        for case in cases.iter().filter_map(|id| catalogue::case(kv, id)) {
-            self.put(Arc::new(Document::of_case(kv, &case)))?;
-        }
         let mut batch =
             Batch { kv, from, end, recordings: BTreeMap::new(), affected: BTreeSet::new() };
         for id in evidence {
             let involving = self.view.linked(&[Tag::Involved.of(id)])?.into_iter();
             batch.affected.extend(involving.map(|(part, doc)| self.view.0[part].evidence_id(doc)));
-            let document = self.document(&mut batch, id)?;
+            cases.extend(self.replace(&mut batch, id)?);
             batch.affected.remove(&id);
-            self.put(Arc::new(document))?;
         }
         // The facts of these items have not changed, so they affect no further ones.
         for id in std::mem::take(&mut batch.affected) {
-            let document = self.document(&mut batch, id)?;
-            self.put(Arc::new(document))?;
+            cases.extend(self.replace(&mut batch, id)?);
+        }
+        for case in cases.iter().filter_map(|id| catalogue::case(kv, id)) {
+            self.put(Arc::new(Document::of_case(kv, &case)))?;
         }
         self.position = position_at(kv, end);
         Ok(())
     }
 
+    /// Replaces the document of evidence. Returns the cases that must be judged again.
+    fn replace(
+        &mut self,
+        batch: &mut Batch<'_, impl KvRead>,
+        id: EvidenceId,
+    ) -> Result<Vec<String>> {
+        let item = Item::load(batch.kv, id);
+        let document = match &item {
+            Some(item) => self.document(batch, item)?,
+            None => Document::destroyed(id),
+        };
+        let cases =
+            crate::statistics::cases::touched_by(batch.kv, &self.view, &document, item.as_ref())?;
+        self.put(Arc::new(document)).map(|()| cases)
+    }
+
     /// Makes the document of evidence, and notes the evidence that it is in conflict with.
-    fn document(&self, batch: &mut Batch<'_, impl KvRead>, id: EvidenceId) -> Result<Document> {
+    fn document(&self, batch: &mut Batch<'_, impl KvRead>, item: &Item) -> Result<Document> {
         let kv = batch.kv;
-        let Some(item) = Item::load(kv, id) else { return Ok(Document::destroyed(id)) };
-        let document = Document::of_item(kv, &item);
-        let mut found = batch.continuity(&item).unwrap_or_else(|| findings::of_single(kv, &item));
-        found.extend(findings::of_media(kv, &item));
-        found.extend(findings::of_failed_checks(kv, &item));
+        let document = Document::of_item(kv, item);
+        let mut found = batch.continuity(item).unwrap_or_else(|| findings::of_single(kv, item));
+        found.extend(findings::of_media(kv, item));
+        found.extend(findings::of_failed_checks(kv, item));
         for conflict in Conflict::ALL {
             let mut first = None;
             for (other, is_marked) in
-                conflict.candidates(&self.view, &item, |it| document.numbers[it as usize])?
+                conflict.candidates(&self.view, item, |it| document.numbers[it as usize])?
             {
                 if (first.is_none() || !is_marked)
                     && let Some(finding) =
-                        Item::load(kv, other).and_then(|it| conflict.check(&item, &it))
+                        Item::load(kv, other).and_then(|it| conflict.check(item, &it))
                 {
                     batch.affected.extend((!is_marked).then_some(other));
                     first.get_or_insert(finding);

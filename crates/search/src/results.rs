@@ -49,7 +49,13 @@ pub(crate) fn page(
     let is_sought = |it: &Finding| {
         kinds.contains(&it.kind) || it.cause().is_some_and(|it| refinement.causes.contains(&it))
     };
-    let wanted = limit + if wants_all { 1 } else { HIDDEN_MATCHES_MAX };
+    // The index does not know a retention that was extended by a policy that no longer applies.
+    let expires = |id| {
+        let end = || Item::load(kv, id).map(|it| it.retention(kv)[1]);
+        refinement.expires_before.is_none_or(|time| end().is_some_and(|it| it < time))
+    };
+    let wanted = limit
+        + if wants_all && refinement.expires_before.is_none() { 1 } else { HIDDEN_MATCHES_MAX };
     let first = first_matches(search, matches, wanted);
     let (mut results, mut bytes, mut last, mut has_more) =
         (Vec::new(), 0, None, first.len() == wanted);
@@ -61,7 +67,7 @@ pub(crate) fn page(
         let evidence = reader.evidence(kv, key.evidence);
         let findings = findings(kv, view, (part, doc), &mut may_read)?;
         let is_wanted = wants_all || findings.iter().any(is_sought);
-        if let Some(mut evidence) = evidence.filter(|_| is_wanted) {
+        if let Some(mut evidence) = evidence.filter(|it| is_wanted && expires(it.evidence_id)) {
             if results.len() == limit || bytes >= PAGE_BYTES_MAX {
                 let key = |it: &SearchResult| SortKey {
                     captured_at: it.captured_at,

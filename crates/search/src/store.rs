@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// An index with another format is rebuilt.
-const FORMAT: u32 = 6;
+const FORMAT: u32 = 7;
 const TOKENIZER: &str = "terms";
 const HOLD_TIMES: &str = "hold_times";
 /// A segment is rewritten when this share of it is replaced or destroyed.
@@ -379,6 +379,24 @@ impl Segment {
         Ok(found)
     }
 
+    /// Returns the documents that have a token with a prefix, including deleted ones.
+    pub(crate) fn with_prefix(&self, text: Text, prefix: &str) -> Result<FixedBitSet> {
+        let index = self.reader.inverted_index(self.fields.texts[text as usize])?;
+        let mut terms = index.terms().range().ge(prefix).into_stream()?;
+        let mut found = FixedBitSet::with_capacity(self.reader.max_doc() as usize);
+        while let Some((token, term)) = terms.next()
+            && token.starts_with(prefix.as_bytes())
+        {
+            let mut blocks =
+                index.read_block_postings_from_terminfo(term, IndexRecordOption::Basic)?;
+            while !blocks.docs().is_empty() {
+                found.extend(blocks.docs().iter().map(|it| *it as usize));
+                blocks.advance();
+            }
+        }
+        Ok(found)
+    }
+
     pub(crate) fn number(&self, number: Number, doc: usize) -> i64 {
         // Every document has exactly one value.
         self.numbers[number as usize].values.get_val(doc as u32)
@@ -387,6 +405,11 @@ impl Segment {
     /// Returns an upper bound of a time in all documents.
     pub(crate) fn latest(&self, time: Number) -> i64 {
         self.numbers[time as usize].max_value()
+    }
+
+    /// Returns a lower bound of a time in all documents.
+    pub(crate) fn earliest(&self, time: Number) -> i64 {
+        self.numbers[time as usize].min_value()
     }
 
     pub(crate) fn hold_times(&self, doc: usize) -> impl Iterator<Item = i64> {

@@ -123,6 +123,17 @@ impl Tokens {
         self.0.contains(&phrase.0)
     }
 
+    pub(crate) fn has_prefix(&self, prefix: &str) -> bool {
+        self.0.split_ascii_whitespace().any(|it| it.starts_with(prefix))
+    }
+
+    /// Separates the last token from the others, if further typing can make it longer.
+    pub(crate) fn unfinished(&self) -> Option<(Self, String)> {
+        let (front, last) = self.0.trim_end().rsplit_once(' ')?;
+        let front = if front.is_empty() { Self::default() } else { Self(format!("{front} ")) };
+        (!is_character(last)).then(|| (front, last.to_owned()))
+    }
+
     /// Whether all tokens of `other` occur, in any order.
     pub(crate) fn has_tokens_of(&self, other: &Self) -> bool {
         let own: Vec<_> = self.0.split_ascii_whitespace().collect();

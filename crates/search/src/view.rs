@@ -206,11 +206,19 @@ impl Part {
             (Condition::Phrase(text, phrase), None) => retain(&mut candidates, |doc| {
                 self.recent[doc].texts[*text as usize].contains(phrase)
             }),
+            (Condition::Prefix(text, prefix), Some(segment)) => {
+                candidates.intersect_with(&segment.with_prefix(*text, prefix)?)
+            }
+            (Condition::Prefix(text, prefix), None) => retain(&mut candidates, |doc| {
+                self.recent[doc].texts[*text as usize].has_prefix(prefix)
+            }),
             (Condition::Since(ms), Some(it)) if it.latest(Number::Last) < *ms => candidates.clear(),
             (Condition::Until(ms), Some(it)) if it.latest(Number::First) < *ms => {}
             (Condition::Since(ms), _) => retain(&mut candidates, |doc| last(doc) >= *ms),
             (Condition::Until(ms), _) => retain(&mut candidates, |doc| first(doc) < *ms),
-            (Condition::Within(number, range), Some(it)) if it.latest(*number) < range.start => {
+            (Condition::Within(number, range), Some(it))
+                if it.latest(*number) < range.start || it.earliest(*number) >= range.end =>
+            {
                 candidates.clear()
             }
             (Condition::Within(number, range), _) => {

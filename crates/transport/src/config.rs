@@ -124,6 +124,12 @@ impl Connector {
         Ok(Self { uri, name, config: credentials.client_config()? })
     }
 
+    /// Connects to one of the addresses of the host. The certificate must still be for the host.
+    #[must_use]
+    pub fn at(self, address: std::net::SocketAddr) -> Self {
+        Self { uri: format!("https://{address}").parse().unwrap_or(self.uri), ..self }
+    }
+
     /// Returns the endpoint for `connect_with_connector`.
     #[must_use]
     pub fn endpoint(&self) -> Endpoint {

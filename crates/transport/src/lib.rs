@@ -37,7 +37,7 @@ pub use pieces::{Pieces, PiecesBuilder};
 pub use reader::MessageReader;
 pub use tls::TlsStream;
 pub use unverified::get_unverified;
-pub use web::{WebClient, WebError, WebResponse};
+pub use web::{Download, WebClient, WebError, WebResponse};
 pub use writer::Encoded;
 
 /// A gRPC message starts with one byte of flags and four bytes of length.

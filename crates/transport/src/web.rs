@@ -1,5 +1,7 @@
 //! HTTP calls to other services, such as witnesses, time-stamp authorities and identity providers.
 
+mod download;
+
 use std::{
     sync::{Arc, Once},
     time::Duration,
@@ -24,6 +26,7 @@ use rustls::{
 };
 use tokio::time::timeout;
 
+pub use self::download::Download;
 use crate::{proxy::proxy_for, proxy_connector::ProxyConnector};
 
 const CALL_TIME_MAX: Duration = Duration::from_secs(30);

@@ -42,6 +42,12 @@ pub trait Files {
     /// # Errors
     /// It cannot be read.
     fn open(&self, path: &str) -> io::Result<Box<dyn Read + '_>>;
+
+    /// Returns the hashes of a file, if they were computed from its bytes while it was written. The
+    /// verifier trusts them, so they must never come from the package itself.
+    fn known_hashes(&self, _path: &str) -> Option<Hashes> {
+        None
+    }
 }
 
 /// A package in a directory.
@@ -143,7 +149,7 @@ impl<'a> Bag<'a> {
         let mut bag = Self { files, unused: BTreeMap::new(), manifest: [0; 32] };
         for path in paths {
             let hash = || hash_file(files.open(&path).map_err(Invalid::new)?, &mut *progress);
-            let hashes = within(&path, hash)?;
+            let hashes = files.known_hashes(&path).map_or_else(|| within(&path, hash), Ok)?;
             let earlier = bag.unused.insert(path.clone(), hashes);
             ensure(earlier.is_none(), format_args!("{path}: occurs twice"))?;
         }

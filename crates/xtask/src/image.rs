@@ -13,7 +13,7 @@ use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 
 use crate::workspace::Workspace;
-use crate::{build, console, process};
+use crate::{build, console, package, process, setup};
 
 const PROGRAMS: [&str; 2] = ["custosd", "custos"];
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -24,28 +24,49 @@ const DATA_DIR: &str = "var/lib/custos";
 /// Public certificate authorities, for S3 services.
 const AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
 const OCI: &str = "application/vnd.oci.image";
+/// What a media worker starts. It tries its confinement on the last one.
+const MEDIA_PROGRAMS: [&str; 3] = ["/usr/bin/ffmpeg", "/usr/bin/ffprobe", "/bin/true"];
+const FFMPEG_LICENCE: &str = "/usr/share/doc/ffmpeg/copyright";
+/// The default of `media.models_dir`.
+const MODELS_DIR: &str = "var/lib/custos-models";
 
 /// Builds the programs and writes the archive.
 ///
 /// # Errors
 /// An argument is invalid, or the build or one of `strip`, `ldd`, `tar` and `gzip` fails.
 pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
-    let mut name = format!("localhost/custos:{VERSION}");
-    let (mut output, mut binaries) = (workspace.target().join("custos-image.tar"), None);
+    let (mut name, mut output, mut binaries) = (None, None, None);
+    let (mut is_media, mut models) = (false, None);
     for pair in arguments.chunks(2) {
         match (pair[0].to_str(), pair.get(1)) {
-            (Some("--name"), Some(value)) => name = value.to_string_lossy().into_owned(),
-            (Some("--output"), Some(value)) => output = value.into(),
+            (Some("--name"), Some(value)) => name = Some(value.to_string_lossy().into_owned()),
+            (Some("--output"), Some(value)) => output = Some(PathBuf::from(value)),
+            (Some("--kind"), Some(value)) if value == "media" => is_media = true,
+            (Some("--models"), Some(value)) => models = Some(Path::new(value)),
             (Some("--binaries"), Some(value)) => binaries = Some(PathBuf::from(value)),
-            _ => bail!("`image` takes --name NAME:TAG, --output FILE and --binaries DIR"),
+            _ => bail!(
+                "`image` takes --kind media, --models DIR, --name NAME:TAG, \
+                 --output FILE and --binaries DIR"
+            ),
         }
     }
+    if models.is_some_and(|it| !is_media || !it.is_dir()) {
+        bail!("--models must be a directory, and needs --kind media");
+    }
+    let title = if is_media { "custos-media" } else { "custos" };
+    let name = name.unwrap_or_else(|| format!("localhost/{title}:{VERSION}"));
+    let output = output.unwrap_or_else(|| workspace.target().join(format!("{title}-image.tar")));
     if !name.rsplit_once('/').is_some_and(|(_, last)| last.contains(':')) {
         bail!("--name is {name:?}; must have the form registry.example/custos:{VERSION}");
     }
     let binaries = binaries.map_or_else(|| compile(workspace), Ok)?;
     let staging = output.with_added_extension(format!("{}.tmp", std::process::id()));
-    let digest = write_archive(workspace, &binaries, &name, &staging).and_then(|digest| {
+    let root = staging.join("root");
+    let digest = write_root(workspace, &binaries, &root).and_then(|()| {
+        if is_media {
+            add_decoders(workspace, models, &root)?;
+        }
+        let digest = write_archive(&name, &staging)?;
         fs::rename(staging.join("image.tar"), &output)?;
         Ok(digest)
     });
@@ -64,15 +85,9 @@ fn compile(workspace: &Workspace) -> Result<PathBuf> {
     Ok(workspace.target().join("image"))
 }
 
-/// Writes `image.tar` in `staging`. Returns the digest of the image.
-fn write_archive(
-    workspace: &Workspace,
-    binaries: &Path,
-    name: &str,
-    staging: &Path,
-) -> Result<String> {
+/// Writes `image.tar` in `staging`, from the files in its folder `root`. Returns the digest of the image.
+fn write_archive(name: &str, staging: &Path) -> Result<String> {
     let (root, layout) = (staging.join("root"), staging.join("layout"));
-    write_root(workspace, binaries, &root)?;
     let layer = staging.join("layer");
     tar("--create", &layer, &root, 0, ".")?;
     fs::create_dir(root.join(DATA_DIR))?;
@@ -118,18 +133,42 @@ fn write_root(workspace: &Workspace, binaries: &Path, root: &Path) -> Result<()>
     for program in PROGRAMS {
         let (from, to) = (binaries.join(program), root.join("usr/bin").join(program));
         process::stdout_of(Command::new("strip").arg(&from).arg("-o").arg(to))?;
-        let libraries = process::stdout_of(Command::new("ldd").arg(&from))?;
-        files.extend(libraries.split_whitespace().filter(|it| it.starts_with('/')).map(Into::into));
+        files.extend(libraries(&from)?);
     }
+    copy_from_system(files, root)?;
+    fs::copy(workspace.root.join("LICENSE"), root.join("LICENSE"))?;
+    fs::write(root.join("etc/passwd"), format!("custos:x:{USER}:{USER}::/{DATA_DIR}:\n"))?;
+    fs::write(root.join("etc/group"), format!("custos:x:{USER}:\n"))?;
+    Ok(fs::write(root.join("etc/nsswitch.conf"), "hosts: files dns\n")?)
+}
+
+/// Adds ffmpeg, the content of the package `custos-engines`, and models.
+fn add_decoders(workspace: &Workspace, models: Option<&Path>, root: &Path) -> Result<()> {
+    setup::require("ffmpeg")?;
+    let engines = package::engines::write(workspace, &root.join("usr"))?;
+    let mut files = libraries(&engines.join("libonnxruntime.so"))?;
+    for program in MEDIA_PROGRAMS {
+        files.extend(libraries(program.as_ref())?);
+        files.insert(program.into());
+    }
+    files.insert(FFMPEG_LICENCE.into());
+    copy_from_system(files, root)?;
+    let Some(models) = models else { return Ok(()) };
+    process::run(Command::new("cp").arg("-RLT").arg(models).arg(root.join(MODELS_DIR)))
+}
+
+fn libraries(program: &Path) -> Result<BTreeSet<String>> {
+    let list = process::stdout_of(Command::new("ldd").arg(program))?;
+    Ok(list.split_whitespace().filter(|it| it.starts_with('/')).map(Into::into).collect())
+}
+
+fn copy_from_system(files: BTreeSet<String>, root: &Path) -> Result<()> {
     for file in files {
         let to = root.join(&file[1..]);
         to.parent().map(fs::create_dir_all).transpose()?;
         fs::copy(&file, to).with_context(|| format!("cannot copy {file}"))?;
     }
-    fs::copy(workspace.root.join("LICENSE"), root.join("LICENSE"))?;
-    fs::write(root.join("etc/passwd"), format!("custos:x:{USER}:{USER}::/{DATA_DIR}:\n"))?;
-    fs::write(root.join("etc/group"), format!("custos:x:{USER}:\n"))?;
-    Ok(fs::write(root.join("etc/nsswitch.conf"), "hosts: files dns\n")?)
+    Ok(())
 }
 
 /// `content` is the digest of the uncompressed layer.

@@ -21,6 +21,7 @@ mod sim;
 mod skipped;
 mod source_limits;
 mod spdx;
+mod speech;
 mod steps;
 mod suite;
 mod tools;
@@ -58,10 +59,15 @@ cargo xtask COMMAND
   image [--name NAME:TAG] [--output FILE] [--binaries DIR]
                     Build the container image, without a container engine, and write it to
                     target/custos-image.tar; --binaries takes the programs from DIR instead
+  image --kind media [--models DIR] [OPTION…]
+                    The same for media workers, with ffmpeg, the speech engine and the models in
+                    DIR, to target/custos-media-image.tar
   package [--profile NAME] [--output DIR] [--revision N] [--binaries DIR]
                     Write a .deb, an .rpm and a .tar.gz for glibc 2.28 to target/packages. The
                     profile is `release`; `unoptimized` builds much faster. A higher revision
                     upgrades the same version; --binaries takes the programs from DIR instead
+  package --kind engines [--output DIR] [--revision N]
+                    Write the optional package with the speech engine to target/packages/engines
   footage           Fetch the test footage and print its path
 
 The first build takes at least 15 to 23 minutes on two cores; later ones take seconds.

@@ -59,7 +59,8 @@ const DEPLOYMENT_PACKAGES: &str = "busybox-static containerd containernetworking
 /// Implementations of other makes that check time-stamps, notes and Merkle proofs.
 const PROOF_PACKAGES: &str = "golang-go golang-golang-x-mod-dev openssl";
 
-const BROWSER_PACKAGES: &str = "chromium curl ffmpeg fonts-noto-cjk libnss3-tools";
+const BROWSER_PACKAGES: &str =
+    "chromium curl ffmpeg fonts-noto-cjk libnss3-tools pocketsphinx-testdata";
 /// For the long form of the test of formats.
 const PLAYER_PACKAGES: &str = "firefox-esr vlc-bin vlc-plugin-base";
 
@@ -220,6 +221,18 @@ pub(crate) fn for_packaging() -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Installs a Debian package whose files go into a package or an image.
+///
+/// # Errors
+/// It is missing and cannot be installed.
+pub(crate) fn require(package: &str) -> Result<()> {
+    if are_installed(package) {
+        return Ok(());
+    }
+    install_packages(Installer::detect(), [package].into_iter())
+        .with_context(|| format!("the Debian package `{package}` is missing"))
 }
 
 fn for_tests_of(subject: &str, packages: &str) -> Result<bool> {

@@ -62,6 +62,8 @@ impl Suite {
         command.args(filters).envs(tools).env("CUSTOS_TEST_SKIPS", &skips);
         // `custos put` would wait for each file that a test has just written.
         command.env("CUSTOS_SETTLE", "0s");
+        // A media worker adds entries and shards. A test that needs one turns it on.
+        command.env("CUSTOS_MEDIA", "off");
         Ok(Self { command, skips })
     }
 
@@ -115,6 +117,8 @@ fn tools(workspace: &Workspace, tier: Tier) -> Result<Vec<(&'static str, PathBuf
     let mut tools = vec![
         ("CUSTOS_FOOTAGE_DIR", Some(footage::ready(workspace)?.folder().to_owned())),
         ("CUSTOS_PYTHON_DIR", tools::python(workspace)?),
+        ("CUSTOS_ENGINES_DIR", crate::speech::engines(workspace)?),
+        ("CUSTOS_WHISPER_DIR", crate::speech::test_model(workspace)?),
         ("CUSTOS_BUF_DIR", tools::buf(workspace)?),
         ("CUSTOS_GO_DIR", setup::for_proof_tests()?.then(|| "/usr/share/gocode".into())),
         ("CUSTOS_RCLONE_DIR", setup::for_axis_tests()?.then(|| "/usr/bin".into())),

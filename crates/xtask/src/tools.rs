@@ -35,9 +35,10 @@ const S3_PACKAGES: [&str; 3] =
     ["minio-server=2025.01.20.14.49.07", "seaweedfs=4.18", "garage=2.2.0"];
 /// The oldest glibc on which the packages run.
 pub(crate) const GLIBC: &str = "2.28";
-/// What Debian's installer adds to the smallest system, as far as Custos uses it.
+/// What Debian's installer adds to the smallest system, as far as Custos uses it, and ffmpeg,
+/// which the machines of the tests cannot download.
 const DEBIAN: [&str; 3] =
-    ["--variant=minbase", "--include=ca-certificates,dbus,iproute2,systemd", "bookworm"];
+    ["--variant=minbase", "--include=ca-certificates,dbus,ffmpeg,iproute2,systemd", "bookworm"];
 
 /// Returns the directory of `buf`, or `None` if it cannot be installed.
 ///
@@ -163,7 +164,7 @@ pub(crate) fn from_conda(
 
 /// Returns the directory of a tool, and calls `install` unless it has these packages already. A
 /// failed installation gives `None`, or in CI an error.
-fn install_once(
+pub(crate) fn install_once(
     workspace: &Workspace,
     name: &str,
     packages: &[&str],
@@ -182,7 +183,7 @@ fn install_once(
     Ok(Some(directory))
 }
 
-fn run(command: &mut Command) -> Result<()> {
+pub(crate) fn run(command: &mut Command) -> Result<()> {
     console::command(&process::shown(command));
     process::stdout_of(command).map(drop)
 }

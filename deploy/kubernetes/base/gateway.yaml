@@ -33,8 +33,9 @@ spec:
       volumes:
         - name: key
           secret: {secretName: custos-gateway-key, defaultMode: 288} # 0440
+        # It has the index of transcripts, which a new pod rebuilds.
         - name: data
-          emptyDir: {sizeLimit: 16Mi}
+          emptyDir: {sizeLimit: 20Gi}
 ---
 apiVersion: v1
 kind: Service

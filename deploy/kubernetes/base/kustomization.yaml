@@ -6,13 +6,14 @@ resources:
   - ledger.yaml
   - storage.yaml
   - gateway.yaml
+  - media.yaml
   - network-policies.yaml
 labels:
   - pairs: {app.kubernetes.io/name: custos}
     includeSelectors: true
 configMapGenerator:
   - name: custos-config
-    files: [ledger.toml, storage.toml, gateway.toml]
+    files: [ledger.toml, storage.toml, gateway.toml, media.toml]
   # The environment of all pods. Set these values before the first start.
   - name: custos-settings
     literals:
@@ -22,3 +23,5 @@ configMapGenerator:
 patches:
   - path: pod.yaml
     target: {kind: StatefulSet|Deployment}
+  - patch: '[{"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "custos-media"}]'
+    target: {kind: Deployment, name: custos-media}

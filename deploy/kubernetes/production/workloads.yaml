@@ -67,7 +67,18 @@ spec:
           csi:
             volumeAttributes:
               # With the name that clients outside of Kubernetes use.
-              csi.cert-manager.io/dns-names: evidence.example,custos.${POD_NAMESPACE}.svc,localhost
+              csi.cert-manager.io/dns-names: evidence.example,custos.${POD_NAMESPACE}.svc,custos-gateway.${POD_NAMESPACE}.svc,localhost
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: custos-media}
+spec:
+  template:
+    spec:
+      containers:
+        - name: custosd
+          resources:
+            requests: {cpu: "2", memory: 3Gi}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

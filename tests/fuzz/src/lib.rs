@@ -3,6 +3,7 @@
 //! The suite replays `corpus/` and mutates it at random. `cargo xtask fuzz` is guided by coverage.
 
 mod accounts;
+mod decoder;
 mod files;
 mod ledger;
 mod media;
@@ -69,6 +70,8 @@ targets! {
     media::wav, || media::seeds("interview.wav");
     media::positions, media::positions_seeds;
     media::kind, media::kind_seeds;
+    decoder::recovery, decoder::recovery_seeds;
+    decoder::pieces, decoder::pieces_seeds;
     files::policy, files::policy_seeds;
     files::import, files::import_seeds;
     files::archive, files::archive_seeds;

@@ -86,6 +86,8 @@ tests!(
     wav,
     positions,
     kind,
+    recovery,
+    pieces,
     policy,
     import,
     archive,

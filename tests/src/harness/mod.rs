@@ -12,6 +12,7 @@ mod digests;
 mod fake_clock;
 mod faults;
 mod ledger_group;
+mod media;
 mod metrics_page;
 mod node_bucket;
 mod node_cluster;
@@ -31,7 +32,7 @@ mod witness;
 pub use self::{
     authority::*, cli::*, client_config::*, cluster_status::*, code_blocks::*, content::*,
     daemon::*, daemon_config::*, deadline::*, dev_cluster::*, digests::*, fake_clock::*, faults::*,
-    ledger_group::*, metrics_page::*, node_bucket::*, node_cluster::*, port::*, preallocated::*,
-    process::*, programs::*, s3_server::*, scratch::*, seed::*, single_server::*, small_disk::*,
-    test_network::*, tls_stream::*, witness::*,
+    ledger_group::*, media::*, metrics_page::*, node_bucket::*, node_cluster::*, port::*,
+    preallocated::*, process::*, programs::*, s3_server::*, scratch::*, seed::*, single_server::*,
+    small_disk::*, test_network::*, tls_stream::*, witness::*,
 };

@@ -15,7 +15,7 @@ pub(crate) fn scratch_root() -> PathBuf {
 /// Returns the command for a program under test, in a network namespace if one is given.
 pub(crate) fn command(name: &str, namespace: Option<&str>) -> Command {
     let program = program(name);
-    match namespace {
+    let mut command = match namespace {
         None => Command::new(program),
         // `ip` replaces itself with the program, so the process ID is that of the program.
         Some(namespace) => {
@@ -23,7 +23,10 @@ pub(crate) fn command(name: &str, namespace: Option<&str>) -> Command {
             command.args(["netns", "exec", namespace]).arg(program);
             command
         }
-    }
+    };
+    // A media worker adds entries and shards. A test that needs one turns it on.
+    command.env("CUSTOS_MEDIA", "off");
+    command
 }
 
 /// Returns the path of a program under test. Panics if the program has not been built.

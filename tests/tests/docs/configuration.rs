@@ -30,7 +30,7 @@ These keys stand before the first table of the file.
 
 /// Has each table that is otherwise not printed, and as few keys as possible.
 const SMALLEST_FILE: &str = r#"
-roles = ["ledger", "storage", "gateway"]
+roles = ["ledger", "storage", "gateway", "media"]
 data_dir = "data"
 listen = "127.0.0.1:7400"
 key_file = "kek"

@@ -6,7 +6,7 @@ use custos_tests::{Scratch, SingleServer, free_address, program, tool_dir};
 
 fn run(script: &str) {
     let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
-    let scratch = Scratch::new(&format!("console-{script}"));
+    let scratch = Scratch::new(&format!("console-{}", script.replace('/', "-")));
     let status = Command::new("node")
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("console/{script}.mjs")))
         .args([program("custosd"), program("custos"), drivers])
@@ -32,6 +32,11 @@ fn a_new_office_gets_from_the_link_of_init_to_a_verified_video_in_the_console() 
         .current_dir(scratch.path())
         .status();
     assert!(status.expect("node starts").success());
+}
+
+#[test]
+fn an_office_does_its_daily_jobs_in_the_console() {
+    run("jobs/run");
 }
 
 #[test]
@@ -70,6 +75,11 @@ fn the_console_and_other_players_play_the_documented_formats() {
 }
 
 #[test]
+fn r18_every_format_plays_through_viewing_copies_in_the_console() {
+    run("viewing");
+}
+
+#[test]
 fn r3_the_console_marks_doubtful_and_corrected_times() {
     run("clock");
 }
@@ -82,4 +92,11 @@ fn r12_the_console_lists_failed_media_and_recommended_settings() {
 #[test]
 fn r5_r11_r27_a_custodian_sees_gaps_and_keeps_deadlines_in_the_console() {
     run("case_files");
+}
+
+#[test]
+fn r8_spoken_words_are_found_followed_and_corrected_in_the_console() {
+    if tool_dir("CUSTOS_ENGINES_DIR").and(tool_dir("CUSTOS_WHISPER_DIR")).is_some() {
+        run("transcript");
+    }
 }

@@ -39,11 +39,12 @@ fn run(script: &str) {
 
 fn on_kubernetes(scenario: &str, nodes: usize) {
     let seconds = short_or_long(0, 30);
-    // Only a long run upgrades the pods.
-    let next = short_or_long("", "--image next.tar");
+    // Only a long run upgrades the pods, and starts media workers.
+    let next = short_or_long("", "--image next.tar --image media.tar");
     run(&format!(
         r#"{IMAGE}
         [ -z "{next}" ] || {IMAGE} --name localhost/custos:0.1.1 --output next.tar
+        [ -z "{next}" ] || {IMAGE} --kind media --output media.tar
         exec python "$SCRIPTS/kubernetes/cluster.py" cluster --nodes {nodes} {next} \
             --image target/custos-image.tar --dns-cache {seconds} \
             -- python "$SCRIPTS/on_kubernetes.py" {scenario}"#

@@ -31,8 +31,8 @@ pub(crate) enum CaCommand {
     Issue {
         #[command(flatten)]
         args: CertificateArgs,
-        /// Roles of a node (ledger, storage, gateway), separated by commas, or the role of a person or
-        /// service, such as officer, station or administrator
+        /// Roles of a node (ledger, storage, gateway), separated by commas; media for a worker on its
+        /// own; or the role of a person or service, such as officer, station or administrator
         #[arg(long = "role", value_name = "ROLE", required = true, value_delimiter = ',')]
         roles: Vec<String>,
         /// For a person or service: address of the gateways, such as `https://evidence.example:7400`

@@ -16,21 +16,30 @@ Examples:
   custos find --finding equal-content,two-places
   custos find --stage service --no-consent
   custos find --volume traffic/inspection --media-type image
+  custos find --spoken 营业执照 --since 30d
 
 Each TEXT must occur in the location, notes, file name, source, officers, others present, consent,
 recorder or case ID of the evidence, or in the title, location or parties of its case. Words in
-quotes must follow each other.
+quotes must follow each other. Recordings that you may watch are also found if each TEXT is spoken
+in them, in simplified or traditional characters.
 
 WHEN is today, yesterday, monday, 3d, \"2 hours ago\", 14:30, \"yesterday 22:00\", 2026-04,
 2026-04-17, 2026年4月17日8:30 or an RFC 3339 time. Times are in the time zone of this machine ($TZ).
 
-JSON, one line per item: the object of `custos show`, and captured_at.";
+JSON, one line per item: the object of `custos show`, and captured_at. If the words are spoken,
+also spoken (at_ms, text, and the url that opens the console there).";
 
 #[derive(Debug, Args)]
 #[command(after_help = FIND_HELP)]
 pub(crate) struct FindArgs {
     /// Words or phrases, in any language, or an evidence ID
     text: Vec<String>,
+    /// Search only what was said
+    #[arg(long, requires = "text")]
+    pub(crate) spoken: bool,
+    /// Do not search what was said
+    #[arg(long, conflicts_with = "spoken")]
+    pub(crate) no_spoken: bool,
     /// Captured at or after this time
     #[arg(long, value_name = "WHEN", value_parser = when::since)]
     since: Option<Timestamp>,

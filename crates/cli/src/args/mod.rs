@@ -6,6 +6,7 @@ mod byte_range;
 mod ca;
 mod cluster;
 mod damage;
+mod derived;
 mod details;
 mod disk;
 mod disk_name;
@@ -16,6 +17,7 @@ mod ledger;
 mod link;
 mod log;
 mod ls;
+mod model;
 mod node;
 mod overview;
 mod proof;
@@ -24,6 +26,7 @@ mod records;
 mod repair;
 mod scrub;
 mod stats;
+mod transcript;
 pub(crate) mod when;
 
 use std::path::PathBuf;
@@ -37,6 +40,7 @@ pub(crate) use byte_range::ByteRange;
 pub(crate) use ca::CaCommand;
 pub(crate) use cluster::{ClockCommand, ClusterCommand, PlacementGroupsCommand};
 pub(crate) use damage::DamageCommand;
+pub(crate) use derived::DerivedCommand;
 pub(crate) use disk::DiskCommand;
 pub(crate) use disk_name::{DiskName, ID_DIGITS_MIN};
 pub(crate) use find::{FindArgs, WatchArgs};
@@ -46,6 +50,7 @@ pub(crate) use ledger::LedgerCommand;
 pub(crate) use link::{LOGIN_HELP, LinkCommand, LinkCreateArgs};
 pub(crate) use log::{LogCommand, LogProveArgs, LogShowArgs};
 pub(crate) use ls::LsArgs;
+pub(crate) use model::{ModelArgs, ModelCommand};
 pub(crate) use node::NodeCommand;
 pub(crate) use overview::definition;
 pub(crate) use proof::{
@@ -62,6 +67,7 @@ pub(crate) use records::{
 pub(crate) use repair::{DrainArgs, RepairCommand};
 pub(crate) use scrub::{ScrubCommand, ScrubPace, ScrubTarget};
 pub(crate) use stats::{AssessmentArgs, FilterArgs, StatsArgs, StatsCommand};
+pub(crate) use transcript::TranscriptCommand;
 
 /// Heading of the options that every command has.
 const GLOBAL: &str = "Options of every command";
@@ -154,6 +160,9 @@ pub(crate) enum Command {
     Ls(LsArgs),
     /// Search evidence by words, time, officer, place and more
     Find(Box<FindArgs>),
+    /// Show and correct what was said in a recording
+    #[command(subcommand)]
+    Transcript(TranscriptCommand),
     /// Print changes of evidence or cases as they happen
     Watch(WatchArgs),
     /// Show one evidence item
@@ -163,6 +172,9 @@ pub(crate) enum Command {
         #[arg(value_name = "ID")]
         evidence_id: EvidenceId,
     },
+    /// List and request viewing copies, pictures and transcripts
+    #[command(subcommand)]
+    Derived(DerivedCommand),
     /// Print a link that signs one browser in to the console
     #[command(after_help = LOGIN_HELP)]
     Login,
@@ -192,6 +204,8 @@ pub(crate) enum Command {
     /// Create a certificate authority, and issue, renew and revoke certificates with it
     #[command(subcommand)]
     Ca(CaCommand),
+    /// Install the models with which the media worker makes transcripts
+    Model(ModelArgs),
     /// Create the offline recovery key, and recover evidence after a restore
     #[command(subcommand)]
     Recovery(RecoveryCommand),

@@ -9,7 +9,10 @@ use super::Cli;
 
 /// The main users of each command. The ledger decides who may run it.
 const GROUPS: [(&str, &str); 7] = [
-    ("everybody", "login logout tasks find ls show get note grant approve completions"),
+    (
+        "everybody",
+        "login logout tasks find ls show get derived transcript note grant approve completions",
+    ),
     ("stations and other programs", "put receipt link watch"),
     (
         "custodians",
@@ -20,7 +23,7 @@ const GROUPS: [(&str, &str); 7] = [
     ("administrators of the agency", "unit person recorder station import policy key change"),
     (
         "administrators of the cluster",
-        "cluster ledger node disk repair scrub damage ca kek recovery",
+        "cluster ledger node disk repair scrub damage ca kek recovery model",
     ),
 ];
 

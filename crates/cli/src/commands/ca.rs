@@ -42,9 +42,10 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
                 (Subject::Client(_), None) => {
                     return Err(invalid("--endpoint", "is required for this role"));
                 }
-                (Subject::Node { .. }, Some(_)) => {
+                (Subject::Node { .. } | Subject::Worker, Some(_)) => {
                     return Err(invalid("--endpoint", "is not for a node"));
                 }
+                (Subject::Worker, None) => next = Some("register its key with `custos key add`"),
                 _ => {}
             }
             let renews = has_renewals(ca, &args.name, &subject, args.renewals)?;
@@ -58,7 +59,9 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
             let subject = match ca.subject(&args.name)? {
                 subject if args.hosts.is_empty() => subject,
                 Subject::Node { roles, .. } => Subject::Node { roles, hosts: args.hosts },
-                Subject::Client(_) => return Err(invalid("--host", "is only for a node")),
+                Subject::Client(_) | Subject::Worker => {
+                    return Err(invalid("--host", "is only for a node"));
+                }
             };
             let key = new_key.then(KeyPair::generate).transpose().map_err(AuthorityError::from)?;
             let renews = has_renewals(ca, &args.name, &subject, args.renewals)?;
@@ -71,7 +74,7 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
                 Subject::Node { .. } => {
                     "copy it to `tls.crl` of all servers, and run `custos node revoke`"
                 }
-                Subject::Client(_) => {
+                Subject::Client(_) | Subject::Worker => {
                     "copy it to `tls.crl` of all servers, and run `custos key revoke`"
                 }
             });
@@ -85,8 +88,10 @@ pub(super) fn run(command: CaCommand, console: &Console) -> Result<()> {
 
 fn has_renewals(ca: Directory<'_>, name: &str, subject: &Subject, is_asked: bool) -> Result<bool> {
     match subject {
-        Subject::Client(_) if is_asked => Err(invalid("--renewals", "is only for a node")),
-        Subject::Client(_) => Ok(false),
+        Subject::Client(_) | Subject::Worker if is_asked => {
+            Err(invalid("--renewals", "is only for a node"))
+        }
+        Subject::Client(_) | Subject::Worker => Ok(false),
         Subject::Node { .. } => {
             Ok(is_asked || renewals_path(&certificate_path(ca.path, name)).exists())
         }
@@ -94,6 +99,9 @@ fn has_renewals(ca: Directory<'_>, name: &str, subject: &Subject, is_asked: bool
 }
 
 fn subject_of(roles: &[String], hosts: Vec<String>) -> Result<Subject> {
+    if roles == ["media"] {
+        return Ok(Subject::Worker);
+    }
     if let Some(roles) = roles.iter().map(|it| NodeRole::from_name(it)).collect() {
         return Ok(Subject::Node { roles, hosts });
     }
@@ -104,7 +112,7 @@ fn subject_of(roles: &[String], hosts: Vec<String>) -> Result<Subject> {
             let known = crate::table::joined(known, ", ");
             Err(invalid(
                 "--role",
-                &format!("must be any of ledger, storage and gateway, or one of {known}"),
+                &format!("must be any of ledger, storage and gateway, or one of {known}, media"),
             ))
         }
     }

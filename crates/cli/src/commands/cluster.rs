@@ -4,6 +4,7 @@ use custos_client::ClientError;
 use custos_core::{
     ClusterStatus, ErasureProfile, FailureDomain,
     continuity::Length,
+    derived::MediaStatus,
     health::{ClusterAlarm, HealthIssue, Severity},
     records::{ClockState, ClusterMode, ConfirmClock, Record, SigningContext},
     text,
@@ -15,7 +16,7 @@ use custos_wire::{
 use futures::TryStreamExt;
 use serde_json::json;
 
-use super::{Session, ledger, repair};
+use super::{Session, derived, ledger, repair};
 use crate::{
     args::{ClockCommand, ClusterCommand, PlacementGroupsCommand},
     cluster::{disk_rows, ledger_rows, node_rows},
@@ -43,7 +44,11 @@ pub(super) async fn run(session: &Session<'_>, command: ClusterCommand) -> Resul
 /// Shows health issues, then the whole status.
 async fn status(session: &Session<'_>) -> Result<()> {
     let context = session.client.signing_context().await?;
-    let (unsigned, of_keys) = tokio::join!(signing_issue(session), key_issues(session, &context));
+    let (unsigned, of_keys, media) = tokio::join!(
+        signing_issue(session),
+        key_issues(session, &context),
+        derived::status(session)
+    );
     // Last, so that its figures are current.
     let mut response = session.client.call(GetClusterStatusRequest {}).await?;
     let shared = std::mem::take(&mut response.shared_file_systems);
@@ -54,6 +59,8 @@ async fn status(session: &Session<'_>) -> Result<()> {
     let mut health_issues = HealthIssue::all_of(&status);
     health_issues.extend(unsigned.into_iter().chain(of_keys).chain(alarms));
     health_issues.extend(shared.iter().map(|it| HealthIssue::of_shared_file_system(&it.disks)));
+    let lacking = media.iter().flat_map(derived::problems);
+    health_issues.extend(lacking.map(|it| issue(Severity::Notice, "media-incomplete", it)));
     let object = json!({
         "origin": status.origin,
         "epoch": status.epoch,
@@ -69,10 +76,11 @@ async fn status(session: &Session<'_>) -> Result<()> {
         "ledger_unreachable": status.ledger_unreachable,
         "nodes": status.nodes,
         "keys": status.keys,
+        "media": media,
         "quotas": status.quotas,
         "recommended_settings": recommended,
     });
-    session.console.print(&object, lines(&status, &health_issues, &recommended))
+    session.console.print(&object, lines(&status, &health_issues, &recommended, media.as_ref()))
 }
 
 fn issue(severity: Severity, kind: &'static str, message: String) -> HealthIssue {
@@ -213,6 +221,7 @@ fn lines(
     status: &ClusterStatus,
     health_issues: &[HealthIssue],
     recommended: &[String],
+    media: Option<&MediaStatus>,
 ) -> Vec<String> {
     let messages = |severity: Severity| {
         let issues = health_issues.iter().filter(move |issue| issue.severity == severity);
@@ -227,6 +236,7 @@ fn lines(
     }
     lines.push(String::new());
     let mut fields = summary(status);
+    fields.extend(media.map(|it| ("media workers", derived::summary(it))));
     if !recommended.is_empty() {
         let advice = format!(
             "turn on {}\nwith `custos policy enable --recommended`",

@@ -1,6 +1,9 @@
-use std::{cell::Cell, collections::BTreeSet};
+use std::{
+    cell::{Cell, RefCell},
+    collections::BTreeSet,
+};
 
-use custos_client::{Client, Pages};
+use custos_client::{Client, ClientError, Pages};
 use custos_core::{
     Timestamp,
     continuity::Finding,
@@ -9,11 +12,15 @@ use custos_core::{
     text,
 };
 use custos_wire::{ProtoField, v1::SearchEvidenceRequest};
-use futures::{StreamExt, TryStreamExt};
+use futures::{StreamExt, TryStreamExt, stream};
 use jiff::tz::TimeZone;
 use serde::Serialize;
 
-use super::{Session, session::page_size};
+use super::{
+    Session,
+    session::page_size,
+    spoken::{Found, Spoken},
+};
 use crate::{
     args::FindArgs,
     error::Result,
@@ -32,6 +39,7 @@ pub(super) struct ResultObject {
 /// Searches evidence.
 pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
     let (limit, oldest_first) = ((!args.all).then_some(args.limit), args.oldest_first);
+    let (only_spoken, no_spoken) = (args.spoken, args.no_spoken);
     let (refinement, filter) = (args.refinement(), args.into_filter());
     refinement.check()?;
     filter.check()?;
@@ -39,16 +47,31 @@ pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
     let refinement = (!refinement.is_empty()).then(|| refinement.to_proto());
     let request =
         SearchEvidenceRequest { oldest_first, refinement, ..request(&filter, page_size(limit)) };
-    let total = Cell::new(None);
-    let pages = session.client.search(request).map_ok(|page| {
-        page.into_iter()
-            .map(|(result, size)| {
-                total.set(size);
-                result
-            })
-            .collect()
+    let spoken = match only_spoken || !(no_spoken || filter.text.is_empty()) {
+        true => Spoken::search(session, request.clone(), limit).await,
+        false => Ok(Spoken::default()),
+    };
+    let (spoken, failure, others) = match spoken {
+        spoken if only_spoken => (spoken?, None, stream::empty().boxed()),
+        Ok(spoken) => (spoken, None, session.client.search(request)),
+        Err(error @ ClientError::Server(_)) => {
+            (Spoken::default(), Some(error), session.client.search(request))
+        }
+        Err(error) => return Err(error.into()),
+    };
+    let has_speech = !spoken.is_empty();
+    let (total, spoken) = (Cell::new(None), RefCell::new(spoken));
+    let pages = others.map_ok(|page| {
+        // The server counts only the results without spoken words.
+        page.iter().for_each(|(_, size)| total.set(size.filter(|_| !has_speech)));
+        spoken.borrow_mut().merge(page.into_iter().map(|(result, _)| result))
     });
-    let shown = session.list(pages, limit, &if_empty, row, object).await?;
+    let pages = pages.chain(stream::once(async { Ok(spoken.take().rest()) }));
+    let row = if has_speech { Found::row_with_speech } else { Found::row };
+    let shown = session.list(pages, limit, &if_empty, row, Found::object).await?;
+    if let Some(error) = failure.filter(|it| !it.needs_upgrade()) {
+        session.console.warn(&format!("spoken words were not searched: {error}"));
+    }
     if shown == 0 {
         session.warn_of_unmatched(filter.references()).await;
     }

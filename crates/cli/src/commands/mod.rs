@@ -5,6 +5,7 @@ mod backup;
 mod ca;
 mod cluster;
 mod copies;
+mod derived;
 mod disk;
 mod export;
 mod find;
@@ -14,6 +15,7 @@ mod ledger;
 mod link;
 mod log;
 mod ls;
+mod model;
 mod node;
 mod package;
 mod proof;
@@ -25,8 +27,10 @@ mod repair;
 mod scrub;
 mod session;
 mod show;
+mod spoken;
 mod station_agent;
 mod stats;
+mod transcript;
 mod verify;
 mod watch;
 mod witness;
@@ -76,6 +80,7 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
             devices,
         })) => station_agent::join(&url, &code, dir, (folders, devices), console).await,
         Command::Ca(command) => ca::run(command, console),
+        Command::Model(args) => model::run(args, console).await,
         Command::Verify(args) => verify::package(args, console).await,
         Command::Receipt(command) => verify::receipt(command, console, connect).await,
         Command::Log(LogCommand::Audit(args)) => audit::run(&args, console, connect).await,
@@ -87,8 +92,10 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Get(args) => get::run(&connect()?, &args).await,
         Command::Ls(args) => ls::run(&connect()?, args).await,
         Command::Find(args) => find::run(&connect()?, *args).await,
+        Command::Transcript(command) => transcript::run(&connect()?, command).await,
         Command::Watch(args) => watch::run(&connect()?, args).await,
         Command::Show { evidence_id } => show::run(&connect()?, evidence_id).await,
+        Command::Derived(command) => derived::run(&connect()?, command).await,
         Command::Login => link::login(&connect()?).await,
         Command::Logout => link::logout(&connect()?).await,
         Command::Link(command) => link::run(&connect()?, command).await,

@@ -78,6 +78,7 @@ async fn recover(session: &Session<'_>, key: &RecoveryKey) -> Result<()> {
     let (mut page_token, mut recovered, mut unread) = (String::new(), 0, 0);
     // Another copy of the manifest can still succeed.
     let mut failed = BTreeMap::new();
+    let mut is_repeated = false;
     loop {
         let page = session.client.call(ListLostEvidenceRequest { page_token }).await?;
         for failure in &page.failures {
@@ -103,7 +104,11 @@ async fn recover(session: &Session<'_>, key: &RecoveryKey) -> Result<()> {
         }
         page_token = page.next_page_token;
         if page_token.is_empty() {
-            break;
+            // A derived file can be found before its original.
+            if is_repeated || !failed.values().any(|it| it.field() == Some("original")) {
+                break;
+            }
+            (is_repeated, unread) = (true, 0);
         }
     }
     let count = failed.len();

@@ -15,7 +15,12 @@ use axum::{
     routing::{get, post},
 };
 use bytes::Bytes;
-use custos_core::{Actor, Timestamp, TokenId, accounts::AccountStatus, text};
+use custos_core::{
+    Actor, Timestamp, TokenId,
+    accounts::AccountStatus,
+    records::{Record, RecordKind},
+    text,
+};
 use custos_ledger::{
     accounts::{
         AccountCommand, Authenticate, Browser, ChangeCredentials, CredentialChange, Enrol, Invited,
@@ -224,7 +229,17 @@ async fn enrol(
     attempts.succeed(address);
     let Some(change) = change else { return Ok(console.replace_session(&headers, &session).await) };
     let request: Value = change.request.parse().unwrap_or_default();
-    Ok(to_json(&json!({ "check_code": request["check_code"], "inviter": change.proposed.actor })))
+    let id = change.proposed.actor;
+    let inviter = match console
+        .gateway
+        .record(&Actor::system(), RecordKind::Person, &id)
+        .await
+        .map(|it| it.record)
+    {
+        Ok(Record::Person(it)) => it.title.unwrap_or(id),
+        _ => id,
+    };
+    Ok(to_json(&json!({ "check_code": request["check_code"], "inviter": inviter })))
 }
 
 async fn sign_in(

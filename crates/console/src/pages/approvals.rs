@@ -9,14 +9,15 @@ use axum::{
 };
 use bytes::Bytes;
 use custos_core::{
-    Role, Timestamp,
+    RejectionCode, Role, Timestamp,
     records::{
         AnyCommand, ApproveChange, ApproveDisposition, Attribution, Change, ClockQuery, ClockState,
         Disposition, DispositionState, Hold, ListPage, Record, RecordKind, RecordList, RecordName,
         RecordsPolicy, ReleaseHold,
     },
+    text,
 };
-use custos_ledger::tokens::Permission;
+use custos_ledger::{audit::ListReleases, tokens::Permission};
 use serde_json::{Value, json};
 
 use super::{Visit, approval_keys, list};
@@ -27,11 +28,13 @@ use crate::{
     page::{Page, render},
     session::Viewer,
     signing,
-    wording::{Line, Wording},
+    wording::{Line, Wording, with_names},
 };
 
 /// Most requests of each kind on the screen. The others move up as these are decided.
 const SHOWN_MAX: usize = 50;
+/// Most items of dispositions that the screen names. Further dispositions link to their own page.
+const ITEMS_MAX: usize = 256;
 
 pub(crate) fn routes() -> Router<Console> {
     let signatures = DefaultBodyLimit::max(SHOWN_MAX * custos_verify::approval::BYTES_MAX);
@@ -48,9 +51,15 @@ struct ApprovalsScreen {
     /// If it is unconfirmed, and the viewer may confirm it.
     clock: Option<ClockState>,
     requests: Vec<Waiting>,
-    /// The changes that the viewer can approve.
+    /// The changes that the viewer can approve together.
     changes: Vec<String>,
     has_more: bool,
+}
+
+impl ApprovalsScreen {
+    fn has_id(&self, line: &Line) -> bool {
+        Wording(self.page.language).has_id(line)
+    }
 }
 
 struct Waiting {
@@ -62,10 +71,17 @@ struct Waiting {
     lines: Vec<Line>,
     /// The ID and a description of each item that is concerned.
     items: Vec<(String, String)>,
+    /// How many items a disposition has.
+    item_count: usize,
     approved_by: Vec<Attribution>,
     grace_until: Option<Timestamp>,
     may_approve: bool,
     may_reject: bool,
+    is_own: bool,
+    /// What a change requests, or null.
+    request: Value,
+    /// The command that approves a destruction or release.
+    approval: Option<AnyCommand>,
 }
 
 impl Waiting {
@@ -85,64 +101,123 @@ impl Waiting {
             proposed: proposed.clone(),
             lines: Vec::new(),
             items: Vec::new(),
+            item_count: 0,
             approved_by: Vec::new(),
             grace_until: None,
             may_approve: false,
             may_reject: false,
+            is_own: proposed.actor == visit.actor.name,
+            request: Value::Null,
+            approval: None,
         }
     }
 
-    /// Adds what the approval page would show for a command.
-    async fn with_facts(mut self, visit: &Visit, command: AnyCommand) -> Result<Self, Failure> {
+    fn needs_check_code(&self) -> bool {
+        self.request["check_code"].is_string()
+    }
+
+    async fn describe_change(&mut self, visit: &Visit) -> Result<(), Failure> {
+        let mut request = self.request.clone();
+        if self.needs_check_code() {
+            // The approver must get the code from the person. Nobody compares the key of an account.
+            request["check_code"].take();
+            request["key"].take();
+        }
+        let (wording, before) = (Wording(visit.page.language), before(visit, &request).await?);
+        let [new, old] = [request, before].map(|it| with_names(&visit.page, it));
+        self.lines = match new["policy"].is_object() {
+            true => wording.changes(new, old),
+            false => wording.lines(&new, &old),
+        };
+        Ok(())
+    }
+
+    /// Adds what the approval page would show.
+    async fn describe(&mut self, visit: &Visit) -> Result<(), Failure> {
+        let Some(command) = self.approval.take() else { return self.describe_change(visit).await };
         let facts = Failure::unless_rejected(visit.console.facts(&visit.actor, &command).await)?;
         let mut facts = facts.flatten().unwrap_or_default();
         for item in facts["items"].take().as_array().into_iter().flatten() {
             let id = item["evidence"].as_str().unwrap_or_default();
-            let names = [item["file_name"].as_str().or(Some(id)), item["case"].as_str()];
+            let names = [
+                item["file_name"].as_str().or(Some(visit.page.t("Evidence", "证据"))),
+                item["case"].as_str(),
+            ];
             self.items
                 .push((id.to_owned(), Vec::from_iter(names.into_iter().flatten()).join(" · ")));
         }
         for shown_otherwise in ["/requested_by", "/placed_at", "/target/evidence"] {
             facts.pointer_mut(shown_otherwise).map(Value::take);
         }
-        Ok(Self { lines: Wording(visit.page.language).lines(&facts, &Value::Null), ..self })
+        self.lines =
+            Wording(visit.page.language).lines(&with_names(&visit.page, facts), &Value::Null);
+        Ok(())
     }
 }
 
 async fn show(visit: Visit) -> Result<Response, Failure> {
+    let mut screen = read(&visit).await?;
+    let (wording, mut room) = (Wording(visit.page.language), ITEMS_MAX);
+    for request in &mut screen.requests {
+        if let Some(left) = room.checked_sub(request.item_count) {
+            room = left;
+            request.describe(&visit).await?;
+        } else {
+            request.lines = wording
+                .lines(&json!({ "requested_because": request.proposed.reason }), &Value::Null);
+        }
+    }
+    Ok(render(&screen))
+}
+
+/// Counts the requests on the screen that the viewer can approve.
+pub(super) async fn count(visit: &Visit) -> Result<u64, Failure> {
+    let ApprovalsScreen { requests, clock, .. } = read(visit).await?;
+    Ok(requests.iter().filter(|it| it.may_approve).count() as u64 + u64::from(clock.is_some()))
+}
+
+async fn read(visit: &Visit) -> Result<ApprovalsScreen, Failure> {
     let (policy, permissions) =
         (visit.console.policy(&visit.actor).await?, visit.permissions_in(None).await?);
     let (mut requests, mut has_more) = (Vec::new(), false);
     for name in
         [RecordList::DispositionsPending, RecordList::HoldsToReview, RecordList::ChangesPending]
     {
-        let records = waiting_in(&visit, name).await?;
+        let records = waiting_in(visit, name).await?;
         has_more |= records.len() > SHOWN_MAX;
         for record in records.iter().take(SHOWN_MAX) {
             requests.push(match record {
-                Record::Disposition(it) => destruction(&visit, it).await?,
+                Record::Disposition(it) => destruction(visit, it).await?,
                 Record::Hold(it @ Hold { release_requested: Some(request), .. }) => {
-                    release(&visit, &policy, it, request).await?
+                    release(visit, &policy, it, request).await?
                 }
-                Record::Change(it) => {
-                    change(&visit, it, permissions.has(Permission::Register)).await?
-                }
+                Record::Change(it) => change(visit, it, permissions.has(Permission::Register)),
                 _ => continue,
             });
         }
     }
     requests.sort_by_key(|it| !it.may_approve);
     let changes = requests.iter().filter(|it| it.kind == RecordKind::Change && it.may_approve);
-    let changes = changes.map(|it| it.id.clone()).collect();
+    let changes = changes.filter(|it| !it.needs_check_code()).map(|it| it.id.clone()).collect();
     let clock = Some(visit.read(ClockQuery { limit: 0 }).await?).filter(|it| {
         permissions.has(Permission::ConfirmClock)
             && (it.restored.is_some() || it.proposed_time.is_some() || it.unconfirmed_ms > 0)
     });
-    Ok(render(&ApprovalsScreen { page: visit.page, clock, requests, changes, has_more }))
+    Ok(ApprovalsScreen { page: visit.page.clone(), clock, requests, changes, has_more })
 }
 
 /// Returns the records of a list that wait. Those that can only be cancelled come last.
 async fn waiting_in(visit: &Visit, name: RecordList) -> Result<Vec<Record>, Failure> {
+    let reads_changes = visit.page.may(Permission::Register) || visit.actor.role == Role::Auditor;
+    if name == RecordList::ChangesPending && !reads_changes {
+        return Ok(Vec::new());
+    }
+    if name == RecordList::HoldsToReview && visit.is_upgraded().await? {
+        match visit.read(ListReleases).await {
+            Err(failure) if failure.is(RejectionCode::IndexRebuilding) => {}
+            found => return Ok(found?.items.into_iter().map(|it| it.record).collect()),
+        }
+    }
     let (mut undecided, mut approved, mut after) = (Vec::new(), Vec::new(), None);
     loop {
         let page = visit.read(ListPage { after, ..list(name, 1000) }).await?;
@@ -153,6 +228,9 @@ async fn waiting_in(visit: &Visit, name: RecordList) -> Result<Vec<Record>, Fail
                 }
                 Record::Disposition(it) if it.state != DispositionState::Proposed => {}
                 Record::Hold(it) if it.release_requested.is_none() => {}
+                Record::Change(it) if it.proposed.actor == visit.actor.name => {
+                    approved.push(record)
+                }
                 _ => undecided.push(record),
             }
         }
@@ -170,6 +248,7 @@ async fn destruction(visit: &Visit, it: &Disposition) -> Result<Waiting, Failure
     let command =
         AnyCommand::from(ApproveDisposition { disposition: it.id.clone(), reason: String::new() });
     let waiting = Waiting {
+        item_count: it.evidence.len(),
         approved_by: it.approvals.clone(),
         grace_until: it.grace_until,
         may_approve: permissions.has(Permission::Approve)
@@ -178,7 +257,7 @@ async fn destruction(visit: &Visit, it: &Disposition) -> Result<Waiting, Failure
         may_reject: permissions.has(Permission::CancelDisposition),
         ..Waiting::new(visit, RecordKind::Disposition, &it.id, command.name(), &it.proposed)
     };
-    waiting.with_facts(visit, command).await
+    Ok(Waiting { approval: Some(command), ..waiting })
 }
 
 async fn release(
@@ -197,27 +276,33 @@ async fn release(
         may_reject: may_decide && permissions.has(Permission::ReviewHold),
         ..Waiting::new(visit, RecordKind::Hold, &hold.id, command.name(), request)
     };
-    waiting.with_facts(visit, command).await
+    Ok(Waiting { approval: Some(command), ..waiting })
 }
 
-async fn change(visit: &Visit, change: &Change, may_decide: bool) -> Result<Waiting, Failure> {
-    let mut request: Value = serde_json::from_str(&change.request).unwrap_or_default();
-    if request["check_code"].is_string() {
-        // Nobody has or compares the key of an account.
-        request["key"].take();
-    }
-    let before = before(visit, &request).await?;
-    let mut lines = Wording(visit.page.language).lines(&request, &before);
-    if request["policy"].is_object() {
-        lines.retain(|it| it.before.is_some());
-    }
+fn change(visit: &Visit, change: &Change, may_decide: bool) -> Waiting {
+    let request: Value = serde_json::from_str(&change.request).unwrap_or_default();
     let command = request["command"].as_str().unwrap_or_default();
-    Ok(Waiting {
-        lines,
-        may_approve: may_decide && change.proposed.actor != visit.actor.name,
+    let waiting = Waiting::new(visit, RecordKind::Change, &change.id, command, &change.proposed);
+    Waiting {
+        request,
+        may_approve: may_decide && !waiting.is_own,
         may_reject: may_decide,
-        ..Waiting::new(visit, RecordKind::Change, &change.id, command, &change.proposed)
-    })
+        ..waiting
+    }
+}
+
+/// Checks that the approver of an enrolment has typed its code.
+fn check_code(change: &Change, form: &Form) -> Result<(), Failure> {
+    let digits = |code: &str| text::narrow(code).replace(|c: char| !c.is_ascii_digit(), "");
+    let request: Value = serde_json::from_str(&change.request).unwrap_or_default();
+    match request["check_code"].as_str() {
+        Some(code) if digits(code) != digits(&form.text("check_code")) => Err(Failure::said(
+            "check_code",
+            "This is not the check code. Ask the person again. If it still differs, somebody else has used the link: reject this.",
+            "校验码不符，请再向本人核对。如仍不符，说明链接已被他人使用，请驳回。",
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Returns a request with the current values in place of the new ones, or null if there are none.
@@ -259,6 +344,10 @@ async fn approve_changes(
     for id in ids.split_whitespace().take(SHOWN_MAX) {
         let found = console.gateway.record(&viewer.actor, RecordKind::Change, id).await?;
         let Record::Change(it) = found.record else { return Err(Failure::not_found()) };
+        // The ledger rejects and records the approval of one's own change.
+        if it.proposed.actor != viewer.actor.name {
+            check_code(&it, &form)?;
+        }
         commands.push(ApproveChange { change: it.id, request: it.request }.into());
     }
     console.submit_and_confirm(&page, &viewer, &form, commands).await

@@ -5,19 +5,14 @@ use custos_core::{
     continuity::FindingKind,
     details::CaseRecording,
     records::{
-        Case, CaseName, CaseReport, CaseState, Hold, HoldReason, LegalOpinion, ListPage,
-        MissingItem, Record, RecordKind, RecordList, Requirement,
+        Case, CaseName, CaseReport, CaseState, Hold, LegalOpinion, ListPage, MissingItem, Record,
+        RecordKind, RecordList, Requirement,
     },
     search::SearchFilter,
 };
 use custos_ledger::{ListEntries, ListEvidence, tokens::Permission};
 
-use super::{
-    Permissions, Visit,
-    evidence::search,
-    item::{Item, Officers},
-    list,
-};
+use super::{Permissions, Visit, evidence::search, item::Item, list};
 use crate::{
     failure::Failure,
     page::{Page, render},
@@ -45,7 +40,7 @@ const FILE_RULES: [Rule; 9] = [
 struct CaseScreen {
     page: Page,
     case: Case,
-    officers: String,
+    revision: u32,
     report: CaseReport,
     recordings: Vec<CaseRecording>,
     permissions: Permissions,
@@ -61,8 +56,41 @@ impl CaseScreen {
         self.report.missing_items.iter().filter(|it| it.stage == *stage).collect()
     }
 
+    /// Returns what is missing up to the current stage.
+    fn missing_so_far(&self) -> Vec<&MissingItem> {
+        self.report.missing_items.iter().filter(|it| it.stage <= self.case.stage).collect()
+    }
+
+    fn may_edit(&self) -> bool {
+        self.permissions.has(Permission::RunCase) && self.case.state != CaseState::Archived
+    }
+
+    fn may_run(&self) -> bool {
+        self.permissions.has(Permission::RunCase) && self.case.state == CaseState::Open
+    }
+
+    /// Archiving starts when the case is closed.
+    fn next_stage(&self) -> Option<Stage> {
+        let mut stages = self.report.stages.iter().map(|it| it.stage);
+        stages.find(|it| *it > self.case.stage && *it != Stage::Archiving)
+    }
+
+    fn earlier_stages(&self) -> Vec<(String, String)> {
+        let stages = self.report.stages.iter().map(|it| it.stage).rev();
+        self.page.options(&Vec::from_iter(stages.filter(|it| *it < self.case.stage)))
+    }
+
+    /// Returns the search for all its evidence, if that has several pages.
+    fn whole_result(&self) -> String {
+        if self.next.is_some() { self.query().finish() } else { String::new() }
+    }
+
     fn takes_uploads(&self) -> bool {
         self.permissions.has(Permission::Upload) && self.case.state != CaseState::Archived
+    }
+
+    fn encoded_id(&self) -> String {
+        form_urlencoded::byte_serialize(self.case.id.as_bytes()).collect()
     }
 
     fn query(&self) -> form_urlencoded::Serializer<'static, String> {
@@ -108,8 +136,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     let Record::Case(case) = found.record else { return Err(Failure::not_found()) };
     let (after, from) = (visit.query.parse("after")?, visit.query.parse("entry")?.unwrap_or(0));
     let record = Some(format!("case/{id}"));
-    let (officers, report, permissions, holds, evidence, log) = tokio::try_join!(
-        Officers::read(&visit),
+    let (report, permissions, holds, evidence, log) = tokio::try_join!(
         visit.read(CaseName { case: id.clone() }),
         visit.permissions_in(Some(case.org_unit.clone())),
         holds(&visit, &case),
@@ -126,11 +153,12 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
             record
         }),
     )?;
-    let mut items: Vec<_> = evidence.items.into_iter().map(|it| Item::new(it, &officers)).collect();
+    let mut items: Vec<_> =
+        evidence.items.into_iter().map(|it| Item::new(it, &visit.page)).collect();
     items.sort_by_key(Item::captured_at);
     let findings = FindingKind::ALL.to_vec();
     let filter = SearchFilter { case: Some(id), findings, ..SearchFilter::default() };
-    for found in search(&visit, filter, PAGE_ITEMS, &officers).await? {
+    for found in search(&visit, filter, PAGE_ITEMS).await? {
         let id = found.evidence.evidence_id;
         if let Some(item) = items.iter_mut().find(|it| it.evidence.evidence_id == id) {
             item.findings = found.findings;
@@ -138,7 +166,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     }
     Ok(render(&CaseScreen {
         recordings: visit.console.gateway.case_recordings(&visit.actor, &case.id).await?,
-        officers: officers.names(&case.officers),
+        revision: found.version,
         next: evidence.resume_after.map(|it| visit.query.with("after", &it.to_string())),
         next_entry: log.next.map(|it| visit.query.with("entry", &it.to_string())),
         page: visit.page,
@@ -155,9 +183,9 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
 async fn holds(visit: &Visit, case: &Case) -> Result<Vec<Hold>, Failure> {
     let (mut holds, mut after) = (Vec::new(), None);
     for _ in 0..HOLD_PAGES_MAX {
-        let org_unit = Some(case.org_unit.clone());
+        let (org_unit, prefix) = (Some(case.org_unit.clone()), Some(format!("case/{}", case.id)));
         let page = visit
-            .read(ListPage { after, org_unit, ..list(RecordList::HoldsToReview, 1000) })
+            .read(ListPage { after, org_unit, prefix, ..list(RecordList::HoldsToReview, 1000) })
             .await?;
         holds.extend(page.items.into_iter().filter_map(|it| match it.record {
             Record::Hold(hold) if hold.target.case.as_ref() == Some(&case.id) => Some(hold),

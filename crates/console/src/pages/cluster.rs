@@ -2,12 +2,14 @@ use askama::Template;
 use axum::response::Response;
 use custos_core::{
     ClusterStatus, DiskState, DiskStatus, NodeStatus,
-    health::{ClusterAlarmKind, HealthIssue, Severity},
+    derived::MediaStatus,
+    health::{self, ClusterAlarmKind, HealthIssue, Severity},
     records::Setting,
 };
 
 use super::Visit;
 use crate::{
+    Console,
     failure::Failure,
     page::{Page, render},
     throughput::SAMPLES,
@@ -21,10 +23,15 @@ const SCALE_MIN: u64 = 1 << 20;
 struct ClusterScreen {
     page: Page,
     status: ClusterStatus,
-    issues: Vec<HealthIssue>,
+    issues: Vec<Issue>,
     recommended: Vec<Setting>,
     plots: Vec<Plot>,
+    /// `None` until all servers are upgraded.
+    media: Option<MediaStatus>,
 }
+
+/// A health issue, and the name of what has it.
+pub(super) type Issue = (HealthIssue, String);
 
 /// Rates in bytes a second.
 struct Plot {
@@ -49,9 +56,12 @@ impl Plot {
 }
 
 impl ClusterScreen {
-    /// The message of an issue is English, but the kind of an alarm has a name in both languages.
-    fn alarm_name(&self, issue: &HealthIssue) -> Option<String> {
-        ClusterAlarmKind::from_name(issue.kind).map(|it| self.page.name(it))
+    /// Returns the headline and the advice. The message of an issue is English.
+    fn meaning(&self, issue: &HealthIssue) -> (String, &'static str) {
+        let [english, chinese] = health::meaning(issue.kind);
+        let (headline, advice) = self.page.language.choose(english, chinese);
+        let name = ClusterAlarmKind::from_name(issue.kind).map(|it| self.page.name(it));
+        (name.unwrap_or_else(|| headline.to_owned()), advice)
     }
 
     fn severity(issue: &HealthIssue) -> &'static str {
@@ -75,19 +85,33 @@ impl ClusterScreen {
     }
 }
 
-pub(crate) async fn show(Visit { console, page, .. }: Visit) -> Result<Response, Failure> {
+/// Returns the status and all issues, errors first.
+pub(super) async fn read(console: &Console) -> Result<(ClusterStatus, Vec<Issue>), Failure> {
     let (status, shared) = console.gateway.cluster_status_with_shared_disks().await?;
-    let mut issues = HealthIssue::all_of(&status);
-    issues.extend(shared.iter().map(|disks| HealthIssue::of_shared_file_system(disks)));
-    issues.extend(console.gateway.alarms().await?.into_iter().map(HealthIssue::from));
-    issues.sort_by_key(|it| it.severity);
+    let with_subject = |issue: HealthIssue| {
+        let disk = status.disks().find(|(_, disk)| Some(disk.id) == issue.disk);
+        let disk = disk.map(|(node, disk)| format!("{}/{}", node.name, disk.name));
+        let subject = disk.or(issue.node.clone()).unwrap_or_default();
+        (issue, subject)
+    };
+    let mut issues = Vec::from_iter(HealthIssue::all_of(&status).into_iter().map(with_subject));
+    issues.extend(shared.iter().map(|it| (HealthIssue::of_shared_file_system(it), it.join(", "))));
+    let alarms = console.gateway.alarms().await?;
+    issues.extend(alarms.into_iter().map(|it| (HealthIssue::from(it.clone()), it.subject)));
+    issues.sort_by_key(|it| it.0.severity);
+    Ok((status, issues))
+}
+
+pub(crate) async fn show(Visit { console, page, .. }: Visit) -> Result<Response, Failure> {
+    let (status, issues) = read(&console).await?;
     let recommended = console.gateway.recommended_settings().await?;
+    let media = console.gateway.media_status().await.ok();
     let titles = [
-        page.t("Uploads to this gateway", "本网关上传"),
-        page.t("Playback from this gateway", "本网关回放"),
-        page.t("Repair in the cluster", "集群修复"),
+        page.t("Uploads to this gateway", "本服务器上传"),
+        page.t("Playback from this gateway", "本服务器播放"),
+        page.t("Repair in the cluster", "自动修复"),
     ];
     let plots = titles.into_iter().zip(console.throughput.series());
     let plots = plots.map(|(title, rates)| Plot::new(title, &rates)).collect();
-    Ok(render(&ClusterScreen { page, issues, recommended, status, plots }))
+    Ok(render(&ClusterScreen { page, issues, recommended, status, plots, media }))
 }

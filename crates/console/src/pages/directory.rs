@@ -1,23 +1,38 @@
-//! What the screens for units, people and stations share. Their dialogs are in `directory.html`.
+//! What the screens for units, people, recorders and stations share. Their dialogs are in `directory.html`.
 
-use custos_core::records::{ListPage, OrgUnit, Record, RecordKind, RecordList, Revision};
+use custos_core::records::{
+    ListPage, OrgUnit, Record, RecordKind, RecordList, RecordName, Revision,
+};
+use custos_ledger::{
+    finding::{FindRecords, FoundRecords},
+    staffing::{GetStaffing, Staffing},
+    tokens::Permission,
+};
+use serde_json::Value;
 
 use super::{Visit, list};
 use crate::{
     failure::Failure,
     page::Page,
     table::{Cell, Tone},
+    wording::Wording,
 };
 
 /// A screen reads at most 100,000 records of a kind.
 const PAGES_MAX: usize = 100;
+/// Rows of a page of people or recorders.
+pub(super) const PAGE_ITEMS: usize = 100;
+const NAMED_CHANGES_MAX: u32 = 5;
 
 impl Visit {
     pub(super) async fn every(&self, kind: RecordKind) -> Result<Vec<Revision>, Failure> {
+        self.whole_list(ListPage { kind: Some(kind), ..list(RecordList::All, 1000) }).await
+    }
+
+    pub(super) async fn whole_list(&self, list: ListPage) -> Result<Vec<Revision>, Failure> {
         let (mut all, mut after) = (Vec::new(), None);
         for _ in 0..PAGES_MAX {
-            let page = ListPage { kind: Some(kind), after, ..list(RecordList::All, 1000) };
-            let page = self.read(page).await?;
+            let page = self.read(ListPage { after, ..list.clone() }).await?;
             all.extend(page.items);
             after = page.next;
             if after.is_none() {
@@ -27,11 +42,70 @@ impl Visit {
         Ok(all)
     }
 
-    /// Returns whether a change waits for a second administrator, if the viewer may know.
-    pub(super) async fn has_pending_changes(&self) -> Result<bool, Failure> {
-        let pending =
-            Failure::unless_rejected(self.read(list(RecordList::ChangesPending, 1)).await)?;
-        Ok(pending.is_some_and(|it| !it.items.is_empty()))
+    /// Returns a page of records, and the query of the next one, whose offset is in `from`.
+    pub(super) async fn find_page(
+        &self,
+        query: FindRecords,
+    ) -> Result<(FoundRecords, Option<String>), Failure> {
+        let offset = query.offset;
+        let found = self.console.gateway.find_records(&self.actor, query).await?;
+        let end = offset + found.items.len();
+        let next = (found.total > end as u64).then(|| self.query.with("from", &end.to_string()));
+        Ok((found, next))
+    }
+
+    /// Returns whether all servers know the queries that came after 0.1.0.
+    pub(super) async fn is_upgraded(&self) -> Result<bool, Failure> {
+        Ok(self.console.gateway.settings().await?.is_some())
+    }
+
+    pub(super) async fn staffing(&self) -> Result<Staffing, Failure> {
+        match self.is_upgraded().await? {
+            true => self.read(GetStaffing).await,
+            false => Ok(self.every(RecordKind::Person).await?.into_iter().collect()),
+        }
+    }
+
+    pub(super) async fn own_unit(&self) -> Result<Option<String>, Failure> {
+        let own = RecordName { kind: RecordKind::Person, id: self.actor.name.clone() };
+        Ok(match self.read(own).await?.map(|it| it.record) {
+            Some(Record::Person(it)) => Some(it.org_unit),
+            _ => None,
+        })
+    }
+}
+
+/// Returns the entry of the directory that a change is about, and its name.
+pub(super) fn subject_of(change: &Record) -> Option<(RecordName, String)> {
+    let Record::Change(change) = change else { return None };
+    let request: Value = change.request.parse().ok()?;
+    let members = [
+        ("person", RecordKind::Person),
+        ("station", RecordKind::Station),
+        ("org_unit", RecordKind::OrgUnit),
+    ];
+    members.into_iter().find_map(|(member, kind)| {
+        let id = request[member]["id"].as_str().or(request[member].as_str())?;
+        let title = request[member]["title"].as_str().unwrap_or(id);
+        Some((RecordName { kind, id: id.to_owned() }, title.to_owned()))
+    })
+}
+
+/// Names the first changes that wait for a second administrator. Only administrators see any.
+pub(super) struct Pending(pub(super) Vec<String>);
+
+impl Pending {
+    pub(super) async fn read(visit: &Visit) -> Result<Self, Failure> {
+        if !visit.page.may(Permission::Register) {
+            return Ok(Self(Vec::new()));
+        }
+        let found = visit.read(list(RecordList::ChangesPending, NAMED_CHANGES_MAX)).await?;
+        let names = found.items.iter().filter_map(|it| {
+            let Record::Change(change) = &it.record else { return None };
+            let title = || Wording(visit.page.language).title(&change.proposed.reason);
+            Some(subject_of(&it.record).map_or_else(title, |it| it.1))
+        });
+        Ok(Self(names.chain(found.next.map(|_| "…".to_owned())).collect()))
     }
 }
 
@@ -48,6 +122,13 @@ impl Units {
             Vec::from_iter(visit.every(RecordKind::OrgUnit).await?.into_iter().filter_map(unit));
         units.sort_by(|a, b| a.0.id.cmp(&b.0.id));
         Ok(Self(units))
+    }
+
+    /// Keeps a unit and those below it, or all.
+    pub(super) fn within(self, top: Option<&str>) -> Self {
+        let Some(top) = top else { return self };
+        let kept = self.0.iter().filter(|it| self.path(&it.0.id).iter().any(|it| it.id == top));
+        Self(kept.cloned().collect())
     }
 
     fn get(&self, id: &str) -> Option<&OrgUnit> {
@@ -84,6 +165,13 @@ impl Units {
         let indent = |id| "\u{3000}".repeat(self.path(id).len() - 1);
         self.active().map(|it| (it.id.clone(), indent(&it.id) + &it.title)).collect()
     }
+}
+
+pub(super) fn link(path: &str, field: &str, value: &str) -> String {
+    format!(
+        "{path}?{field}={}",
+        String::from_iter(form_urlencoded::byte_serialize(value.as_bytes()))
+    )
 }
 
 pub(super) fn inactive(page: &Page) -> Cell {

@@ -1,8 +1,12 @@
 //! Entries of the custody log as people read them. `custos log show` has all parameters.
 
-use custos_core::{CustodyAction, CustodyEntry, ParameterKey as Key};
+use custos_core::{
+    CustodyAction, CustodyEntry, ParameterKey as Key, RejectionCode, Role,
+    derived::{DerivedKind, JobKind},
+};
+use custos_wire::statement;
 
-use crate::page::Page;
+use crate::{advice, failure::sentences, language::Language, page::Page};
 
 pub(super) struct EntryRow {
     pub(super) action: String,
@@ -15,19 +19,26 @@ impl EntryRow {
     pub(super) fn new(page: &Page, entry: &CustodyEntry) -> Self {
         let parameters = &entry.parameters.0;
         let actor = entry.actor.as_deref().unwrap_or_default();
-        let (name, role) = actor.trim_end_matches(')').rsplit_once(" (").unwrap_or((actor, ""));
+        let role = actor.trim_end_matches(')').rsplit_once(" (").map_or("", |it| it.1);
+        let (name, is_automatic) = (page.person(actor), role == Role::System.name());
         let texts = parameters.iter().filter(|it| matches!(it.0, Key::Purpose | Key::Reason));
         let record = entry.record.as_deref().and_then(|it| it.split_once('/'));
         let record = record.filter(|it| matches!(it.0, "grant" | "hold" | "disposition"));
         let mut parts: Vec<_> = record.iter().map(|it| it.1.to_owned()).collect();
-        parts.extend(texts.map(|it| it.1.clone()));
+        parts.extend(texts.filter_map(|(_, text)| match own_text(page, text) {
+            Some(known) => Some(known.to_owned()),
+            // The parameters, which are one click away, still have it.
+            None if is_automatic && page.language != Language::English && text.is_ascii() => None,
+            None => Some(text.clone()),
+        }));
         parts.extend(parameters.iter().filter_map(|(key, value)| describe(page, *key, value)));
         let (action, detail) = (page.name(entry.action), parts.join(" · "));
         let action = match parameters.first().filter(|_| entry.action != CustodyAction::Rejected) {
             Some((Key::Command, name)) => decision(page, name).map_or(action, str::to_owned),
             _ => action,
         };
-        let row = Self { action, detail, by: name.to_owned(), role: page.name(role) };
+        let role = if is_automatic { String::new() } else { page.name(role) };
+        let row = Self { action, detail, by: name.clone(), role };
 
         // The owner of a link is the actor of what others do with it.
         let recipient = parameters.iter().find(|it| it.0 == Key::Recipient);
@@ -46,6 +57,10 @@ impl EntryRow {
 /// Names the decisions that share a more general action.
 fn decision(page: &Page, command: &str) -> Option<&'static str> {
     Some(match command {
+        "claim_job" | "add_sibling" => page.t("Read to derive files", "为生成派生文件读取原件"),
+        "seal_derived_file" => page.t("Derived file sealed", "封存派生文件"),
+        "abort_derived_file" => page.t("Derived file discarded", "放弃派生文件"),
+        "read_derived_files" => page.t("Posters or transcript shown", "查看缩略图或语音转写"),
         "review_hold" => page.t("Hold reviewed", "复核保全"),
         "record_grant_arrival" => page.t("Arrival recorded", "登记收到时间"),
         "decline_hold" => page.t("Decided against a hold", "决定不予保全"),
@@ -55,10 +70,23 @@ fn decision(page: &Page, command: &str) -> Option<&'static str> {
     })
 }
 
+/// Translates a purpose or reason that Custos has written itself.
+fn own_text(page: &Page, text: &str) -> Option<&'static str> {
+    Some(match text {
+        statement::CLIP_INDEX => page.t(statement::CLIP_INDEX, "为截取片段读取索引"),
+        statement::READ_BACK => page.t(statement::READ_BACK, "上传后回读校验"),
+        statement::REINSPECTION => page.t(statement::REINSPECTION, "重新读取文件属性"),
+        "invitation-ended" => page.t("the invitation has ended", "邀请已失效"),
+        "server-added" => page.t("a server was added", "已添加服务器"),
+        "expired" => page.t("expired", "已过期"),
+        _ => return None,
+    })
+}
+
 /// Leaves out texts and technical parameters.
 fn describe(page: &Page, key: Key, value: &str) -> Option<String> {
     let label = match key {
-        Key::Tag if value.contains("-sequence:") => return None,
+        Key::Tag if value.contains(':') => return None,
         Key::Scope
         | Key::HoldReason
         | Key::Stage
@@ -68,12 +96,19 @@ fn describe(page: &Page, key: Key, value: &str) -> Option<String> {
         | Key::Opinion => {
             return Some(page.name(value));
         }
+        Key::Kind
+            if DerivedKind::from_name(value).is_some() || JobKind::from_name(value).is_some() =>
+        {
+            return Some(page.name(value));
+        }
         Key::Case => page.t("case", "案件"),
         Key::PreviousCase => page.t("previously case", "原案件"),
         Key::Recipient => page.t("for", "接收人"),
-        Key::Rule => page.t("rule", "规则"),
-        Key::Command => page.t("command", "命令"),
-        Key::Volume => page.t("volume", "日常监管卷"),
+        Key::Code => {
+            let (english, chinese) = advice::of_code(RejectionCode::from_name(value)?);
+            return Some(sentences(page.t(english, chinese)).0.to_owned());
+        }
+        Key::Volume => return Some(page.volume(value)),
         Key::Major => return Some(page.t("major decision", "重大决定").to_owned()),
         Key::Medium => page.t("medium", "介质"),
         _ => return None,

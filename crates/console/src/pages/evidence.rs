@@ -1,11 +1,15 @@
 use askama::Template;
-use axum::{extract::Path, response::Response};
+use axum::{
+    extract::Path,
+    response::{IntoResponse, Redirect, Response},
+};
 use custos_core::{
-    CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Stage, Timestamp,
+    CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Timestamp,
+    derived::DerivedKind,
     details::DescriptorDetails,
     filing::{DispatchRule, Filing, FilingReport, Unattributed},
-    media::{Container, FileProperties, TimeSource, UtcOffset},
-    records::{CaseType, Hold, HoldReason, Note, Record, RecordKind, Review},
+    media::{FileProperties, TimeSource, UtcOffset},
+    records::{CaseType, Hold, Note, Record, RecordKind, Review},
     search::{Search, SearchFilter},
 };
 use custos_ledger::{GetRetentionStatus, ListEntries, tokens::Permission};
@@ -13,7 +17,8 @@ use custos_ledger::{GetRetentionStatus, ListEntries, tokens::Permission};
 use super::{
     Permissions, Visit,
     grants::{self, GrantRow},
-    item::{Item, Officers, Screen},
+    item::{Item, Screen},
+    upload,
 };
 use crate::{
     failure::Failure,
@@ -36,6 +41,8 @@ struct EvidenceScreen {
     rules: Vec<DispatchRule>,
     /// Name and number of the person to whom the evidence is attributed.
     holder: Option<String>,
+    /// The written records that a correction can name.
+    documents: Vec<String>,
     screens: Vec<Screen>,
     permissions: Permissions,
     notes: Vec<NoteRow>,
@@ -99,50 +106,62 @@ impl EvidenceScreen {
         Some(self.page.t(english, chinese))
     }
 
-    /// The gateway can cut the file, and the viewer can choose the part.
+    /// The viewer can choose the part.
     fn can_clip(&self) -> bool {
-        let media = self.item.evidence.media.as_ref();
-        media.is_some_and(|it| it.container != Container::Avi)
-            && self.permissions.has(Permission::View)
+        self.item.descriptor.kind.is_audio_visual() && self.permissions.has(Permission::View)
     }
 }
 
 pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure> {
     let id: EvidenceId = form::parse("evidence", &id)?;
+    // The grant of a clip can name the viewing copy, which has no page of its own.
+    let mut copy = None;
+    if let Some(found) = visit.console.gateway.derivatives(&visit.actor, &[id], None).await?.pop() {
+        if found.original != id {
+            return Ok(Redirect::to(&format!("/evidence/{}", found.original)).into_response());
+        }
+        copy = found.file(DerivedKind::ViewingCopy).map(|it| it.id);
+    }
     let permissions = visit.permissions_for(id).await?;
     let from = LogIndex(visit.query.parse("entry")?.unwrap_or(0));
-    let (evidence, officers, notes, status, grants, log) = tokio::try_join!(
+    let (evidence, policy, notes, status, grants, log) = tokio::try_join!(
         async { Ok(visit.console.gateway.evidence(&visit.actor, id).await?) },
-        Officers::read(&visit),
+        visit.console.policy(&visit.actor),
         notes(&visit, id),
         visit.read(GetRetentionStatus(id)),
         grants::own(&visit),
         visit.read(ListEntries { from, limit: ENTRIES_MAX, evidence_id: Some(id), record: None }),
     )?;
-    let mut item = Item::new(evidence, &officers);
+    let mut item = Item::new(evidence, &visit.page);
     let filter = SearchFilter { evidence: Some(id), ..SearchFilter::default() };
     item.findings =
-        search(&visit, filter, 1, &officers).await?.pop().map(|it| it.findings).unwrap_or_default();
-    let concurrent = concurrent(&visit, &item, &officers).await?;
+        search(&visit, filter, 1).await?.pop().map(|it| it.findings).unwrap_or_default();
+    let concurrent = concurrent(&visit, &item).await?;
     let usable = grants.iter().filter(|it| grants::is_usable(it, visit.page.now));
     let screens = vec![item.screen(&permissions, usable)];
-    let grants = grants.into_iter().filter(|it| item.is_in(it)).collect();
+    let grants = grants
+        .into_iter()
+        .filter(|it| item.is_in(it) || copy.is_some_and(|id| it.evidence == [id]))
+        .collect();
     let mut grants = grants::rows(&visit, grants).await?;
-    grants.iter_mut().for_each(|it| it.link_evidence = Some(id));
+    grants.iter_mut().for_each(|it| it.link_evidence = it.link_evidence.or(Some(id)));
     let holds = status.holds.into_iter().filter_map(|it| match it.record {
         Record::Hold(hold) => Some(hold),
         _ => None,
     });
     let FilingReport { filing, rules, .. } = visit.console.gateway.filing(&visit.actor, id).await?;
     let holder = match &filing.officer {
-        Some(_) => Some(officers.names(filing.officer.as_slice())),
-        None => filing.attributed_to.clone(),
+        Some(_) => Some(visit.page.officers(filing.officer.as_slice())),
+        None => filing.attributed_to.as_ref().map(|it| visit.page.person(it)),
     };
+    let mut documents = upload::documents(policy);
+    documents.extend(item.descriptor.document.clone().filter(|it| !documents.contains(it)));
     Ok(render(&EvidenceScreen {
         details: visit.console.gateway.details(&visit.actor, id).await?,
         filing,
         rules,
         holder,
+        documents,
         file: visit
             .console
             .gateway
@@ -182,7 +201,7 @@ pub(super) async fn notes(visit: &Visit, id: EvidenceId) -> Result<Vec<NoteRow>,
 }
 
 /// Returns other videos of the same time; those of the same case or place first.
-async fn concurrent(visit: &Visit, item: &Item, officers: &Officers) -> Result<Vec<Item>, Failure> {
+async fn concurrent(visit: &Visit, item: &Item) -> Result<Vec<Item>, Failure> {
     let Some(since) = item.captured_at().filter(|_| item.is_video()) else { return Ok(Vec::new()) };
     let until = since.plus_seconds(item.duration_ms().unwrap_or(0).div_ceil(1000).max(1));
     let (since, until, kind) = (Some(since), Some(until), Some(EvidenceKind::Video));
@@ -195,7 +214,7 @@ async fn concurrent(visit: &Visit, item: &Item, officers: &Officers) -> Result<V
     ];
     let mut found: Vec<Item> = Vec::new();
     for filter in filters.into_iter().flatten() {
-        for other in search(visit, filter, CONCURRENT_MAX + 1, officers).await? {
+        for other in search(visit, filter, CONCURRENT_MAX + 1).await? {
             let is_known = |it: &Item| it.evidence.evidence_id == other.evidence.evidence_id;
             if found.len() < CONCURRENT_MAX && !is_known(item) && !found.iter().any(is_known) {
                 found.push(other);
@@ -210,10 +229,9 @@ pub(super) async fn search(
     visit: &Visit,
     filter: SearchFilter,
     limit: usize,
-    officers: &Officers,
 ) -> Result<Vec<Item>, Failure> {
     match visit.read(Search { filter, limit, ..Search::default() }).await {
         Err(failure) if failure.is(RejectionCode::IndexRebuilding) => Ok(Vec::new()),
-        found => Ok(Item::of_results(found?.results, officers)),
+        found => Ok(Item::of_results(found?.results, &visit.page)),
     }
 }

@@ -6,7 +6,7 @@ use custos_core::{
 };
 use custos_ledger::{ListEntries, tokens::Permission};
 
-use super::{Visit, case_url, item::Officers};
+use super::{Visit, case_url};
 use crate::{
     failure::Failure,
     page::{Page, render},
@@ -19,7 +19,6 @@ const ENTRIES_MAX: usize = 200;
 struct FindingScreen {
     page: Page,
     finding: ReviewFinding,
-    officers: String,
     case_url: String,
     may_reply: bool,
     may_close: bool,
@@ -30,8 +29,7 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
     let found = visit.console.gateway.record(&visit.actor, RecordKind::Finding, &id).await?;
     let Record::Finding(finding) = found.record else { return Err(Failure::not_found()) };
     let record = Some(format!("finding/{id}"));
-    let (officers, here, above, log) = tokio::try_join!(
-        Officers::read(&visit),
+    let (here, above, log) = tokio::try_join!(
         visit.permissions_in(Some(finding.org_unit.clone())),
         visit.permissions_in(finding.escalated_to.clone().or(Some(finding.org_unit.clone()))),
         visit.read(ListEntries {
@@ -46,7 +44,6 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
     let is_open = finding.closed.is_none();
     Ok(render(&FindingScreen {
         page: visit.page,
-        officers: officers.names(&finding.officers),
         case_url: case_url(finding.case.as_deref().unwrap_or_default()),
         may_reply: is_open && (is_concerned || here.has(Permission::Review)),
         may_close: is_open && !is_concerned && above.has(Permission::Review),

@@ -1,13 +1,17 @@
 //! What a new office must do before its daily work. The state of each step follows from the records.
 
 use askama::Template;
-use axum::response::{Redirect, Response};
-use custos_core::{Role, records::ClusterMode, station::StationState};
-use custos_ledger::tokens::Permission;
+use axum::response::Response;
+use custos_core::{
+    Role,
+    records::{ClusterMode, RecordKind},
+    station::StationState,
+};
+use custos_ledger::{finding::FindRecords, staffing::Staffing, tokens::Permission};
 
 use super::{
     Visit,
-    directory::Units,
+    directory::{Pending, Units},
     people::{self, Member},
     roles,
     stations::Stations,
@@ -29,22 +33,49 @@ struct FirstSteps {
     mode: ClusterMode,
     agency: Agency,
     units: Units,
+    staffing: Staffing,
+    newcomers: Vec<Member>,
+    /// The first administrators, and the first of the others.
     members: Vec<Member>,
     stations: Stations,
-    has_pending: bool,
+    pending: Pending,
+}
+
+async fn first_members(visit: &Visit) -> Result<Vec<Member>, Failure> {
+    let all = FindRecords { limit: 2 * ROWS_MAX, ..FindRecords::of(RecordKind::Person) };
+    let (mut found, next) = visit.find_page(all.clone()).await?;
+    if next.is_some() {
+        let administrators = FindRecords { role: Some(Role::Administrator), ..all };
+        let more = visit.find_page(administrators).await?.0.items;
+        found.items.retain(|it| !more.contains(it));
+        found.items.extend(more);
+    }
+    Member::of(visit, found.items).await
 }
 
 impl FirstSteps {
     async fn read(visit: Visit) -> Result<Self, Failure> {
-        let (units, members, stations, has_pending) = tokio::try_join!(
+        let (units, staffing, newcomers, members, stations, pending) = tokio::try_join!(
             Units::read(&visit),
-            Member::read_all(&visit),
+            visit.staffing(),
+            Member::newcomers(&visit),
+            first_members(&visit),
             Stations::read(&visit),
-            visit.has_pending_changes(),
+            Pending::read(&visit),
         )?;
         let agency = Agency::read(&visit, &units).await?;
         let mode = visit.console.gateway.signing_context().await?.mode;
-        Ok(Self { page: visit.page, mode, agency, units, members, stations, has_pending })
+        Ok(Self {
+            page: visit.page,
+            mode,
+            agency,
+            units,
+            staffing,
+            newcomers,
+            members,
+            stations,
+            pending,
+        })
     }
 
     fn is_named(&self) -> bool {
@@ -52,11 +83,11 @@ impl FirstSteps {
     }
 
     fn has_second_administrator(&self) -> bool {
-        self.mode != ClusterMode::Setup && roles::count(&self.members, Role::Administrator) >= 2
+        self.mode != ClusterMode::Setup && roles::count(&self.staffing, Role::Administrator) >= 2
     }
 
     fn has_custodian(&self) -> bool {
-        roles::count(&self.members, Role::Custodian) > 0
+        roles::count(&self.staffing, Role::Custodian) > 0
     }
 
     fn has_station(&self) -> bool {
@@ -66,13 +97,9 @@ impl FirstSteps {
             .any(|it| !matches!(it.state, StationState::NoAgent | StationState::Inactive))
     }
 
-    /// An office can work without a station.
-    fn is_ready(&self) -> bool {
-        self.is_named() && self.has_second_administrator() && self.has_custodian()
-    }
-
     fn people(&self, is_wanted: impl Fn(Role) -> bool) -> Table {
-        let members = self.members.iter().filter(|it| is_wanted(it.person.role));
+        let members =
+            self.newcomers.iter().chain(&self.members).filter(|it| is_wanted(it.person.role));
         people::table(&self.page, &self.units, members.take(ROWS_MAX))
     }
 
@@ -99,13 +126,17 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     Ok(render(&FirstSteps::read(visit).await?))
 }
 
-/// Leads an administrator to the first steps until they are done, and everybody else to the search.
-pub(crate) async fn home(visit: Visit) -> Result<Redirect, Failure> {
-    if visit.page.is_for_administrator() {
-        let steps = FirstSteps::read(visit).await?;
-        if steps.mode != ClusterMode::Development && !steps.is_ready() {
-            return Ok(Redirect::to("/first-steps"));
-        }
+/// Returns whether the viewer is an administrator with steps to take. An office needs no station.
+pub(super) async fn are_open(visit: &Visit) -> Result<bool, Failure> {
+    if !visit.page.is_for_administrator() {
+        return Ok(false);
     }
-    Ok(Redirect::to("/search"))
+    let mode = visit.console.gateway.signing_context().await?.mode;
+    if mode != ClusterMode::Production {
+        return Ok(mode == ClusterMode::Setup);
+    }
+    let (units, staffing) = tokio::try_join!(Units::read(visit), visit.staffing())?;
+    Ok(roles::count(&staffing, Role::Administrator) < 2
+        || roles::count(&staffing, Role::Custodian) == 0
+        || Agency::read(visit, &units).await?.title.is_empty())
 }

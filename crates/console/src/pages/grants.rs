@@ -3,22 +3,24 @@ use std::collections::BTreeMap;
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
-    EvidenceId, Timestamp, TokenId,
-    records::{Grant, GrantState, ListPage, Record, RecordList, RecordPage},
+    EvidenceId, EvidenceSummary, Timestamp, TokenId,
+    records::{
+        Classification, Grant, GrantScope, GrantState, ListPage, Record, RecordList, RecordPage,
+    },
 };
-use custos_ledger::tokens::{Link, ListLinks, Permission, TokenKind};
+use custos_ledger::{
+    GetEvidenceSummary,
+    tokens::{Link, ListLinks, Permission, TokenKind},
+};
+use futures::future::try_join_all;
 
-use super::{
-    Permissions, Visit, case_url,
-    item::{Item, Officers},
-    list,
-};
+use super::{Permissions, Visit, case_url, list};
 use crate::{
     failure::Failure,
     page::{Page, render},
 };
 
-const PAGE_ITEMS: u32 = 50;
+const PAGE_ITEMS: u32 = 25;
 const EXCESS_MS_MAX: u64 = 5000;
 
 #[derive(Template)]
@@ -46,10 +48,11 @@ pub(super) struct GrantRow {
     pub(super) may_decide: bool,
     pub(super) may_revoke: bool,
     pub(super) may_link: bool,
-    /// What a link would stream, if that is unambiguous.
+    pub(super) may_copy: bool,
+    /// What a link or a download would have, if that is unambiguous.
     pub(super) link_evidence: Option<EvidenceId>,
-    /// Its only evidence item, for those who decide.
-    pub(super) item: Option<Item>,
+    /// Its only evidence item, if the viewer may read that.
+    pub(super) item: Option<EvidenceSummary>,
 }
 
 impl GrantRow {
@@ -63,12 +66,21 @@ impl GrantRow {
 
     /// Says in one line who gets what.
     pub(super) fn summary(&self, page: &Page) -> String {
-        let Grant { id, external_party, holder, scope, case, clip, purpose, .. } = &self.grant;
-        let person = external_party.as_ref().map_or(holder, |it| &it.name);
+        let Grant { id, external_party, holder, scope, clip, purpose, .. } = &self.grant;
+        let person =
+            external_party.as_ref().map_or_else(|| page.person(holder), |it| it.name.clone());
         let clip = clip.as_ref().map(|it| page.interval(&it.covered_start_ms, &it.covered_end_ms));
-        let subject = self.item.as_ref().map(Item::title).or(case.clone());
-        let parts = [Some(page.name(scope)), subject, clip, Some(purpose.clone())];
+        let parts = [Some(page.name(scope)), Some(self.subject(page)), clip, Some(purpose.clone())];
         parts.into_iter().flatten().fold(format!("{id}: {person}"), |a, b| format!("{a} · {b}"))
+    }
+
+    /// Names its case, its only item, or the number of its items.
+    pub(super) fn subject(&self, page: &Page) -> String {
+        let named = self.item.as_ref().map(|it| name_of(page, it)).or(self.grant.case.clone());
+        named.unwrap_or_else(|| match self.grant.evidence.len() {
+            1 => page.t("1 item", "1 份证据").to_owned(),
+            count => format!("{count} {}", page.t("items", "份证据")),
+        })
     }
 
     pub(super) fn case_url(&self) -> String {
@@ -78,20 +90,13 @@ impl GrantRow {
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     let after = visit.query.optional("after");
-    let (mut to_decide, officers, own, newest, links) = tokio::try_join!(
+    let (to_decide, own, newest, links) = tokio::try_join!(
         to_decide(&visit),
-        Officers::read(&visit),
         own(&visit),
         visit.read(ListPage { after, ..list(RecordList::GrantsNewest, PAGE_ITEMS) }),
         visit.read(ListLinks),
     )?;
     let next = newest.next.as_ref().map(|it| visit.query.with("after", it));
-    for row in &mut to_decide {
-        let [id] = row.grant.evidence[..] else { continue };
-        // The evidence can have been destroyed since.
-        let evidence = visit.console.gateway.evidence(&visit.actor, id).await.ok();
-        row.item = evidence.map(|it| Item::new(it, &officers));
-    }
     let mut others = rows(&visit, grants_of(newest)).await?;
     others.retain(|it| !it.may_decide && it.grant.holder != visit.actor.name);
     let links = links.into_iter().filter_map(|token| match token.kind {
@@ -127,6 +132,10 @@ pub(super) fn is_usable(grant: &Grant, now: Timestamp) -> bool {
     state(grant, now) == GrantState::Approved.name()
 }
 
+pub(super) fn allows_copy(grant: &Grant, now: Timestamp) -> bool {
+    grant.scope >= GrantScope::Copy && is_usable(grant, now)
+}
+
 fn state(grant: &Grant, now: Timestamp) -> &'static str {
     match grant.state {
         GrantState::Approved if grant.valid_until.is_some_and(|it| it <= now) => "expired",
@@ -138,7 +147,10 @@ fn state(grant: &Grant, now: Timestamp) -> &'static str {
 pub(super) async fn rows(visit: &Visit, grants: Vec<Grant>) -> Result<Vec<GrantRow>, Failure> {
     let mut by_unit: BTreeMap<Option<String>, Permissions> = BTreeMap::new();
     let mut rows = Vec::new();
-    for grant in grants {
+    let only = |it: &Grant| it.evidence.first().copied().filter(|_| it.evidence.len() == 1);
+    let ids = Vec::from_iter(grants.iter().map(only));
+    let items = try_join_all(ids.into_iter().map(|id| readable(visit, id))).await?;
+    for (grant, item) in grants.into_iter().zip(items) {
         if !by_unit.contains_key(&grant.org_unit) {
             by_unit.insert(
                 grant.org_unit.clone(),
@@ -155,8 +167,9 @@ pub(super) async fn rows(visit: &Visit, grants: Vec<Grant>) -> Result<Vec<GrantR
             may_decide,
             may_revoke: is_active && !may_decide && (is_own || permissions.has(Permission::Revoke)),
             may_link: is_own && grant.external_party.is_some() && is_usable(&grant, visit.page.now),
-            link_evidence: grant.evidence.first().copied().filter(|_| grant.evidence.len() == 1),
-            item: None,
+            may_copy: is_own && allows_copy(&grant, visit.page.now),
+            link_evidence: only(&grant),
+            item,
             grant,
         });
     }
@@ -169,4 +182,36 @@ fn grants_of(page: RecordPage) -> Vec<Grant> {
         _ => None,
     });
     grants.collect()
+}
+
+/// Returns the evidence that a record names, unless it is destroyed or the viewer may not read it.
+pub(super) async fn readable(
+    visit: &Visit,
+    id: Option<EvidenceId>,
+) -> Result<Option<EvidenceSummary>, Failure> {
+    let Some(id) = id else { return Ok(None) };
+    Ok(Failure::unless_rejected(visit.read(GetEvidenceSummary(id)).await)?.flatten().map(|it| *it))
+}
+
+/// Names evidence as its download is named.
+pub(super) fn name_of(page: &Page, evidence: &EvidenceSummary) -> String {
+    evidence.descriptor.file_name.clone().unwrap_or_else(|| page.name(evidence.descriptor.kind))
+}
+
+/// Returns place, classification, case and officers in one line.
+pub(super) fn facts_of(page: &Page, evidence: &EvidenceSummary) -> String {
+    let descriptor = evidence.current_descriptor();
+    let mut facts = Vec::from_iter(descriptor.location.clone());
+    if let Some(Record::Evidence(it)) = evidence.metadata.as_ref().map(|it| &it.record) {
+        facts.extend(
+            (it.classification != Classification::Ordinary).then(|| page.name(it.classification)),
+        );
+        facts.extend(it.case.clone());
+    }
+    facts.extend((!descriptor.officers.is_empty()).then(|| page.officers(&descriptor.officers)));
+    facts.join(" · ")
+}
+
+pub(super) fn captured_at(evidence: &EvidenceSummary) -> Option<Timestamp> {
+    evidence.current_descriptor().captured_at.or_else(|| evidence.media.as_ref()?.captured_at)
 }

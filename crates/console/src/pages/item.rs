@@ -3,68 +3,13 @@
 use custos_core::{
     Descriptor, EvidenceKind, EvidenceSummary, Timestamp,
     continuity::Finding,
-    records::{Classification, EvidenceMetadata, Grant, Person, Record, RecordKind},
-    reference::{Reference, ReferenceKind, SimilarRecord, fold, fold_name},
+    records::{Classification, EvidenceMetadata, Grant, Record},
     search::SearchResult,
 };
 use custos_ledger::tokens::Permission;
 
-use super::{Permissions, Visit, case_url};
-use crate::failure::Failure;
-
-/// The first thousand persons. Others are shown by their certificate number.
-pub(super) struct Officers(pub(super) Vec<Person>);
-
-impl Officers {
-    pub(super) async fn read(visit: &Visit) -> Result<Self, Failure> {
-        let persons = visit.all(RecordKind::Person, None).await?.items.into_iter();
-        let officers = persons.filter_map(|it| match it.record {
-            Record::Person(person) if person.certificate_no.is_some() => Some(person),
-            _ => None,
-        });
-        Ok(Self(officers.collect()))
-    }
-
-    /// Returns names with certificate numbers.
-    pub(super) fn names(&self, numbers: &[String]) -> String {
-        let name = |number: &String| match self
-            .0
-            .iter()
-            .find(|it| it.certificate_no.as_ref() == Some(number))
-        {
-            Some(person) => format!("{} {number}", person.title.as_ref().unwrap_or(&person.id)),
-            None => number.clone(),
-        };
-        numbers.iter().map(name).collect::<Vec<_>>().join(", ")
-    }
-
-    /// Returns the officers whose name has the text, and none if it is a certificate number.
-    pub(super) async fn named(
-        &self,
-        visit: &Visit,
-        text: &str,
-    ) -> Result<Vec<SimilarRecord>, Failure> {
-        if !text.contains(char::is_alphabetic) {
-            return Ok(Vec::new());
-        }
-        let references = vec![Reference { kind: ReferenceKind::Officer, text: text.to_owned() }];
-        if let Some(unknown) =
-            visit.console.gateway.unknown_references(&visit.actor, references).await?
-        {
-            let similar = unknown.into_iter().flat_map(|it| it.similar);
-            return Ok(similar.filter(|it| !fold(text).starts_with(&fold(&it.id))).collect());
-        }
-        // Until all servers are upgraded, the ledger cannot search names.
-        let wanted = fold_name(text);
-        let found = self.0.iter().filter(|it| {
-            it.title.iter().chain([&it.id]).any(|name| fold_name(name).contains(&wanted))
-        });
-        let similar = |it: &Person| {
-            Some(SimilarRecord { id: it.certificate_no.clone()?, name: it.title.clone() })
-        };
-        Ok(found.filter_map(similar).collect())
-    }
-}
+use super::{Permissions, case_url};
+use crate::page::Page;
 
 pub(super) struct Item {
     pub(super) evidence: EvidenceSummary,
@@ -76,19 +21,19 @@ pub(super) struct Item {
 }
 
 impl Item {
-    pub(super) fn new(evidence: EvidenceSummary, officers: &Officers) -> Self {
+    pub(super) fn new(evidence: EvidenceSummary, page: &Page) -> Self {
         let descriptor = evidence.current_descriptor().clone();
         let metadata = match evidence.metadata.clone().map(|it| it.record) {
             Some(Record::Evidence(metadata)) => Some(metadata),
             _ => None,
         };
-        let officers = officers.names(&descriptor.officers);
+        let officers = page.officers(&descriptor.officers);
         Self { evidence, descriptor, metadata, officers, findings: Vec::new() }
     }
 
-    pub(super) fn of_results(results: Vec<SearchResult>, officers: &Officers) -> Vec<Self> {
+    pub(super) fn of_results(results: Vec<SearchResult>, page: &Page) -> Vec<Self> {
         let item =
-            |it: SearchResult| Self { findings: it.findings, ..Self::new(it.evidence, officers) };
+            |it: SearchResult| Self { findings: it.findings, ..Self::new(it.evidence, page) };
         results.into_iter().map(item).collect()
     }
 
@@ -202,6 +147,16 @@ impl Screen {
             self.duration_ms = clip.covered_end_ms.saturating_sub(clip.covered_start_ms);
         }
         Self { grant: Some(grant.clone()), ..self }
+    }
+
+    /// Returns the name that the overlay shows.
+    pub(super) fn viewer(&self, page: &Page) -> String {
+        let party = self.grant.as_ref().and_then(|it| it.external_party.as_ref());
+        match (&page.viewer, party) {
+            (Some(viewer), _) => page.person(&viewer.actor.name),
+            (None, Some(party)) => party.name.clone(),
+            (None, None) => self.grant.as_ref().map(|it| it.holder.clone()).unwrap_or_default(),
+        }
     }
 
     /// Returns what the player must show: `video`, `audio`, `photo` or another kind.

@@ -1,26 +1,45 @@
 //! The screens: one handler and one template for each.
 
+pub(crate) mod administration;
+mod agency;
 mod approval_keys;
 pub(crate) mod approvals;
+mod bulk;
 pub(crate) mod case;
+mod case_forms;
+pub(crate) mod cases;
 pub(crate) mod cluster;
+mod copies;
+mod corrections;
 mod directory;
+pub(crate) mod dispositions;
 mod entry;
 pub(crate) mod evidence;
+pub(crate) mod expiring;
 pub(crate) mod findings;
 pub(crate) mod first_steps;
+pub(crate) mod grant;
 pub(crate) mod grants;
+pub(crate) mod holds;
+pub(crate) mod home;
+mod import;
 mod item;
+mod log;
 pub(crate) mod people;
+mod picker;
+mod policy;
+mod recorders;
 pub(crate) mod reviews;
 mod roles;
 pub(crate) mod search;
 pub(crate) mod share;
 pub(crate) mod side_by_side;
+mod spoken;
 pub(crate) mod stations;
 pub(crate) mod statistics;
 mod submission;
 pub(crate) mod tasks;
+pub(crate) mod transcript;
 pub(crate) mod trust;
 pub(crate) mod units;
 pub(crate) mod upload;
@@ -53,7 +72,10 @@ impl FromRequestParts<Console> for Visit {
         let Ok(query) = Form::from_request_parts(parts, console).await;
         let mut page: Page = parts.extensions.remove().ok_or(Failure::SignedOut)?;
         let Viewer { actor, .. } = page.viewer.clone().ok_or(Failure::SignedOut)?;
-        page.doubtful = console.gateway.doubtful_times().await?;
+        let (doubtful, policy) =
+            tokio::join!(console.gateway.doubtful_times(), console.policy(&actor));
+        page.doubtful = doubtful?;
+        page.utc_offset_minutes = policy.ok().map(|it| it.supervision.utc_offset_minutes);
         Ok(Self { console: console.clone(), page, actor, query })
     }
 }
@@ -100,6 +122,6 @@ fn list(list: RecordList, limit: u32) -> ListPage {
 }
 
 /// Case IDs can have any character that is special in a path.
-fn case_url(id: &str) -> String {
+pub(crate) fn case_url(id: &str) -> String {
     format!("/case?id={}", form_urlencoded::byte_serialize(id.as_bytes()).collect::<String>())
 }

@@ -1,26 +1,27 @@
 //! The people of the directory, and those who are invited.
 
-use std::collections::BTreeMap;
+use std::{collections::HashMap, net::IpAddr};
 
 use askama::Template;
-use axum::response::Response;
+use axum::{http::Uri, response::Response};
 use custos_core::{
     accounts::AccountStatus,
     records::{
-        CancelInvitation, ClusterMode, InvitePerson, Person, Record, RecordKind, RevokeKey,
-        UpdatePerson,
+        CancelInvitation, ClusterMode, InvitePerson, Person, Record, RecordKind, Revision,
+        RevokeKey, UpdatePerson,
     },
     reference::fold_name,
 };
 use custos_ledger::{
-    accounts::{invitation_id, invitation_url},
+    accounts::{ListAccounts, invitation_id, invitation_url},
+    finding::FindRecords,
     tokens::Permission,
 };
 use serde_json::json;
 
 use super::{
     Visit,
-    directory::{Units, inactive, name_in_use},
+    directory::{PAGE_ITEMS, Pending, Units, inactive, link, name_in_use},
     submission::Submission,
 };
 use crate::{
@@ -30,17 +31,15 @@ use crate::{
     table::{Button, Cell, Table, Tone},
 };
 
-const PAGE_ITEMS: usize = 100;
-
 #[derive(Template)]
 #[template(path = "people.html")]
 struct PeopleScreen {
     page: Page,
     units: Units,
     table: Table,
-    text: String,
-    next: Option<String>,
-    has_pending: bool,
+    query: Form,
+    total: u64,
+    pending: Pending,
 }
 
 /// A person, with the state of the person's sign-in.
@@ -52,31 +51,42 @@ pub(super) struct Member {
 }
 
 impl Member {
-    /// Returns all, sorted by ID.
-    pub(super) async fn read_all(visit: &Visit) -> Result<Vec<Self>, Failure> {
-        let mut members = BTreeMap::new();
-        for found in visit.every(RecordKind::Person).await? {
-            if let Record::Person(person) = found.record {
-                let revision = Some(found.version);
-                members.insert(person.id.clone(), Self { person, revision, account: None });
-            }
-        }
-        // A cluster has no accounts until all its servers are upgraded.
-        let accounts = visit.console.gateway.accounts(&visit.actor).await.map_err(Failure::from);
-        for account in Failure::unless_rejected(accounts)?.into_iter().flatten() {
-            let invited = Self { person: account.person.clone(), revision: None, account: None };
-            let member = members.entry(account.person.id.clone()).or_insert(invited);
-            member.account = Some(account);
-        }
-        Ok(members.into_values().collect())
+    /// Adds the state of their accounts to at most a page of persons.
+    pub(super) async fn of(visit: &Visit, found: Vec<Revision>) -> Result<Vec<Self>, Failure> {
+        let names = found.iter().map(|it| it.record.id().to_owned()).collect();
+        let mut accounts = accounts_of(visit, names).await?;
+        let member = |it: Revision| {
+            let Record::Person(person) = it.record else { return None };
+            Some(Self { account: accounts.remove(&person.id), person, revision: Some(it.version) })
+        };
+        Ok(found.into_iter().filter_map(member).collect())
     }
 
-    pub(super) fn is_active(&self) -> bool {
-        self.revision.is_some() && self.person.active
+    /// Returns those who are invited, and not in the directory yet.
+    pub(super) async fn newcomers(visit: &Visit) -> Result<Vec<Self>, Failure> {
+        let query = ListAccounts { invited: true, ..ListAccounts::default() };
+        let member = |it: AccountStatus| Self {
+            person: it.person.clone(),
+            revision: None,
+            account: Some(it),
+        };
+        Ok(visit
+            .console
+            .gateway
+            .accounts(&visit.actor, query)
+            .await?
+            .into_iter()
+            .map(member)
+            .collect())
     }
 
-    pub(super) fn is_invited(&self) -> bool {
-        self.account.as_ref().is_some_and(|it| it.invited_until.is_some() || it.change.is_some())
+    fn matches(&self, units: &Units, wanted: &FindRecords) -> bool {
+        let Person { id, role, org_unit, certificate_no, .. } = &self.person;
+        let names = [self.name(), id, certificate_no.as_deref().unwrap_or_default()].map(fold_name);
+        let mut words = wanted.text.split_whitespace().map(fold_name);
+        words.all(|word| names.iter().any(|it| it.contains(&word)))
+            && wanted.role.is_none_or(|it| it == *role)
+            && wanted.org_unit.iter().all(|top| units.path(org_unit).iter().any(|it| it.id == *top))
     }
 
     fn name(&self) -> &str {
@@ -118,17 +128,31 @@ impl Member {
                 .with("active", person.active)
         });
         let block = account.and_then(|it| it.key.as_ref()).filter(|_| is_other);
+        let invite = account.map_or(page.t("Invite", "邀请"), |_| page.t("New link", "重新邀请"));
+        let log = Button::link(link("/log", "person", &person.id), page.t("Activity", "操作记录"));
         let buttons = [
-            (is_other && person.active)
-                .then(|| button("invite-again", page.t("New link", "重新邀请"))),
+            (is_other && person.active).then(|| button("invite-again", invite)),
             account
                 .and_then(|it| it.invited_until)
                 .map(|_| button("uninvite", page.t("Withdraw", "撤回邀请"))),
             block.map(|key| button("block", page.t("Block", "禁止登录")).with("account", key)),
             edit,
+            (self.revision.is_some() && page.path == "/people").then_some(log),
         ];
         buttons.into_iter().flatten().collect()
     }
+}
+
+async fn accounts_of(
+    visit: &Visit,
+    names: Vec<String>,
+) -> Result<HashMap<String, AccountStatus>, Failure> {
+    if names.is_empty() {
+        return Ok(HashMap::new());
+    }
+    let query = ListAccounts { limit: names.len(), names, ..ListAccounts::default() };
+    let found = visit.console.gateway.account_page(&visit.actor, query).await?;
+    Ok(found.accounts.into_iter().map(|it| (it.person.id.clone(), it)).collect())
 }
 
 pub(super) fn table<'a>(
@@ -139,7 +163,7 @@ pub(super) fn table<'a>(
     let row = |member: &Member| {
         let Person { id, role, org_unit, certificate_no, .. } = &member.person;
         let cells = [
-            Cell::text(member.name()).note(id),
+            Cell::text(member.name()).id(id),
             Cell::text(page.name(role)).note(certificate_no.as_deref().unwrap_or_default()),
             Cell::text(units.title(org_unit)),
             member.state(page),
@@ -157,25 +181,39 @@ pub(super) fn table<'a>(
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     visit.require(Permission::Register)?;
-    let (units, members, has_pending) = tokio::try_join!(
+    let wanted = FindRecords {
+        text: visit.query.text("name"),
+        role: visit.query.parse("role")?,
+        org_unit: visit.query.optional("unit"),
+        offset: visit.query.parse("from")?.unwrap_or(0),
+        limit: PAGE_ITEMS,
+        ..FindRecords::of(RecordKind::Person)
+    };
+    let (units, (found, next), mut members, pending) = tokio::try_join!(
         Units::read(&visit),
-        Member::read_all(&visit),
-        visit.has_pending_changes()
+        visit.find_page(wanted.clone()),
+        Member::newcomers(&visit),
+        Pending::read(&visit)
     )?;
+    members.retain(|it| it.matches(&units, &wanted));
+    let total = found.total + members.len() as u64;
+    members.retain(|_| wanted.offset == 0);
+    members.extend(Member::of(&visit, found.items).await?);
     let Visit { page, query, .. } = visit;
-    let (text, from) = (query.text("name"), query.text("from"));
-    let wanted = fold_name(&text);
-    let mut found = members.iter().filter(|it| it.person.id >= from).filter(|it| {
-        let Person { id, role, org_unit, certificate_no, .. } = &it.person;
-        let number = certificate_no.as_deref().unwrap_or_default();
-        [it.name(), id, number, units.title(org_unit), &page.name(role)]
-            .iter()
-            .any(|it| fold_name(it).contains(&wanted))
-    });
-    let table = table(&page, &units, found.by_ref().take(PAGE_ITEMS))
-        .if_empty(page.t("Nobody matches.", "没有符合条件的人员。"));
-    let next = found.next().map(|it| query.with("from", &it.person.id));
-    Ok(render(&PeopleScreen { page, units, table, text, next, has_pending }))
+    let table = table(&page, &units, members.iter())
+        .if_empty(page.t("Nobody matches.", "没有符合条件的人员。"))
+        .more(next);
+    Ok(render(&PeopleScreen { page, units, table, query, total, pending }))
+}
+
+/// Passkeys need a name. So if the console has an IP address, a link gets the name that the inviter uses.
+fn origin_of_link<'a>(configured: &'a str, used: &'a str) -> &'a str {
+    let has_name = |origin: &str| {
+        let uri = origin.parse::<Uri>().unwrap_or_default();
+        let host = uri.host().filter(|it| *it != "localhost" && uri.scheme_str() == Some("https"));
+        host.is_some_and(|it| it.trim_matches(['[', ']']).parse::<IpAddr>().is_err())
+    };
+    if has_name(used) && !has_name(configured) { used } else { configured }
 }
 
 fn person(form: &Form) -> Result<Person, Failure> {
@@ -199,13 +237,14 @@ pub(crate) async fn invite(sent: Submission) -> Result<Response, Failure> {
     let Submission { visit, form } = &sent;
     visit.require(Permission::Register)?;
     let (page, id, secret) = (&visit.page, form.text("id"), sent.secret()?);
-    let person = match Member::read_all(visit).await?.into_iter().find(|it| it.person.id == id) {
-        Some(known) if form.has("again") => known.person,
+    let registered = sent.existing(RecordKind::Person, &id).await?;
+    let invited = accounts_of(visit, vec![id.clone()]).await?.remove(&id).map(|it| it.person);
+    let person = match (registered, invited) {
+        (Some(Record::Person(known)), _) | (_, Some(known)) if form.has("again") => known,
+        (None, None) => person(form)?,
         // The same form again only replaces its link.
-        Some(known) if known.revision.is_some() || known.person.title != form.optional("title") => {
-            return Err(name_in_use("id"));
-        }
-        _ => person(form)?,
+        (None, Some(known)) if known.title == form.optional("title") => person(form)?,
+        _ => return Err(name_in_use("id")),
     };
     let summary = match visit.console.gateway.signing_context().await?.mode {
         ClusterMode::Production => page.t(
@@ -217,7 +256,7 @@ pub(crate) async fn invite(sent: Submission) -> Result<Response, Failure> {
     let response = json!({
         "dialog": "invitation",
         "summary": summary.replace("{}", person.title.as_ref().unwrap_or(&id)),
-        "secret": invitation_url(&visit.console.options.url, &secret),
+        "secret": invitation_url(origin_of_link(&visit.console.options.url, &form.text("origin")), &secret),
     });
     let command = InvitePerson { person, invitation: invitation_id(&secret), valid_seconds: 0 };
     sent.send(vec![(command.into(), None)], |_| response).await
@@ -230,4 +269,19 @@ pub(crate) async fn uninvite(sent: Submission) -> Result<Response, Failure> {
 pub(crate) async fn block(sent: Submission) -> Result<Response, Failure> {
     let (key, holder) = (sent.form.text("account"), sent.form.optional("id"));
     sent.save(RevokeKey { key, holder, reason: sent.form.text("reason") }).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_prefers_the_inviters_name_only_to_an_address() {
+        let (address, name) = ("https://192.0.2.1:7480", "https://custos-1:7480");
+        assert_eq!(origin_of_link(address, name), name);
+        assert_eq!(origin_of_link(name, "https://other"), name);
+        for used in ["", "https://localhost:7480", "https://[::1]:7480", "http://custos-1"] {
+            assert_eq!(origin_of_link(address, used), address);
+        }
+    }
 }

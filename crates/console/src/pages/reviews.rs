@@ -21,7 +21,7 @@ use super::{
     Permissions, Visit,
     evidence::{self, NoteRow, search},
     findings,
-    item::{Item, Officers, Screen},
+    item::{Item, Screen},
     list, statistics,
 };
 use crate::{
@@ -156,17 +156,14 @@ struct SampleRow {
 }
 
 pub(crate) async fn sample(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure> {
-    let (progress, policy, officers) = tokio::try_join!(
-        Progress::read(&visit, id),
-        visit.console.policy(&visit.actor),
-        Officers::read(&visit)
-    )?;
+    let (progress, policy) =
+        tokio::try_join!(Progress::read(&visit, id), visit.console.policy(&visit.actor))?;
     let from: usize = visit.query.parse("from")?.unwrap_or(0);
     let mut rows = Vec::new();
     for it in progress.report.items.iter().skip(from).take(PAGE_ITEMS) {
         let found =
             visit.console.gateway.evidence(&visit.actor, it.evidence).await.map_err(Failure::from);
-        let item = Failure::unless_rejected(found)?.map(|it| Item::new(it, &officers));
+        let item = Failure::unless_rejected(found)?.map(|it| Item::new(it, &visit.page));
         rows.push(SampleRow { evidence: it.evidence, state: it.state, item });
     }
     let end = from.saturating_add(PAGE_ITEMS);
@@ -204,7 +201,6 @@ struct ReviewScreen {
     notes: Vec<NoteRow>,
     reviews: Vec<Review>,
     correction_days: u32,
-    officers: Officers,
 }
 
 /// Something that needs the attention of the reviewer.
@@ -220,9 +216,8 @@ struct Moment {
 pub(crate) async fn review(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure> {
     let id: EvidenceId = form::parse("evidence", &id)?;
     let permissions = visit.permissions_for(id).await?;
-    let (evidence, officers, notes, reviews, policy) = tokio::try_join!(
+    let (evidence, notes, reviews, policy) = tokio::try_join!(
         async { Ok(visit.console.gateway.evidence(&visit.actor, id).await?) },
-        Officers::read(&visit),
         evidence::notes(&visit, id),
         of_evidence(&visit, id),
         visit.console.policy(&visit.actor),
@@ -231,16 +226,16 @@ pub(crate) async fn review(Path(id): Path<String>, visit: Visit) -> Result<Respo
         Some(sample) => Some(Progress::read(&visit, sample).await?),
         None => None,
     };
-    let mut item = Item::new(evidence, &officers);
+    let mut item = Item::new(evidence, &visit.page);
     let filter = SearchFilter { evidence: Some(id), ..SearchFilter::default() };
     item.findings =
-        search(&visit, filter, 1, &officers).await?.pop().map(|it| it.findings).unwrap_or_default();
+        search(&visit, filter, 1).await?.pop().map(|it| it.findings).unwrap_or_default();
     // A gap after this segment is a finding of the next one.
     let mut later = Vec::new();
     if item.descriptor.recording.is_some() {
         let (recording, findings) = (item.descriptor.recording.clone(), GAPS.to_vec());
         let filter = SearchFilter { recording, findings, ..SearchFilter::default() };
-        later = search(&visit, filter, PAGE_ITEMS, &officers).await?;
+        later = search(&visit, filter, PAGE_ITEMS).await?;
     }
     Ok(render(&ReviewScreen {
         screens: vec![item.screen(&permissions, [])],
@@ -257,7 +252,6 @@ pub(crate) async fn review(Path(id): Path<String>, visit: Visit) -> Result<Respo
         notes,
         reviews,
         correction_days: policy.supervision.correction_days,
-        officers,
     }))
 }
 
@@ -298,10 +292,10 @@ fn moments(page: &Page, item: &Item, later: &[Item]) -> Vec<Moment> {
             ),
             FindingKind::NoNotice => moment(
                 Some(0),
-                page.t("No notice is marked", "未标记告知时刻"),
+                page.t("No notice is marked", "未标记告知时间"),
                 page.t("Is the party told of the recording?", "是否告知当事人正在记录？"),
             ),
-            _ => moment(None, &page.name(finding.name()), finding.description()),
+            _ => moment(None, &page.cause(finding.name()), &page.finding(finding)),
         };
         all.push(Moment { is_fault: true, other: finding.previous, ..found });
     }

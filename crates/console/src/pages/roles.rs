@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use custos_core::Role;
+use custos_ledger::staffing::Staffing;
 
 use super::{directory::Units, people::Member};
 use crate::{
@@ -89,15 +90,14 @@ fn needed(page: &Page) -> [(Role, &'static str); 6] {
     ]
 }
 
-pub(super) fn count(members: &[Member], role: Role) -> usize {
-    members.iter().filter(|it| it.is_active() && it.person.role == role).count()
+pub(super) fn count(staffing: &Staffing, role: Role) -> usize {
+    staffing.groups.iter().filter(|it| it.role == role).map(|it| it.people).sum()
 }
 
 /// Returns the titles of the units with officers that no holder of a role is in or above.
-fn uncovered<'a>(units: &'a Units, members: &[Member], role: Role) -> Vec<&'a str> {
+fn uncovered<'a>(units: &'a Units, staffing: &Staffing, role: Role) -> Vec<&'a str> {
     let units_of = |role| -> HashSet<_> {
-        let holders = members.iter().filter(|it| it.is_active() && it.person.role == role);
-        holders.map(|it| &it.person.org_unit).collect()
+        staffing.groups.iter().filter(|it| it.role == role).map(|it| &it.org_unit).collect()
     };
     let (staffed, covered) = (units_of(Role::Officer), units_of(role));
     let lacks = |id: &String| {
@@ -107,19 +107,23 @@ fn uncovered<'a>(units: &'a Units, members: &[Member], role: Role) -> Vec<&'a st
 }
 
 /// Lists the roles that are missing.
-pub(super) fn missing(page: &Page, units: &Units, members: &[Member]) -> Table {
+pub(super) fn missing(
+    page: &Page,
+    units: &Units,
+    staffing: &Staffing,
+    newcomers: &[Member],
+) -> Table {
     let row = |(role, consequence)| {
-        let (text, places) = match (role, count(members, role)) {
+        let (text, places) = match (role, count(staffing, role)) {
             (_, 0) => (page.t("Nobody", "空缺"), Vec::new()),
             (Role::Administrator | Role::Officer, 1) => (page.t("Only one", "仅一人"), Vec::new()),
             (Role::Custodian | Role::UnitHead, _) => {
-                let places = Some(uncovered(units, members, role)).filter(|it| !it.is_empty())?;
+                let places = Some(uncovered(units, staffing, role)).filter(|it| !it.is_empty())?;
                 (page.t("Not in every unit", "部分部门空缺"), places)
             }
             _ => return None,
         };
-        let is_coming = |it: &Member| it.person.role == role && it.is_invited() && !it.is_active();
-        let state = match members.iter().any(is_coming) {
+        let state = match newcomers.iter().any(|it| it.person.role == role) {
             true => Cell::tag(Tone::Plain, page.t("Invited", "已邀请")),
             false => Cell::tag(Tone::Alert, text),
         };

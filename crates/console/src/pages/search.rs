@@ -1,41 +1,86 @@
+use std::collections::BTreeSet;
+
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
     EvidenceId, EvidenceKind, Stage,
     continuity::FindingKind,
-    reference::{ReferenceKind, SimilarRecord},
-    search::{RefinedSearch, Refinement, Search, SearchFilter, words},
+    records::{Record, RecordKind},
+    reference::{ReferenceKind, SIMILAR_MAX, SimilarRecord, fold_name},
+    search::{RefinedSearch, Refinement, Search, SearchFilter, SearchPage, words},
     when::Direction,
 };
+use custos_ledger::finding::FindRecords;
 
-use super::{
-    Visit, grants,
-    item::{Item, Officers},
-};
+use super::{Visit, cases, item::Item, spoken::Spoken};
 use crate::{
-    failure::Failure,
+    failure::{Failure, Problem},
     form::Form,
     page::{Page, render},
+    table::Table,
 };
 
 const PAGE_ITEMS: usize = 50;
+/// Cases that are shown above the evidence.
+const CASES_MAX: usize = 3;
+/// The filters that are folded until one is used.
+const RARE_FILTERS: [&str; 10] = [
+    "kind",
+    "stage",
+    "unit",
+    "volume",
+    "media_type",
+    "consent",
+    "expires",
+    "free",
+    "undescribed",
+    "important",
+];
 
 #[derive(Template)]
 #[template(path = "search.html")]
 struct SearchScreen {
     page: Page,
     query: Form,
-    officers: Officers,
+    cases: Option<FoundCases>,
+    spoken: Option<Spoken>,
     items: Vec<Item>,
     total: Option<u64>,
     next: Option<String>,
     filter: SearchFilter,
     is_filtered: bool,
     hints: Vec<Hint>,
-    /// Applications about which the viewer may decide.
-    waiting: usize,
-    /// What has happened, and its explanation.
-    problem: Option<(&'static str, String)>,
+    problem: Problem,
+    has_failed: bool,
+}
+
+impl SearchScreen {
+    fn has_spoken(&self) -> bool {
+        self.spoken.as_ref().is_some_and(Spoken::has_results)
+    }
+
+    fn has_rare_filter(&self) -> bool {
+        RARE_FILTERS.iter().any(|it| self.query.has(it))
+    }
+
+    fn expiries(&self) -> Vec<(String, String)> {
+        let typed = self.query.parse("expires").ok().flatten();
+        let option = |days: u16| match days {
+            0 => ("0".to_owned(), self.page.t("Has ended", "已到期").to_owned()),
+            _ => (
+                days.to_string(),
+                self.page.t("Ends within {} days", "{} 天内到期").replace("{}", &days.to_string()),
+            ),
+        };
+        BTreeSet::from_iter([0, 30, 90].into_iter().chain(typed)).into_iter().map(option).collect()
+    }
+}
+
+struct FoundCases {
+    table: Table,
+    total: u64,
+    /// Lists all of them, if the table does not.
+    url: Option<String>,
 }
 
 /// A likely reason why nothing was found.
@@ -46,64 +91,92 @@ struct Hint {
 }
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
-    let officers = Officers::read(&visit).await?;
-    let (mut filter, mut hints) = (SearchFilter::default(), Vec::new());
-    let result = async {
-        let mut search = search_of(&visit).await?;
-        filter = search.filter.clone();
-        let named = officers.named(&visit, &visit.query.text("officer")).await?;
-        if let [only] = &named[..] {
-            search.filter.officer = Some(only.id.clone());
-        }
-        let refined =
-            RefinedSearch { search: search.clone(), refinement: refinement_of(&visit.query)? };
-        let is_filtered = filter != SearchFilter::default() || !refined.refinement.is_empty();
-        let found = visit.console.gateway.search(&visit.actor, refined).await?;
-        if found.results.is_empty() {
-            hints = hints_for(&visit, &search.filter, &named).await?;
-        }
+    let (mut filter, mut spoken) = (SearchFilter::default(), None);
+    let evidence = async {
+        let search = search_of(&visit, &visit.query, PAGE_ITEMS).await?;
+        filter = search.search.filter.clone();
+        let is_filtered = filter != SearchFilter::default() || !search.refinement.is_empty();
+        let found = visit.console.gateway.search(&visit.actor, search.clone()).await?;
+        spoken = Spoken::find(&visit, search).await?;
         Ok::<_, Failure>((is_filtered, found))
     };
-    let result = result.await;
-    // This is the first screen after signing in.
-    let is_start = matches!(result, Ok((false, _)));
-    let waiting = if is_start { grants::to_decide(&visit).await?.len() } else { 0 };
-    let Visit { page, query, .. } = visit;
-    let (items, total, next, is_filtered, problem) = (Vec::new(), None, None, true, None);
-    let mut screen = SearchScreen {
-        page,
-        query,
-        officers,
-        items,
+    let (evidence, cases) = tokio::join!(evidence, found_cases(&visit));
+    // The form stays, so that the search can be corrected.
+    let ((evidence, problem), cases) = (visit.page.attempt(evidence)?, cases?);
+    let has_failed = evidence.is_none();
+    let (is_filtered, results, total, next) = match evidence {
+        Some((is_filtered, it)) => (is_filtered, it.results, it.total_size, it.next),
+        None => (true, Vec::new(), None, None),
+    };
+    let needs_hints = results.is_empty() && cases.is_none() && !has_failed;
+    Ok(render(&SearchScreen {
+        hints: if needs_hints { hints_for(&visit, &filter).await? } else { Vec::new() },
+        items: Item::of_results(results, &visit.page),
+        next: next.map(|it| visit.query.with("after", &it.to_string())),
+        page: visit.page,
+        query: visit.query,
+        cases,
+        spoken,
         total,
-        next,
         filter,
         is_filtered,
-        hints,
-        waiting,
         problem,
-    };
-    match result {
-        Ok((is_filtered, found)) => {
-            screen.items = Item::of_results(found.results, &screen.officers);
-            screen.next = found.next.map(|it| screen.query.with("after", &it.to_string()));
-            (screen.total, screen.is_filtered) = (found.total_size, is_filtered);
-        }
-        // The form stays, so that the search can be corrected.
-        Err(ref failure @ Failure::Error(ref error)) => {
-            screen.problem = Some((failure.message(screen.page.language), error.message.clone()));
-        }
-        Err(failure) => return Err(failure),
-    }
-    Ok(render(&screen))
+        has_failed,
+    }))
 }
 
-/// `named` has the officers whose name was given.
-async fn hints_for(
-    visit: &Visit,
-    filter: &SearchFilter,
-    named: &[SimilarRecord],
-) -> Result<Vec<Hint>, Failure> {
+/// Returns a page of the results for a query of this screen.
+pub(super) async fn find(visit: &Visit, query: &Form, limit: usize) -> Result<SearchPage, Failure> {
+    let search = search_of(visit, query, limit).await?;
+    Ok(visit.console.gateway.search(&visit.actor, search).await?)
+}
+
+/// Counts the results for a query of this screen, unless the index cannot answer now. A search for
+/// findings counts up to 100.
+pub(super) async fn count(visit: &Visit, query: &str) -> Option<u64> {
+    let query = Form::decode(query.as_bytes());
+    let found = find(visit, &query, if query.has("findings") { 100 } else { 1 }).await.ok()?;
+    Some(found.total_size.unwrap_or(found.results.len() as u64))
+}
+
+/// Returns the cases with the words, which need not have any evidence.
+async fn found_cases(visit: &Visit) -> Result<Option<FoundCases>, Failure> {
+    let Visit { page, query, .. } = visit;
+    let text = query.optional("case").unwrap_or_else(|| query.text("text"));
+    if query.has("after") || !text.contains(char::is_alphanumeric) {
+        return Ok(None);
+    }
+    let url = format!("/cases{}", Form::decode(b"").with("text", &text));
+    let wanted = FindRecords { text, limit: CASES_MAX, ..FindRecords::of(RecordKind::Case) };
+    let found = Failure::unless_rejected(visit.find_records(wanted).await)?;
+    Ok(found.filter(|it| it.total > 0).map(|it| FoundCases {
+        url: (it.total > CASES_MAX as u64).then_some(url),
+        total: it.total,
+        table: cases::table(page, it.items),
+    }))
+}
+
+/// Returns the certificate numbers of the officers with a name, or else with a part of it.
+async fn officers_named(visit: &Visit, text: &str) -> Result<Vec<String>, Failure> {
+    if !text.contains(char::is_alphabetic) {
+        return Ok(Vec::new());
+    }
+    let all = FindRecords::of(RecordKind::Person);
+    let found =
+        visit.find_records(FindRecords { text: text.to_owned(), limit: SIMILAR_MAX, ..all });
+    let (mut whole, mut partial) = (Vec::new(), Vec::new());
+    for revision in found.await?.items {
+        let Record::Person(it) = revision.record else { continue };
+        let mut names = it.title.iter().chain(&it.certificate_no).chain([&it.id]);
+        let is_whole = names.any(|name| fold_name(name) == fold_name(text));
+        let numbers = if is_whole { &mut whole } else { &mut partial };
+        numbers.extend(it.certificate_no.clone());
+    }
+    Ok(if whole.is_empty() { partial } else { whole })
+}
+
+async fn hints_for(visit: &Visit, filter: &SearchFilter) -> Result<Vec<Hint>, Failure> {
+    let named = officers_named(visit, filter.officer.as_deref().unwrap_or_default()).await?;
     let Visit { console, page, actor, query } = visit;
     let unknown = console.gateway.unknown_references(actor, filter.references()).await?;
     let unknown = unknown.into_iter().flatten().filter(|it| !it.is_spelling()).map(|it| {
@@ -130,7 +203,9 @@ async fn hints_for(
     Ok(unknown.chain(incomplete).collect())
 }
 
-async fn search_of(Visit { console, page, actor, query }: &Visit) -> Result<Search, Failure> {
+async fn search_of(visit: &Visit, query: &Form, limit: usize) -> Result<RefinedSearch, Failure> {
+    let Visit { console, page, actor, .. } = visit;
+    let named = <[String; 1]>::try_from(officers_named(visit, &query.text("officer")).await?);
     let calendar = console.policy(actor).await?.supervision.calendar();
     let time = |name| query.time(name, calendar, page.now, Direction::Past);
     let mut text = phrases(&query.text("text"));
@@ -141,16 +216,21 @@ async fn search_of(Visit { console, page, actor, query }: &Visit) -> Result<Sear
         evidence,
         since: time("since")?.map(|it| it.since),
         until: time("until")?.map(|it| it.until),
-        officer: query.optional("officer"),
+        officer: named.ok().map(|[only]| only).or(query.optional("officer")),
+        org_unit: query.optional("unit"),
         recorder: query.optional("recorder"),
         case: query.optional("case"),
         kind: query.parse("kind")?,
         hold: query.optional("hold"),
-        held: query.has("held").then_some(true),
+        held: query.has("held").then_some(true).or(query.has("free").then_some(false)),
         findings: if query.has("findings") { FindingKind::ALL.to_vec() } else { Vec::new() },
         ..SearchFilter::default()
     };
-    Ok(Search { filter, oldest_first: false, after: query.parse("after")?, limit: PAGE_ITEMS })
+    let mut refinement = refinement_of(query)?;
+    refinement.expires_before =
+        query.parse::<u16>("expires")?.map(|it| page.now.plus_days(it.into()));
+    let search = Search { filter, oldest_first: false, after: query.parse("after")?, limit };
+    Ok(RefinedSearch { search, refinement })
 }
 
 fn refinement_of(query: &Form) -> Result<Refinement, Failure> {
@@ -158,6 +238,8 @@ fn refinement_of(query: &Form) -> Result<Refinement, Failure> {
     (it.stage, it.consent) = (query.parse("stage")?, query.parse("consent")?);
     (it.volume, it.media_type) = (query.optional("volume"), query.optional("media_type"));
     (it.undescribed, it.important) = (query.has("undescribed"), query.has("important"));
+    (it.mine, it.unassigned) = (query.has("mine"), query.has("unassigned"));
+    it.lenient = ["text", "officer", "case", "recorder"].iter().any(|it| query.has(it));
     Ok(it)
 }
 

@@ -23,6 +23,7 @@ use crate::{
 #[template(path = "share_code.html")]
 struct CodeScreen {
     page: Page,
+    agency: String,
     is_wrong: bool,
 }
 
@@ -32,6 +33,7 @@ struct ShareScreen {
     page: Page,
     screens: Vec<Screen>,
     grant: Grant,
+    agency: String,
     captured_at: Option<Timestamp>,
     expires_at: Timestamp,
 }
@@ -44,13 +46,15 @@ pub(crate) async fn show(
 ) -> Result<Response, Failure> {
     let access = match console.link(&secret, &headers).await {
         Err(failure) if failure.is(RejectionCode::CodeRequired) => {
-            return Ok(render(&CodeScreen { page, is_wrong: false }));
+            let agency = sender(&console, &secret).await?;
+            return Ok(render(&CodeScreen { page, agency, is_wrong: false }));
         }
         access => access?,
     };
     let (Some(grant), Some(view)) = (access.grant, access.view) else {
         return Err(Failure::LinkEnded);
     };
+    let agency = console.agency_name(None, &grant.holder).await?;
     let evidence = EvidenceSummary::from(view.record);
     let stated = evidence.media.as_ref().and_then(|it| it.captured_at);
     let captured_at = evidence.descriptor.captured_at.or(stated);
@@ -61,6 +65,7 @@ pub(crate) async fn show(
         page,
         screens,
         grant,
+        agency,
         captured_at,
         expires_at: access.token.expires_at,
     }))
@@ -80,9 +85,16 @@ pub(crate) async fn enter_code(
             Ok((cookie, Redirect::to(&format!("/share/{secret}"))).into_response())
         }
         Err(failure) if failure.is(RejectionCode::CodeRequired) => {
-            Ok((StatusCode::FORBIDDEN, render(&CodeScreen { page, is_wrong: true }))
+            let agency = sender(&console, &secret).await?;
+            Ok((StatusCode::FORBIDDEN, render(&CodeScreen { page, agency, is_wrong: true }))
                 .into_response())
         }
         Err(failure) => Err(failure),
     }
+}
+
+/// Returns the name of the agency that has made a link.
+async fn sender(console: &Console, secret: &str) -> Result<String, Failure> {
+    let owner = console.gateway.token(secret).await.map_err(link_failure)?.token.owner;
+    console.agency_name(None, &owner.name).await
 }

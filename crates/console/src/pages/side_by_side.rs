@@ -8,7 +8,7 @@ use super::{
     Visit,
     evidence::{NoteRow, notes},
     grants,
-    item::{Item, Officers, Screen},
+    item::{Item, Screen},
 };
 use crate::{
     failure::Failure,
@@ -36,7 +36,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         let reason = format!("has {} videos; select 2 to {SCREENS_MAX}", ids.len());
         return Err(WireError::invalid("evidence", reason).into());
     }
-    let (officers, grants) = tokio::try_join!(Officers::read(&visit), grants::own(&visit))?;
+    let grants = grants::own(&visit).await?;
     let (page, title) = (visit.page.clone(), String::new());
     let mut shown = SideBySideScreen {
         page,
@@ -48,7 +48,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     };
     let mut common = i64::MIN..i64::MAX;
     for id in ids {
-        let item = Item::new(visit.console.gateway.evidence(&visit.actor, id).await?, &officers);
+        let item = Item::new(visit.console.gateway.evidence(&visit.actor, id).await?, &visit.page);
         let permissions = visit.permissions_for(id).await?;
         let usable = grants.iter().filter(|it| grants::is_usable(it, visit.page.now));
         shown.screens.push(item.screen(&permissions, usable));

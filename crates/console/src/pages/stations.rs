@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::{
     Visit,
-    directory::{Units, name_in_use},
+    directory::{Pending, Units, name_in_use},
     submission::Submission,
 };
 use crate::{
@@ -34,7 +34,7 @@ struct StationsScreen {
     stations: Stations,
     units: Units,
     dispatch: RulePage,
-    has_pending: bool,
+    pending: Pending,
 }
 
 pub(super) struct Stations {
@@ -90,12 +90,15 @@ fn state(page: &Page, station: &StationStatus) -> Cell {
         StationState::Behind => Cell::tag(Tone::Alert, page.t("Behind", "上传积压")),
         StationState::Problems => Cell::tag(Tone::Alert, page.t("Has problems", "有异常")),
         StationState::Ok => Cell::tag(Tone::Good, page.t("Healthy", "正常")),
-        StationState::NoAgent => Cell::tag(Tone::Plain, page.t("Never reported", "从未上报")),
+        StationState::NoAgent => Cell::tag(Tone::Alert, page.t("Never reported", "从未上报")),
         StationState::Inactive => Cell::tag(Tone::Plain, page.t("Inactive", "已停用")),
         _ => Cell::tag(Tone::Plain, page.t("Unknown", "未知")),
     };
     match station.reported_at {
         Some(time) => cell.note(page.t("Last report", "最近上报")).time(time),
+        None if station.state == StationState::NoAgent => {
+            cell.note(page.t("Join it, and start its agent.", "请完成接入并启动采集程序。"))
+        }
         None => cell,
     }
 }
@@ -130,7 +133,7 @@ impl StationsScreen {
             page.t("Version", "版本"),
         ];
         Table::new(page, headings, stations.statuses.iter().map(row))
-            .if_empty(page.t("No station is registered.", "尚未登记采集站。"))
+            .if_empty(page.t("No station is in use yet.", "还没有已生效的采集站。"))
     }
 
     fn waited(&self, seconds: &u64) -> String {
@@ -151,7 +154,7 @@ impl StationsScreen {
             problem::CARD_READ_ONLY => ("Card is read-only", "存储卡只读"),
             problem::CLOCK_WRONG => ("Camera clock is wrong", "记录仪时钟有误"),
             problem::FILE_GROWING => ("File is still being written", "文件仍在写入"),
-            problem::GATEWAY_UNREACHABLE => ("Gateway is unreachable", "无法连接网关"),
+            problem::GATEWAY_UNREACHABLE => ("Gateway is unreachable", "无法连接服务器"),
             problem::INTERRUPTED => ("Agent was interrupted", "采集程序曾意外中断"),
             problem::MOUNT_FAILED => ("Camera cannot be mounted", "无法挂载记录仪"),
             problem::NAME_COLLISION => ("Files have the same name", "文件重名"),
@@ -163,8 +166,8 @@ impl StationsScreen {
             problem::SPOOL_FULL => ("Spool is full", "暂存区已满"),
             problem::STATION_CLOCK_WRONG => ("Station clock is wrong", "采集站时钟有误"),
             problem::UNREADABLE => ("File cannot be read", "文件无法读取"),
-            problem::WRONG_RECEIPT => ("Gateway sent a wrong receipt", "网关返回的回执有误"),
-            _ => return self.page.name(kind),
+            problem::WRONG_RECEIPT => ("Gateway sent a wrong receipt", "服务器返回的回执有误"),
+            _ => ("Another problem", "其他异常"),
         };
         self.page.t(english, chinese).to_owned()
     }
@@ -172,12 +175,12 @@ impl StationsScreen {
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     visit.console.gateway.check_has_filing().await?;
-    let (stations, units, has_pending) =
-        tokio::try_join!(Stations::read(&visit), Units::read(&visit), visit.has_pending_changes())?;
+    let (stations, units, pending) =
+        tokio::try_join!(Stations::read(&visit), Units::read(&visit), Pending::read(&visit))?;
     let before = visit.query.parse("before")?;
     let dispatch =
         visit.read(ListRules { before, limit: RULES_MAX, ..ListRules::default() }).await?;
-    Ok(render(&StationsScreen { page: visit.page, stations, units, dispatch, has_pending }))
+    Ok(render(&StationsScreen { page: visit.page, stations, units, dispatch, pending }))
 }
 
 pub(crate) async fn save(sent: Submission) -> Result<Response, Failure> {
@@ -202,11 +205,11 @@ pub(crate) async fn invite(sent: Submission) -> Result<Response, Failure> {
         let summary = match records {
             [Record::Change(_)] => page.t(
                 "Another administrator must first approve the station under Approvals. Then install Custos on its computer, and run this command there as root.",
-                "须先由另一位管理员在“审批”中批准。然后在采集站计算机上安装 Custos，并以 root 身份运行此命令。",
+                "须先由另一位管理员在“审批”中批准。然后在采集站计算机上安装 Custos，并以系统管理员身份运行此命令。",
             ),
             _ => page.t(
                 "Install Custos on the computer of the station, and run this command there as root.",
-                "请在采集站计算机上安装 Custos，并以 root 身份运行此命令。",
+                "请在采集站计算机上安装 Custos，并以系统管理员身份运行此命令。",
             ),
         };
         json!({ "dialog": "join", "summary": summary, "secret": code.command })

@@ -1,11 +1,14 @@
 //! Figures, the records behind them, and the assessment.
 
 use askama::Template;
-use axum::response::Response;
+use axum::{
+    http::StatusCode,
+    response::{IntoResponse, Response},
+};
 use custos_core::{
     Calendar, CalendarUnit, Period, Timestamp,
-    records::{OrgUnit, Record, RecordKind},
-    reference::suggestion,
+    records::{CaseName, OrgUnit, Record, RecordKind},
+    reference::{Reference, ReferenceKind, SimilarRecord, fold},
     statistics::{
         AnyFigure, CountedRecord, Counts, Dimension, Figure, GetStatistics, ListAnyCounted,
         Selector, Statistics, StatisticsFilter, StatisticsRow, percent,
@@ -13,12 +16,10 @@ use custos_core::{
 };
 use custos_wire::WireError;
 
-use super::{
-    Visit, case_url,
-    item::{Item, Officers},
-};
+use super::{Visit, case_url, item::Item};
 use crate::{
-    failure::Failure,
+    failure::{Failure, Problem},
+    form::Form,
     page::{Page, render},
 };
 
@@ -26,6 +27,14 @@ const PAGE_ITEMS: usize = 100;
 /// Longer periods are plotted by month.
 const PLOTTED_DAYS_MAX: i64 = 93;
 const BARS_MAX: usize = 120;
+const PERIODS: [(&str, &str, &str); 6] = [
+    ("this-month", "This month", "本月"),
+    ("last-month", "Last month", "上月"),
+    ("this-quarter", "This quarter", "本季度"),
+    ("last-quarter", "Last quarter", "上季度"),
+    ("this-year", "This year", "今年"),
+    ("last-year", "Last year", "去年"),
+];
 const HEADLINE: [Figure; 5] = [
     Figure::Hours,
     Figure::UploadRate,
@@ -52,7 +61,6 @@ const COLUMNS: [Figure; 11] = [
 struct Selection {
     filter: StatisticsFilter,
     calendar: Calendar,
-    officers: Officers,
     units: Vec<OrgUnit>,
 }
 
@@ -67,8 +75,7 @@ struct Number {
 
 impl Selection {
     async fn of(visit: &Visit) -> Result<Self, Failure> {
-        let (policy, officers) =
-            tokio::try_join!(visit.console.policy(&visit.actor), Officers::read(visit))?;
+        let policy = visit.console.policy(&visit.actor).await?;
         let calendar = policy.supervision.calendar();
         let text = visit.query.optional("period").unwrap_or("this-month".to_owned());
         let period = calendar
@@ -78,14 +85,7 @@ impl Selection {
         for dimension in Dimension::ALL {
             // A field lists alternatives; several fields must all match.
             for field in visit.query.all(dimension.name()) {
-                let value = |text: &str| match text.trim() {
-                    "-" => String::new(),
-                    text => text.to_owned(),
-                };
-                selectors.push(Selector {
-                    dimension: *dimension,
-                    values: field.split('|').map(value).collect(),
-                });
+                selectors.push(selector(*dimension, field));
             }
         }
         let mut filter = StatisticsFilter { period, selectors };
@@ -94,16 +94,19 @@ impl Selection {
             filter.selectors.iter_mut().filter(|it| it.dimension == Dimension::Officer);
         let values: Vec<_> = of_officers.flat_map(|it| &mut it.values).collect();
         for value in values.into_iter().take(NAMES_MAX) {
-            match &officers.named(visit, value).await?[..] {
+            match &officers_named(visit, value).await?[..] {
                 [] => {}
                 [only] => value.clone_from(&only.id),
-                several => {
-                    let reason = format!("is the name of several officers{}", suggestion(several));
-                    return Err(WireError::invalid("officer", reason).into());
+                _ => {
+                    return Err(Failure::said(
+                        "officer",
+                        "This is the name of several officers. Choose one from the list.",
+                        "有多名执法人员符合此姓名，请从列表中选择。",
+                    ));
                 }
             }
         }
-        Ok(Self { filter, calendar, officers, units: units(visit).await? })
+        Ok(Self { filter, calendar, units: units(visit).await? })
     }
 
     async fn read(
@@ -147,37 +150,8 @@ impl Selection {
             .unwrap_or_default()
     }
 
-    /// Returns the selectors that the form has no field for, as names and values.
-    fn others(&self) -> Vec<(Dimension, String)> {
-        let mut shown = vec![Dimension::OrgUnit, Dimension::Officer];
-        let others = self
-            .filter
-            .selectors
-            .iter()
-            .filter(|it| shown.extract_if(.., |one| *one == it.dimension).count() == 0);
-        others.map(|it| (it.dimension, field(it))).collect()
-    }
-
     fn describe(&self, page: &Page) -> String {
-        let selected = self.filter.selectors.iter().map(|Selector { dimension, values }| {
-            let name = |value: &String| match dimension {
-                Dimension::Officer if !value.is_empty() => {
-                    self.officers.names(std::slice::from_ref(value))
-                }
-                Dimension::OrgUnit if !value.is_empty() => self
-                    .units
-                    .iter()
-                    .find(|it| it.id == *value)
-                    .map_or(value, |it| &it.title)
-                    .clone(),
-                _ => key_name(page, *dimension, value),
-            };
-            format!(
-                "{} {}",
-                page.name(dimension),
-                values.iter().map(name).collect::<Vec<_>>().join(" / ")
-            )
-        });
+        let selected = self.filter.selectors.iter().map(|it| describe(page, it));
         let agencies =
             self.units.iter().filter(|it| it.parent.is_none()).map(|it| it.title.clone());
         let agencies = agencies.filter(|_| self.field(Dimension::OrgUnit).is_empty());
@@ -225,13 +199,41 @@ impl Selection {
         let score = row.counts.score(&all.weights);
         Group {
             name: row.title.clone().unwrap_or_else(|| key_name(page, by, &row.key)),
-            key: row.title.as_ref().filter(|it| **it != row.key).map(|_| row.key.clone()),
+            key: row
+                .title
+                .as_ref()
+                .filter(|it| **it != row.key && by != Dimension::OrgUnit)
+                .map(|_| row.key.clone()),
             url: self.url("/statistics", &filter),
             numbers: columns.iter().map(|it| self.number(&filter, *it, &row.counts)).collect(),
             score: Number { text: score_text(score), url: self.url("/assessment", &filter) },
             rank: score.unwrap_or(-1.0),
         }
     }
+}
+
+/// Returns the officers whose name has the text, and none if it is a certificate number.
+async fn officers_named(visit: &Visit, text: &str) -> Result<Vec<SimilarRecord>, Failure> {
+    if !text.contains(char::is_alphabetic) {
+        return Ok(Vec::new());
+    }
+    let references = vec![Reference { kind: ReferenceKind::Officer, text: text.to_owned() }];
+    let unknown = visit.console.gateway.unknown_references(&visit.actor, references).await?;
+    let similar = unknown.into_iter().flatten().flat_map(|it| it.similar);
+    Ok(similar.filter(|it| !fold(text).starts_with(&fold(&it.id))).collect())
+}
+
+fn selector(dimension: Dimension, field: &str) -> Selector {
+    let value = |text: &str| match text.trim() {
+        "-" => String::new(),
+        text => text.to_owned(),
+    };
+    Selector { dimension, values: field.split('|').map(value).collect() }
+}
+
+fn describe(page: &Page, Selector { dimension, values }: &Selector) -> String {
+    let names = Vec::from_iter(values.iter().map(|it| key_name(page, *dimension, it)));
+    format!("{} {}", page.name(dimension), names.join(" / "))
 }
 
 fn field(selector: &Selector) -> String {
@@ -243,6 +245,9 @@ fn key_name(page: &Page, dimension: Dimension, key: &str) -> String {
     match dimension {
         _ if key.is_empty() => page.t("(none)", "（无）").to_owned(),
         Dimension::CaseType | Dimension::CaseState | Dimension::Stage => page.name(key),
+        Dimension::Officer => page.officers(&[key.to_owned()]),
+        Dimension::OrgUnit => page.unit(key),
+        Dimension::Volume => page.volume(key),
         _ => key.to_owned(),
     }
 }
@@ -281,10 +286,54 @@ struct Bar {
     height: f64,
 }
 
+/// It shows what was typed, also if that selects nothing.
+#[derive(Template)]
+#[template(path = "statistics_form.html")]
+struct SelectionForm<'a> {
+    page: Page,
+    query: &'a Form,
+    period: String,
+    by: Dimension,
+    problem: Problem,
+}
+
+impl<'a> SelectionForm<'a> {
+    fn new(Visit { page, query, .. }: &'a Visit, problem: Problem) -> Self {
+        let usual = if query.has("unit") { Dimension::Officer } else { Dimension::OrgUnit };
+        let by = Dimension::from_name(&query.text("by")).unwrap_or(usual);
+        Self { page: page.clone(), query, period: query.text("period"), by, problem }
+    }
+
+    /// Returns the selectors that have no field, with their values and labels.
+    fn others(&self) -> Vec<(Dimension, &str, String)> {
+        let of = |&dimension: &Dimension| {
+            let has_field = matches!(dimension, Dimension::OrgUnit | Dimension::Officer);
+            let values = self.query.all(dimension.name()).skip(usize::from(has_field));
+            values.map(move |it| (dimension, it, describe(&self.page, &selector(dimension, it))))
+        };
+        Dimension::ALL.iter().flat_map(of).collect()
+    }
+
+    fn periods(&self) -> Vec<(&'static str, String)> {
+        let link = |(name, english, chinese)| {
+            (self.page.t(english, chinese), self.query.with("period", name))
+        };
+        PERIODS.map(link).into()
+    }
+}
+
+#[derive(Template)]
+#[template(path = "statistics_rejected.html")]
+struct RejectedScreen<'a> {
+    page: Page,
+    form: SelectionForm<'a>,
+}
+
 #[derive(Template)]
 #[template(path = "statistics.html")]
-struct StatisticsScreen {
+struct StatisticsScreen<'a> {
     page: Page,
+    form: SelectionForm<'a>,
     selection: Selection,
     by: Dimension,
     headline: Vec<Line>,
@@ -296,22 +345,31 @@ struct StatisticsScreen {
 }
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
-    let selection = Selection::of(&visit).await?;
+    let (screen, problem) = visit.page.attempt(figures(&visit).await)?;
+    Ok(screen.unwrap_or_else(|| {
+        let form = SelectionForm::new(&visit, problem);
+        (StatusCode::BAD_REQUEST, render(&RejectedScreen { page: visit.page.clone(), form }))
+            .into_response()
+    }))
+}
+
+async fn figures(visit: &Visit) -> Result<Response, Failure> {
+    let selection = Selection::of(visit).await?;
     let Selection { filter, calendar, .. } = &selection;
-    let by =
-        visit.query.parse("by")?.unwrap_or(match selection.field(Dimension::OrgUnit).is_empty() {
-            true => Dimension::OrgUnit,
-            false => Dimension::Officer,
-        });
+    let form = SelectionForm {
+        period: selection.period(),
+        ..SelectionForm::new(visit, Problem::default())
+    };
+    let by = visit.query.parse("by")?.unwrap_or(form.by);
     let days = (filter.period.until.as_millis() - filter.period.since.as_millis()) / 86_400_000;
     let (step, unit) = match days <= PLOTTED_DAYS_MAX {
         true => (Dimension::Day, CalendarUnit::Day),
         false => (Dimension::Month, CalendarUnit::Month),
     };
     // One after the other, because a ledger member runs only a few at a time.
-    let now = selection.read(&visit, filter, Some(by)).await?;
-    let before = selection.read(&visit, &selection.previous(), None).await?;
-    let over_time = selection.read(&visit, filter, Some(step)).await?;
+    let now = selection.read(visit, filter, Some(by)).await?;
+    let before = selection.read(visit, &selection.previous(), None).await?;
+    let over_time = selection.read(visit, filter, Some(step)).await?;
     let steps =
         std::iter::successors(Some(calendar.around(unit, filter.period.since)), |last: &Period| {
             (last.until < filter.period.until).then(|| calendar.around(unit, last.until))
@@ -355,7 +413,8 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         columns,
         rates: lines(AnyFigure::RATES),
         counts: lines(AnyFigure::COUNTS),
-        page: visit.page,
+        page: visit.page.clone(),
+        form,
         selection,
     }))
 }
@@ -456,23 +515,26 @@ pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
     let found = visit.read(ListAnyCounted { filter, figure, after, limit: PAGE_ITEMS }).await?;
     let (mut items, mut rows, page) = (Vec::new(), Vec::new(), &visit.page);
     for counted in found.records {
-        let officers = selection.officers.names(counted.values(Dimension::Officer));
+        let officers = page.officers(counted.values(Dimension::Officer));
         let CountedRecord { record, evidence, findings, missing, .. } = counted;
         if let Some(mut evidence) = evidence {
             evidence.metadata = Some(record);
-            items.push(Item { findings, officers, ..Item::new(evidence, &selection.officers) });
+            items.push(Item { findings, officers, ..Item::new(evidence, &visit.page) });
             continue;
         }
         let id = record.record.id().to_owned();
         let (url, title, state) = match record.record {
             Record::Case(it) => {
+                let missing = describe_missing(&visit, &id, &missing).await?;
                 (Some(case_url(&id)), it.title, [vec![page.name(it.state)], missing].concat())
             }
             Record::Finding(it) => {
                 let state = super::findings::state(page, &it).to_owned();
                 (Some(format!("/findings/{id}")), Some(it.opened.reason), vec![state])
             }
-            Record::Recorder(it) => (None, it.model, Vec::from_iter(it.issued_to)),
+            Record::Recorder(it) => {
+                (None, it.model, Vec::from_iter(it.issued_to.map(|it| page.person(it))))
+            }
             _ => (None, None, Vec::new()),
         };
         rows.push(RecordRow { id, url, title: title.unwrap_or_default(), officers, state });
@@ -486,6 +548,20 @@ pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
         items,
         rows,
     }))
+}
+
+/// The index has English texts. The report of the case has what they were made from.
+async fn describe_missing(
+    visit: &Visit,
+    case: &str,
+    texts: &[String],
+) -> Result<Vec<String>, Failure> {
+    if texts.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (page, report) = (&visit.page, visit.read(CaseName { case: case.to_owned() }).await?);
+    let items = report.missing_items.iter().filter(|it| texts.contains(&it.to_string()));
+    Ok(items.map(|it| format!("{} · {}", page.name(it.stage), page.missing(it))).collect())
 }
 
 /// Says in one line what a figure counts. `docs/statistics.md` is exact.
@@ -517,7 +593,7 @@ fn basic_meaning(page: &Page, figure: &Figure) -> &'static str {
             "之前有中断或缺失，或之后缺少结尾的片段",
         ),
         Figure::MissingNotices => {
-            ("Recordings in which the party was not notified", "未告知当事人的录制")
+            ("Recordings without a mark for the notice to the party", "未标记告知当事人时刻的录制")
         }
         Figure::Reviewed => ("Video and audio with a verdict", "已有审查结论的音像记录"),
         Figure::FailedReviews => ("Reviewed items with a fault", "审查发现问题的音像记录"),

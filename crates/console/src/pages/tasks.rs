@@ -3,19 +3,15 @@ use axum::response::Response;
 use custos_core::{
     RejectionCode, Timestamp,
     continuity::FindingKind,
-    records::{ListPage, Record, RecordList, Revision},
+    records::{HistoryPage, ListPage, Record, RecordKind, RecordList, Revision},
     search::{Search, SearchFilter},
     statistics::{Figure, ListCounted, StatisticsFilter},
     tasks::WorkList,
 };
-use custos_ledger::tasks::ListTasks;
+use custos_ledger::{tasks::ListTasks, tokens::Permission};
 use futures::future::try_join_all;
 
-use super::{
-    Visit, case_url,
-    item::{Item, Officers},
-    list,
-};
+use super::{Visit, case_url, dispositions, expiring, item::Item, list};
 use crate::{
     failure::Failure,
     page::{Page, render},
@@ -33,7 +29,7 @@ const LISTS: [(RecordList, [&str; 4]); 8] = [
     ),
     (
         RecordList::GrantsPending,
-        ["Applications without a decision", "待审批的申请", "Due", "答复期限"],
+        ["Applications without a decision", "待审批的调阅申请", "Due", "答复期限"],
     ),
     (RecordList::ArchiveDue, ["Cases to archive", "待归档的案件", "Due", "归档期限"]),
     (RecordList::Unassigned, ["Evidence without a case", "未归入案件的证据", "Sealed", "封存时间"]),
@@ -56,7 +52,10 @@ const LISTS: [(RecordList, [&str; 4]); 8] = [
 #[template(path = "tasks.html")]
 struct TasksScreen {
     page: Page,
+    /// Limits a list that is shown alone.
+    unit: Option<String>,
     lists: Vec<TaskList>,
+    expiring: u64,
     /// Evidence with findings.
     items: Vec<Item>,
 }
@@ -78,32 +77,50 @@ struct Task {
 }
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
-    if let Some(name) = WorkList::from_name(&visit.query.text("list")) {
-        let lists = Vec::from_iter(work_list(&visit, name, true).await?);
-        return Ok(render(&TasksScreen { page: visit.page, lists, items: Vec::new() }));
-    }
-    let only: Option<RecordList> = visit.query.parse("list")?;
-    let shown = LISTS.iter().filter(|(list, _)| only.is_none_or(|it| it == *list));
-    let mut lists =
-        try_join_all(shown.map(|(list, texts)| read(&visit, *list, texts, only.is_some()))).await?;
-    lists.retain(|it| !it.tasks.is_empty() || (only.is_some() && it.more.is_some()));
-    let mut items = Vec::new();
-    if only.is_none() {
-        lists.extend(incomplete_cases(&visit).await?);
-        let others = WorkList::ALL.iter().map(|it| work_list(&visit, *it, false));
-        lists.extend(try_join_all(others).await?.into_iter().flatten());
-        let filter =
-            SearchFilter { findings: FindingKind::ALL.to_vec(), ..SearchFilter::default() };
-        match visit
-            .read(Search { filter, limit: OVERVIEW_ITEMS as usize, ..Search::default() })
-            .await
-        {
-            // The other lists do not need the index.
-            Err(failure) if failure.is(RejectionCode::IndexRebuilding) => {}
-            found => items = Item::of_results(found?.results, &Officers::read(&visit).await?),
+    let wanted = match visit.query.optional("list") {
+        Some(name) => name,
+        // An administrator can act on no other list.
+        None if visit.page.is_for_administrator() => RecordList::RecordersSilent.to_string(),
+        None => return overview(visit).await,
+    };
+    let list = match WorkList::from_name(&wanted) {
+        Some(name) => work_list(&visit, name, true).await?,
+        None => {
+            let name: RecordList = crate::form::parse("list", &wanted)?;
+            let (_, texts) = LISTS.iter().find(|it| it.0 == name).ok_or_else(Failure::not_found)?;
+            Some(read(&visit, name, texts, true).await?)
+                .filter(|it| !it.tasks.is_empty() || it.more.is_some())
         }
+    };
+    let (unit, lists) = (visit.query.optional("unit"), Vec::from_iter(list));
+    Ok(render(&TasksScreen { page: visit.page, unit, lists, expiring: 0, items: Vec::new() }))
+}
+
+async fn overview(visit: Visit) -> Result<Response, Failure> {
+    // The ledger finds expired evidence only by reading all of it, so the index counts it instead.
+    let shown = LISTS.iter().filter(|it| it.0 != RecordList::RetentionExpired);
+    let (mut lists, cases, others, items) = tokio::try_join!(
+        try_join_all(shown.map(|(list, texts)| read(&visit, *list, texts, false))),
+        incomplete_cases(&visit),
+        try_join_all(WorkList::ALL.iter().map(|it| work_list(&visit, *it, false))),
+        with_findings(&visit),
+    )?;
+    lists.retain(|it| !it.tasks.is_empty());
+    lists.extend(cases.into_iter().chain(others.into_iter().flatten()));
+    let expiring = match visit.page.may(Permission::ReviewHold) {
+        true => expiring::count(&visit).await.unwrap_or(0),
+        false => 0,
+    };
+    Ok(render(&TasksScreen { page: visit.page, unit: None, lists, expiring, items }))
+}
+
+async fn with_findings(visit: &Visit) -> Result<Vec<Item>, Failure> {
+    let filter = SearchFilter { findings: FindingKind::ALL.to_vec(), ..SearchFilter::default() };
+    match visit.read(Search { filter, limit: OVERVIEW_ITEMS as usize, ..Search::default() }).await {
+        // The other lists do not need the index.
+        Err(failure) if failure.is(RejectionCode::IndexRebuilding) => Ok(Vec::new()),
+        found => Ok(Item::of_results(found?.results, &visit.page)),
     }
-    Ok(render(&TasksScreen { page: visit.page, lists, items }))
 }
 
 async fn incomplete_cases(visit: &Visit) -> Result<Option<TaskList>, Failure> {
@@ -137,17 +154,18 @@ async fn incomplete_cases(visit: &Visit) -> Result<Option<TaskList>, Failure> {
     }))
 }
 
-/// Returns the size and the start of a page.
-fn window(visit: &Visit, is_alone: bool) -> (u32, Option<String>) {
+/// Returns the size, the start and the unit of a page.
+fn window(visit: &Visit, is_alone: bool) -> (u32, Option<String>, Option<String>) {
     match is_alone {
-        true => (PAGE_ITEMS, visit.query.optional("after")),
-        false => (OVERVIEW_ITEMS, None),
+        true => (PAGE_ITEMS, visit.query.optional("after"), visit.query.optional("unit")),
+        false => (OVERVIEW_ITEMS, None, None),
     }
 }
 
 fn more_url(visit: &Visit, name: &str, next: &str, is_alone: bool) -> String {
     match is_alone {
         true => visit.query.with("after", next),
+        false if name == RecordList::Unassigned.name() => "/search?unassigned=1".to_owned(),
         false => format!("?list={name}"),
     }
 }
@@ -157,8 +175,9 @@ async fn work_list(
     name: WorkList,
     is_alone: bool,
 ) -> Result<Option<TaskList>, Failure> {
-    let (page, (limit, after)) = (&visit.page, window(visit, is_alone));
-    let query = ListTasks { after, limit: limit as usize, ..ListTasks::new(name, page.now) };
+    let (page, (limit, after, org_unit)) = (&visit.page, window(visit, is_alone));
+    let query =
+        ListTasks { after, org_unit, limit: limit as usize, ..ListTasks::new(name, page.now) };
     let found = match visit.console.gateway.tasks(&visit.actor, query).await.map_err(Failure::from)
     {
         Err(failure) if !is_alone && failure.is(RejectionCode::IndexRebuilding) => return Ok(None),
@@ -193,8 +212,8 @@ async fn read(
     texts: &[&'static str; 4],
     is_alone: bool,
 ) -> Result<TaskList, Failure> {
-    let (limit, after) = window(visit, is_alone);
-    let page = visit.read(ListPage { after, ..list(name, limit) }).await?;
+    let (limit, after, org_unit) = window(visit, is_alone);
+    let page = visit.read(ListPage { after, org_unit, ..list(name, limit) }).await?;
     let more = page.next.map(|next| more_url(visit, name.name(), &next, is_alone));
     let tasks = try_join_all(page.items.into_iter().map(|it| task(visit, name, it))).await?;
     let [title, time_title] = [0, 2].map(|at| visit.page.t(texts[at], texts[at + 1]));
@@ -218,7 +237,8 @@ async fn task(visit: &Visit, list: RecordList, revision: Revision) -> Result<Tas
         Record::Hold(it) => {
             let of_evidence = it.target.evidence.map(|id| format!("/evidence/{id}"));
             let url = of_evidence.or(it.target.case.as_deref().map(case_url));
-            let detail = it.text.iter().fold(page.name(it.reason), |a, b| format!("{a}: {b}"));
+            let text = it.text.iter().map(|it| dispositions::reason(page, it));
+            let detail = text.fold(page.name(it.reason), |a, b| format!("{a}: {b}"));
             due(url, detail, it.placed.actor, Some(it.review_at))
         }
         Record::Finding(it) => due(
@@ -228,20 +248,28 @@ async fn task(visit: &Visit, list: RecordList, revision: Revision) -> Result<Tas
             Some(it.due),
         ),
         Record::Disposition(it) => {
-            let detail = format!("{}: {}", page.name(it.state), it.proposed.reason);
-            plain(detail, it.proposed.actor, it.proposed.at)
+            let reason = dispositions::reason(page, &it.proposed.reason);
+            let detail = format!("{}: {reason}", page.name(it.state));
+            let url = Some(format!("/dispositions/{}", it.id))
+                .filter(|_| page.may(Permission::CancelDisposition));
+            Task { url, ..plain(detail, it.proposed.actor, it.proposed.at) }
         }
-        Record::Recorder(it) => plain(
-            it.model.unwrap_or_default(),
-            it.issued_to.unwrap_or_default(),
-            revision.changed_at,
-        ),
+        Record::Recorder(it) => {
+            let first = HistoryPage { kind: RecordKind::Recorder, id: it.id, after: 0, limit: 1 };
+            let registered = visit
+                .read(first)
+                .await?
+                .items
+                .first()
+                .map_or(revision.changed_at, |it| it.changed_at);
+            plain(it.model.unwrap_or_default(), it.issued_to.unwrap_or_default(), registered)
+        }
         Record::Evidence(it) => {
             let id = crate::form::parse("evidence", &it.id)?;
             let evidence = visit.console.gateway.evidence(&visit.actor, id).await?;
             let time =
                 if list == RecordList::Unassigned { evidence.sealed_at } else { it.retain_until };
-            let item = Item::new(evidence, &Officers(Vec::new()));
+            let item = Item::new(evidence, &visit.page);
             let detail = item.descriptor.file_name.clone().unwrap_or_default();
             let task = plain(detail, item.evidence.uploaded_by.clone(), time);
             Task { title: item.title(), url: Some(format!("/evidence/{id}")), ..task }

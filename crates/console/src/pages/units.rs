@@ -1,5 +1,7 @@
 //! The agency and its units.
 
+use std::collections::HashMap;
+
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
@@ -7,11 +9,11 @@ use custos_core::{
     media::UtcOffset,
     records::{OrgUnit, Record, RecordKind, RecordsPolicy, UpdateOrgUnit, UpdatePolicy},
 };
-use custos_ledger::{accounts::FIRST_UNIT, tokens::Permission};
+use custos_ledger::{accounts::FIRST_UNIT, staffing::Staffing, tokens::Permission};
 
 use super::{
     Visit,
-    directory::{Units, inactive, name_in_use},
+    directory::{Pending, Units, inactive, link, name_in_use},
     submission::Submission,
 };
 use crate::{
@@ -30,7 +32,7 @@ struct UnitsScreen {
     units: Units,
     agency: Agency,
     table: Table,
-    has_pending: bool,
+    pending: Pending,
 }
 
 /// The viewer's agency, as its form shows it.
@@ -44,14 +46,9 @@ pub(super) struct Agency {
 impl Agency {
     pub(super) async fn read(visit: &Visit, units: &Units) -> Result<Self, Failure> {
         let Visit { console, actor, .. } = visit;
-        let unit = match console
-            .gateway
-            .record(actor, RecordKind::Person, &actor.name)
-            .await
-            .map(|it| it.record)
-        {
-            Ok(Record::Person(own)) => units.path(&own.org_unit).first().copied(),
-            _ => units.active().next(),
+        let unit = match visit.own_unit().await? {
+            Some(own) => units.path(&own).first().copied(),
+            None => units.active().next(),
         };
         let is_untouched = units.tree().iter().any(|(it, revision)| {
             Some(it) == unit && it.title.eq_ignore_ascii_case(FIRST_UNIT) && *revision == 1
@@ -64,17 +61,27 @@ impl Agency {
     }
 
     pub(super) fn zones(&self, page: &Page) -> Vec<(String, String)> {
-        let is_offered = |it: &i32| it % 60 == 0 || ODD_ZONES.contains(it) || *it == self.zone.0;
-        let option = |minutes: i32| {
-            let place =
-                if minutes == 480 { page.t(" (Beijing)", "（北京时间）") } else { "" };
-            (minutes.to_string(), format!("{}{place}", UtcOffset(minutes)))
-        };
-        (-720..=840).filter(is_offered).map(option).collect()
+        zones(page, self.zone.0)
     }
 }
 
-fn table(page: &Page, units: &Units) -> Table {
+/// Returns the time zones for a `choice`, by their minutes ahead of UTC.
+pub(super) fn zones(page: &Page, current: i32) -> Vec<(String, String)> {
+    let is_offered = |it: &i32| it % 60 == 0 || ODD_ZONES.contains(it) || *it == current;
+    let option = |minutes: i32| {
+        let place = if minutes == 480 { page.t(" (Beijing)", "（北京时间）") } else { "" };
+        (minutes.to_string(), format!("{}{place}", UtcOffset(minutes)))
+    };
+    (-720..=840).filter(is_offered).map(option).collect()
+}
+
+fn table(page: &Page, units: &Units, staffing: &Staffing) -> Table {
+    let mut people = HashMap::new();
+    for group in &staffing.groups {
+        for unit in units.path(&group.org_unit) {
+            *people.entry(&unit.id).or_insert(0) += group.people;
+        }
+    }
     let row = |(unit, revision): &(OrgUnit, u32)| {
         let parent = unit.parent.as_deref().unwrap_or_default();
         let state = match unit.active {
@@ -87,19 +94,26 @@ fn table(page: &Page, units: &Units) -> Table {
             .with("parent", parent)
             .with("title", &unit.title)
             .with("active", unit.active);
-        ([Cell::text(&unit.title), Cell::text(units.title(parent)), state], vec![edit])
+        let people = Cell::number(people.get(&unit.id).unwrap_or(&0))
+            .link(link("/people", "unit", &unit.id));
+        let name = Cell::text(&unit.title).id(if unit.id == unit.title { "" } else { &unit.id });
+        ([name, Cell::text(units.title(parent)), people, state], vec![edit])
     };
-    let headings = [page.t("Unit", "部门"), page.t("Part of", "上级"), page.t("State", "状态")];
+    let headings = [
+        page.t("Unit", "部门"),
+        page.t("Part of", "上级"),
+        page.t("People", "在职人数"),
+        page.t("State", "状态"),
+    ];
     Table::new(page, headings, units.tree().into_iter().map(row))
 }
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     visit.require(Permission::Register)?;
     let units = Units::read(&visit).await?;
-    let (agency, has_pending) =
-        (Agency::read(&visit, &units).await?, visit.has_pending_changes().await?);
-    let table = table(&visit.page, &units);
-    Ok(render(&UnitsScreen { page: visit.page, units, agency, table, has_pending }))
+    let (agency, pending) = (Agency::read(&visit, &units).await?, Pending::read(&visit).await?);
+    let table = table(&visit.page, &units, &visit.staffing().await?);
+    Ok(render(&UnitsScreen { page: visit.page, units, agency, table, pending }))
 }
 
 pub(crate) async fn save(sent: Submission) -> Result<Response, Failure> {

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use custos_core::{
     EvidenceKind, Stage,
-    records::{Classification, Record, RecordKind},
+    records::{Classification, RecordsPolicy},
 };
 use custos_ledger::tokens::Permission;
 
@@ -22,21 +22,22 @@ struct UploadScreen {
     query: Form,
     person: String,
     /// The certificate number of the viewer, if there is one.
-    own_number: String,
+    own_number: Vec<String>,
     /// The written records that the policy names.
     documents: Vec<String>,
 }
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     visit.require(Permission::Upload)?;
+    let own_number = Vec::from_iter(visit.own_record().await?.and_then(|it| it.certificate_no));
     let Visit { console, page, actor, query } = visit;
-    let own = console.gateway.record(&actor, RecordKind::Person, &actor.name).await;
-    let own_number = match own.map(|it| it.record) {
-        Ok(Record::Person(person)) => person.certificate_no.unwrap_or_default(),
-        _ => String::new(),
-    };
-    let documents = console.policy(&actor).await?.case_files.documents;
-    let mut documents: Vec<_> = documents.into_iter().map(|it| it.name).collect();
-    documents.dedup();
+    let documents = documents(console.policy(&actor).await?);
     Ok(render(&UploadScreen { page, query, person: actor.name, own_number, documents }))
+}
+
+/// Returns the written records that a policy names.
+pub(super) fn documents(policy: RecordsPolicy) -> Vec<String> {
+    let mut documents: Vec<_> = policy.case_files.documents.into_iter().map(|it| it.name).collect();
+    documents.dedup();
+    documents
 }

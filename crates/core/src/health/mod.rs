@@ -4,6 +4,7 @@ mod alarms;
 mod clock;
 mod keys;
 mod ledger;
+mod meanings;
 
 use serde::Serialize;
 
@@ -11,6 +12,7 @@ use self::Severity::{Error, Notice};
 pub use self::{
     alarms::{ClusterAlarm, ClusterAlarmKind},
     ledger::entries_behind,
+    meanings::meaning,
 };
 use crate::{
     ClusterStatus, DiskId, DiskReport, DiskState, DiskStatus, Fullness, NodeStatus, QuotaUse, text,

@@ -1,4 +1,4 @@
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{CaseFilePolicy, CaseType, Classification, HoldReason, SupervisionPolicy};
 use crate::{EvidenceKind, Role, Stage, named::named_enum};
@@ -12,14 +12,14 @@ named_enum!(
     }
 );
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KindPolicy {
     pub kind: EvidenceKind,
     /// Days from sealing.
     pub retention_days: u32,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClassificationPolicy {
     pub classification: Classification,
     /// Days from sealing.
@@ -27,7 +27,7 @@ pub struct ClassificationPolicy {
 }
 
 /// Requirements for cases of a type.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaseTypePolicy {
     pub case_type: CaseType,
     /// Stages in order. Each requires evidence (rule R1).
@@ -39,7 +39,7 @@ pub struct CaseTypePolicy {
 }
 
 /// Parameters of the records rules, which each agency sets. Days have 86,400 s of cluster time.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordsPolicy {
     pub incomplete_descriptor: IncompleteDescriptor,
     /// Lower limit for all retention periods (rule R10): at least 365, cannot be reduced.
@@ -80,14 +80,14 @@ pub struct RecordsPolicy {
 }
 
 /// Limits what a station or unit can upload in one calendar day.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quota {
     pub id: String,
     pub mib_per_day: u32,
 }
 
 /// An OpenID Connect provider with which people can sign in to the console.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignOnPolicy {
     pub issuer: String,
     pub client_id: String,
@@ -102,7 +102,7 @@ pub struct SignOnPolicy {
 }
 
 /// Lets the members of a group of the provider sign in with a role.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoleMapping {
     pub group: String,
     pub role: Role,

@@ -22,7 +22,7 @@ named_enum!(
         HoldsToReview = "holds-to-review",
         /// Applications without a decision, earliest deadline first (rule R27).
         GrantsPending = "grants-pending",
-        /// All grants, newest first.
+        /// All grants, newest first; or all dispositions, if the query names that kind.
         GrantsNewest = "grants-newest",
         /// Dispositions that are neither done nor cancelled.
         DispositionsPending = "dispositions-pending",

@@ -6,6 +6,7 @@ use std::{collections::BTreeMap, fmt, ops::RangeInclusive};
 
 use serde::{Deserialize, Serialize};
 
+use super::Classification;
 use crate::{Rejection, RejectionCode, Rule, named::named_enum};
 
 macro_rules! settings {
@@ -45,14 +46,34 @@ settings! {
         "A medium with copies is due for its next check after this many days.";
     ConsoleApprovals = "console_approvals", I8, Values::Switch,
         "On a single server, people sign all approvals in the console. A second server turns it off.";
+    MediaReadsOrdinary = "media_reads_ordinary", R19, Values::Switch,
+        "Media workers may read ordinary evidence, to make viewing copies, pictures and transcripts.";
+    MediaReadsPrivacy = "media_reads_privacy", R19, Values::Switch,
+        "Media workers may read evidence that is classified for privacy.";
+    MediaReadsTradeSecret = "media_reads_trade_secret", R19, Values::Switch,
+        "Media workers may read evidence that is classified as a trade secret.";
+    MediaReadsStateSecret = "media_reads_state_secret", R19, Values::Switch,
+        "Media workers may read evidence that is classified as a state secret.";
+    Transcribe = "transcribe", R19, Values::SwitchedOn,
+        "Media workers make transcripts of the recordings that they may read.";
+    ViewCopiesOnly = "view_copies_only", R18, Values::Switch,
+        "A view of a recording delivers only its viewing copy, and the original needs a grant for a copy.";
+    ShowPosters = "show_posters", R19, Values::SwitchedOn,
+        "Lists show the poster of an item to those who may watch it.";
+    ShowClassifiedPosters = "show_classified_posters", R19, Values::Switch,
+        "Lists also show the posters of classified evidence.";
+    PostersOnlyOwn = "posters_only_own", R19, Values::Switch,
+        "Only the officers of an item or of its case see its poster.";
 }
 
 enum Values {
     /// A switch that rejects requests which an earlier release accepts. It is off by default, and
     /// the status recommends it.
     Safeguard,
-    /// Any other switch. It is off by default.
+    /// Another switch that is off by default.
     Switch,
+    /// A switch that is on by default.
+    SwitchedOn,
     Number {
         default: u32,
         range: RangeInclusive<u32>,
@@ -60,6 +81,17 @@ enum Values {
 }
 
 impl Setting {
+    /// Returns the switch that lets media workers read evidence of a classification.
+    #[must_use]
+    pub fn media_reads(classification: Classification) -> Self {
+        match classification {
+            Classification::Ordinary => Self::MediaReadsOrdinary,
+            Classification::Privacy => Self::MediaReadsPrivacy,
+            Classification::TradeSecret => Self::MediaReadsTradeSecret,
+            Classification::StateSecret => Self::MediaReadsStateSecret,
+        }
+    }
+
     /// Returns whether it is turned on or off, and has no number.
     #[must_use]
     pub fn is_switch(self) -> bool {
@@ -69,18 +101,19 @@ impl Setting {
     fn default_value(self) -> SettingValue {
         match self.values() {
             Values::Safeguard | Values::Switch => SettingValue::Switch(false),
+            Values::SwitchedOn => SettingValue::Switch(true),
             Values::Number { default, .. } => SettingValue::Number(default),
         }
     }
 
     fn check(self, value: SettingValue) -> Result<(), Rejection> {
         let expected = match (self.values(), value) {
-            (Values::Safeguard | Values::Switch, SettingValue::Switch(_)) => return Ok(()),
-            (Values::Safeguard | Values::Switch, _) => "true or false".to_owned(),
             (Values::Number { range, .. }, SettingValue::Number(it)) if range.contains(&it) => {
                 return Ok(());
             }
             (Values::Number { range, .. }, _) => format!("{} to {}", range.start(), range.end()),
+            (_, SettingValue::Switch(_)) => return Ok(()),
+            _ => "true or false".to_owned(),
         };
         let (field, reason) =
             (format!("settings.{self}"), format!("is {value}; must be {expected}"));

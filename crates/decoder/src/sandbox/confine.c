@@ -251,6 +251,18 @@ int open64(const char *, int, ...) __attribute__((alias("open")));
 int __open64_2(const char *, int) __attribute__((alias("__open_2")));
 FILE *fopen64(const char *, const char *) __attribute__((alias("fopen")));
 
+// Programs that are built for glibc before 2.33, such as the speech engine, check with this function
+// that their input exists.
+struct stat;
+int __xstat(int version, const char *path, struct stat *attributes) {
+    (void)version;
+    int descriptor = channel < 0 ? -1 : ask_to_open(OPEN_TO_READ, path);
+    if (descriptor < 0) return syscall(SYS_newfstatat, AT_FDCWD, path, attributes, 0);
+    int result = syscall(SYS_fstat, descriptor, attributes);
+    close(descriptor);
+    return result;
+}
+
 static int is_source(int descriptor) {
     return descriptor >= 0 && descriptor < DESCRIPTORS_MAX && sources[descriptor];
 }

@@ -24,10 +24,10 @@ const CHINESE: &str = "\
     genesis=系统建立 upload-opened=开始上传 sealed=封存 viewed=查阅 rejected=被拒绝的操作 \
     cluster-changed=系统变更 damage-found=发现损坏 damage-repaired=修复损坏 directory-changed=名录变更 \
     policy-set=设定规则 case-opened=立案 case-changed=案件变更 case-closed=结案 case-archived=归档 \
-    case-reopened=重新开启案件 assigned=归入案件 noted=添加说明 evidence-updated=更正信息 related=建立关联 \
+    case-reopened=重新开启案件 assigned=归入案件 noted=添加备注 evidence-updated=更正信息 related=建立关联 \
     classified=定密 retention-extended=延长保存期限 copy-registered=登记副本 hold-placed=保全 \
-    hold-release-requested=申请解除保全 hold-released=解除保全 grant-requested=申请许可 \
-    grant-approved=批准许可 grant-denied=驳回许可 grant-revoked=撤销许可 copied=复制 taken-out=调出原件 \
+    hold-release-requested=申请解除保全 hold-released=解除保全 grant-requested=申请调阅 \
+    grant-approved=批准调阅 grant-denied=驳回调阅 grant-revoked=撤销调阅 copied=复制 taken-out=调取原件 \
     disposition-proposed=提议销毁 disposition-approved=批准销毁 disposition-cancelled=取消销毁 \
     disposition-executed=执行销毁 link-created=创建链接 link-revoked=撤销链接 \
     legal-review-recorded=法制审核 sample-ordered=发起抽查 sample-drawn=抽取样本 reviewed=评查 \
@@ -38,11 +38,11 @@ const CHINESE: &str = "\
     notice-at-ms=告知时刻 device-ahead-ms=设备时钟偏差 station-at=采集站时间 classification=密级 source=来源 \
     document=文书 signed-by=签名人 landmark=现场标志 recipient=收件人 consent=事先同意 screenshot=截图 \
     routine=日常监管 recorder-signature=记录仪签名 records-exported=生成案件证据清单 \
-    withheld=未予提供 reassigned=已改归他案 destroyed=已销毁 initiation=立案 investigation=调查取证 \
-    review=审核决定 service=送达执行 archiving=归档 \
+    withheld=未予提供 reassigned=已改归他案 destroyed=已销毁 initiation=启动受理 investigation=调查取证 \
+    review=审查决定 service=送达执行 archiving=归档 \
     gap=中断 overlap=重叠 repeated-number=编号重复 missing-number=编号缺失 \
     clock-jump=时钟跳变 out-of-order=顺序错乱 late-upload=逾期上传 clock-offset=时钟偏差 \
-    no-capture-time=无拍摄时间 no-number=无编号 no-notice=未告知 equal-content=内容雷同 \
+    no-capture-time=无拍摄时间 no-number=无编号 no-notice=未标记告知时间 equal-content=内容雷同 \
     two-places=同时出现在两地 media-mismatch=文件与描述不符 damaged-media=文件损坏 missing-start=缺少开头 \
     missing-end=缺少结尾 no-recording=非音像内容 invalid-signature=签名无效 missing-signature=缺少签名 \
     failed-read-back=回读失败";
@@ -176,11 +176,11 @@ impl<'a> Sheet<'a> {
 fn cautions(item: &Item) -> Vec<(&'static str, String)> {
     let in_chinese = |caution| match caution {
         Caution::RecorderSignature(_) => "记录仪未对该文件作出有效签名。",
-        Caution::Changed(_) => "所列信息为上传时的信息，其后有更正、改案或定密，见监管记录。",
+        Caution::Changed(_) => "所列信息为上传时的信息，其后有更正、改案或定密，见保管记录。",
         Caution::Recovered => {
             "该证据系系统恢复后找回，此前的记录已丢失；上传人及所列信息仅为网关所述。"
         }
-        Caution::ReadBackFailed => "回读校验未通过：有网关报告所存内容与封存内容不符，见监管记录。",
+        Caution::ReadBackFailed => "回读校验未通过：有网关报告所存内容与封存内容不符，见保管记录。",
         Caution::Clip(_) => "本证据包仅含该记录的片段；所列字节数与哈希值属于完整记录。",
     };
     item.cautions().into_iter().map(|it| (in_chinese(it), it.to_string())).collect()

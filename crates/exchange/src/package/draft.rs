@@ -6,11 +6,11 @@ use std::{
 };
 
 use async_trait::async_trait;
-use custos_core::records::DoubtfulTimes;
+use custos_core::{EvidenceId, LogIndex, records::DoubtfulTimes};
 use custos_kernels::Sha256;
 use custos_verify::{
     Invalid,
-    bag::{self, Files},
+    bag::{self, Files, Hashes},
     key_set::KeySet,
     merkle::Hash,
     package::{self, Trusted},
@@ -27,6 +27,9 @@ use super::{
 /// Where a package goes. It gets each file once, from start to end, and one file at a time.
 #[async_trait]
 pub trait Sink: Send {
+    /// Says where the next file comes from, if it can be large.
+    fn announce(&mut self, _origin: Origin) {}
+
     /// Starts a file. Its path is relative, and separated by `/`.
     async fn begin(&mut self, path: &str) -> io::Result<()>;
 
@@ -38,6 +41,15 @@ pub trait Sink: Send {
 
     /// Returns the files so far. The verifier reads them on a thread that may block.
     fn read_back(&self) -> Box<dyn Files + Send>;
+}
+
+/// The call of a [`Source`](super::Source) that gives a file, for a sink that cannot keep it.
+#[derive(Debug, Clone)]
+#[allow(missing_docs, reason = "the fields are the arguments of the call, and the size in bytes")]
+pub enum Origin {
+    Content { size: u64 },
+    Clip { size: u64, evidence: EvidenceId, grant: String, purpose: Option<String> },
+    History { copy: LogIndex, log_size: u64 },
 }
 
 /// SHA-256 and size of files, by path.
@@ -54,6 +66,10 @@ pub(super) struct Draft<'a> {
 impl<'a> Draft<'a> {
     pub(super) fn new(sink: &'a mut dyn Sink) -> Self {
         Self { sink, payload: Listing::new(), tags: Listing::new() }
+    }
+
+    pub(super) fn announce(&mut self, origin: Origin) {
+        self.sink.announce(origin);
     }
 
     pub(super) async fn write<E>(
@@ -168,6 +184,10 @@ impl Files for WithBlankCover {
         let parents = paths.iter().flat_map(|it| it.match_indices('/').map(|(at, _)| &it[..at]));
         bag::check_listed(bag::TAG_MANIFEST, paths.len() + BTreeSet::from_iter(parents).len())?;
         Ok(paths)
+    }
+
+    fn known_hashes(&self, path: &str) -> Option<Hashes> {
+        self.written.known_hashes(path)
     }
 
     fn open(&self, path: &str) -> io::Result<Box<dyn Read + '_>> {

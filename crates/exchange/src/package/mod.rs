@@ -1,14 +1,17 @@
 //! Packages of evidence (`docs/formats/proof.md`), their archives and their register.
 //!
 //! [`write()`] copies from a [`Source`] to a [`Sink`], verifies the result, and adds the cover sheet.
+//! [`write_zip`] does that for a download.
 
 pub mod archive;
 mod case_sheet;
 mod cover;
+mod delivery;
 mod draft;
 pub mod register;
 mod source;
 mod writer;
+mod zip_sink;
 
 use std::io;
 
@@ -19,9 +22,10 @@ use tokio::task::JoinError;
 pub use self::{
     case_sheet::CaseStatus,
     cover::details,
-    draft::Sink,
+    delivery::{Delivery, write_zip},
+    draft::{Origin, Sink},
     source::{ClipDownload, Download, Source},
-    writer::write,
+    writer::{Selection, select, write},
 };
 
 /// What a package shall have.

@@ -18,7 +18,8 @@ use custos_verify::{
 };
 
 use super::{
-    CaseStatus, ClipDownload, Download, PackageError, Progress, Request, Sink, Source, draft::Draft,
+    CaseStatus, ClipDownload, Download, Origin, PackageError, Progress, Request, Sink, Source,
+    draft::Draft,
 };
 
 type Result<T, S> = std::result::Result<T, PackageError<<S as Source>::Error>>;
@@ -72,9 +73,10 @@ pub async fn write<S: Source>(
 }
 
 /// The items of a package, each with the purpose of its copy.
-type Selection = BTreeMap<EvidenceId, Option<String>>;
+pub type Selection = BTreeMap<EvidenceId, Option<String>>;
 
-async fn select<S: Source>(source: &S, request: &Request) -> Result<Selection, S> {
+/// Checks that the copies of a package are allowed, and enters the inventory of its case.
+pub async fn select<S: Source>(source: &S, request: &Request) -> Result<Selection, S> {
     let Request { evidence, case, grant, purpose } = request.clone();
     let limited = |items: Selection| match items.len() {
         ..=ITEMS_MAX => Ok(items),
@@ -141,6 +143,7 @@ impl<'a, S: Source, P: FnMut(Progress)> Writer<'a, S, P> {
         let extension = name.and_then(|it| Some(it.rsplit_once('.')?.1.to_ascii_lowercase()));
         let file = self.source.copy(id, self.request.grant.as_deref(), purpose).await;
         let file = file.map_err(PackageError::Source)?;
+        self.draft.announce(Origin::Content { size: file.size });
         Ok((content_path(id, "content", &extension.unwrap_or_default()), file))
     }
 
@@ -155,6 +158,8 @@ impl<'a, S: Source, P: FnMut(Progress)> Writer<'a, S, P> {
         let ClipDownload { file, extension, layout, proof } = copy.map_err(PackageError::Source)?;
         self.draft.write(&format!("data/{id}/{}", clip::LAYOUT), layout.as_bytes()).await?;
         self.draft.write(&format!("data/{id}/{}", clip::PROOF), &proof).await?;
+        let (grant, purpose) = (grant.to_owned(), purpose.map(str::to_owned));
+        self.draft.announce(Origin::Clip { size: file.size, evidence: id, grant, purpose });
         Ok((content_path(id, "clip", &extension), file))
     }
 
@@ -184,6 +189,7 @@ impl<'a, S: Source, P: FnMut(Progress)> Writer<'a, S, P> {
         let (mut seal, mut notes) = (LogIndex(0), BTreeSet::new());
         let (path, parts) =
             (format!("data/{id}/history.txt"), self.source.history(copy, checkpoint.size));
+        self.draft.announce(Origin::History { copy, log_size: checkpoint.size });
         let written = self.draft.stream(&path, parts, |part, _| {
             for line in part.lines().filter(|line| line.starts_with("entry ")) {
                 let Entry { leaf, private } = Entry::verify(line, checkpoint)?;

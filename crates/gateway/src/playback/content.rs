@@ -75,7 +75,7 @@ impl Content {
         Ok(Self { gateway, opened: Arc::new(opened) })
     }
 
-    pub(super) fn record(&self) -> &EvidenceRecord {
+    pub(crate) fn record(&self) -> &EvidenceRecord {
         &self.opened.record
     }
 
@@ -122,7 +122,7 @@ impl Content {
     }
 
     /// Appends the bytes of a range. The copy frees the buffer of the chunk, for which others wait.
-    pub(super) async fn read(
+    pub(crate) async fn read(
         &self,
         range: Range<u64>,
         out: &mut Vec<u8>,

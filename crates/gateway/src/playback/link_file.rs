@@ -5,6 +5,8 @@ use std::{collections::VecDeque, ops::Range, sync::Arc};
 use bytes::Bytes;
 use custos_core::{
     Actor, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule, Sha256Hash,
+    ViewSession,
+    derived::DerivedKind,
     media::Container,
     records::{ByteRange, Clip, CreateGrant, GrantScope, Record, RecordKind},
 };
@@ -89,12 +91,13 @@ impl Gateway {
         let (TokenKind::Link(link), Some(view)) = (&access.token.kind, &access.view) else {
             return Err(crate::tokens::code_required());
         };
-        // An external party must not use up the buffers of the person who shared the link.
-        let mut client = access.token.owner.clone();
-        if link.target.code.is_some() {
-            client.name = "external parties".to_owned();
+        if is_withheld(access) {
+            let reason = "is required for the original; this link has only the viewing copy";
+            return Err(
+                Rejection::new(RejectionCode::GrantRequired, Rule::R18, "grant", reason).into()
+            );
         }
-        let content = Content::open(self.for_client(&client), view.clone()).await?;
+        let content = self.open_for_link(access, view).await?;
         let grant = access.grant.as_ref();
         let range = link.target.range.or(grant.and_then(|it| it.range));
         let Some(granted) = grant.and_then(|it| it.clip.as_ref()).filter(|_| range.is_none())
@@ -110,6 +113,35 @@ impl Gateway {
             return Err(Rejection::new(code, Rule::R18, "grant", reason).into());
         }
         Ok(LinkFile { content, layout })
+    }
+
+    /// Opens a derived file of the original of a link, if the link has one of that kind.
+    ///
+    /// # Errors
+    /// If the file cannot be read.
+    pub async fn open_derived_link_file(
+        &self,
+        access: &TokenAccess,
+        kind: DerivedKind,
+    ) -> Result<Option<LinkFile>, GatewayError> {
+        let id = access.derivatives.as_ref().and_then(|it| it.file(kind)).map(|it| it.id);
+        let Some(view) = access.derived.iter().find(|it| Some(it.record.evidence_id) == id) else {
+            return Ok(None);
+        };
+        Ok(Some(LinkFile::of_range(self.open_for_link(access, view).await?, None)))
+    }
+
+    async fn open_for_link(
+        &self,
+        access: &TokenAccess,
+        view: &ViewSession,
+    ) -> Result<Content, GatewayError> {
+        // An external party must not use up the buffers of the person who shared the link.
+        let mut client = access.token.owner.clone();
+        if matches!(&access.token.kind, TokenKind::Link(it) if it.target.code.is_some()) {
+            client.name = "external parties".to_owned();
+        }
+        Content::open(self.for_client(&client), view.clone()).await
     }
 
     /// Determines the byte ranges of the clip in an application. An applicant who chose them could
@@ -179,8 +211,20 @@ impl Gateway {
     }
 }
 
+/// Returns whether the ledger keeps the key of the original from a link, which then has only derived files.
+#[must_use]
+pub fn is_withheld(access: &TokenAccess) -> bool {
+    access.view.as_ref().is_some_and(|it| it.wrapped_key.is_empty())
+}
+
 fn impossible(error: ClipError) -> GatewayError {
-    WireError::invalid("clip", error.to_string()).into()
+    let advice = match error {
+        ClipError::Format | ClipError::NoIndex => {
+            ", or for a clip of the file that `custos derived make ID viewing-copy --wait` names"
+        }
+        _ => "",
+    };
+    WireError::invalid("clip", format!("{error}{advice}")).into()
 }
 
 fn layout_hash(clip: &ClipFile) -> Sha256Hash {
@@ -197,7 +241,7 @@ fn package_layout(clip: &ClipFile) -> Layout {
 }
 
 impl LinkFile {
-    fn of_range(content: Content, range: Option<ByteRange>) -> Self {
+    pub(super) fn of_range(content: Content, range: Option<ByteRange>) -> Self {
         let range = range.map_or(0..content.record().parts.size, |it| it.start..it.end);
         let (header, index, media) = (Vec::new(), Vec::new(), vec![range]);
         Self { content, layout: Arc::new(ClipFile { header, index, media, covered_ms: 0..0 }) }

@@ -69,9 +69,13 @@ impl Gateway {
     pub async fn search(
         &self,
         reader: &Actor,
-        search: RefinedSearch,
+        mut search: RefinedSearch,
     ) -> Result<SearchPage, GatewayError> {
         search.refinement.check()?;
+        // During an upgrade, the exact matches are better than none.
+        if search.refinement.lenient && self.protocol().await? < PROTOCOL_2 {
+            search.refinement.lenient = false;
+        }
         if !search.refinement.is_empty() {
             self.check_has_inspections().await?;
         }

@@ -3,6 +3,7 @@
 
 mod certificate;
 mod details;
+mod finding;
 mod preview;
 mod recording;
 mod references;

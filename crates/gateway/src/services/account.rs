@@ -41,7 +41,8 @@ impl AccountService for Api {
     ) -> Reply<ListAccountsResponse> {
         let (reader, request) = (actor_of(&request)?, request.into_inner());
         let after = page_position(&"accounts", &request.page_token)?;
-        let query = ListAccounts { own: false, after, limit: page_items(request.page_size) };
+        let query =
+            ListAccounts { after, limit: page_items(request.page_size), ..Default::default() };
         let page = self.gateway.account_page(&reader, query).await?;
         Ok(Response::new(ListAccountsResponse {
             accounts: page.accounts.to_proto(),

@@ -6,6 +6,7 @@ mod case;
 mod cluster;
 mod copy;
 mod custody_log;
+mod derived_file;
 mod directory;
 mod evidence;
 mod filing;
@@ -18,6 +19,7 @@ mod review;
 mod station;
 mod statistics;
 mod task;
+mod transcript;
 mod upload;
 
 use std::{
@@ -45,6 +47,7 @@ use custos_wire::{
         approval_service_server::ApprovalServiceServer, case_service_server::CaseServiceServer,
         cluster_service_server::ClusterServiceServer, copy_service_server::CopyServiceServer,
         custody_log_service_server::CustodyLogServiceServer,
+        derived_file_service_server::DerivedFileServiceServer,
         directory_service_server::DirectoryServiceServer,
         evidence_service_server::EvidenceServiceServer, filing_service_server::FilingServiceServer,
         grant_service_server::GrantServiceServer,
@@ -53,16 +56,19 @@ use custos_wire::{
         retention_service_server::RetentionServiceServer,
         review_service_server::ReviewServiceServer, station_service_server::StationServiceServer,
         statistics_service_server::StatisticsServiceServer, task_service_server::TaskServiceServer,
+        transcript_service_server::TranscriptServiceServer,
         upload_service_server::UploadServiceServer,
     },
 };
 use futures::{StreamExt, stream::BoxStream};
-use tonic::{Request, Response, Status, server::NamedService, transport::server::Router};
+use tonic::{
+    Request, Response, Status, server::NamedService, service::Routes, transport::server::Router,
+};
 
-use crate::{Gateway, GatewayError};
+use crate::{Gateway, GatewayError, derived::worker_service, playback::preview_service};
 
 /// The response of an RPC.
-type Reply<T> = Result<Response<T>, Status>;
+pub(crate) type Reply<T> = Result<Response<T>, Status>;
 
 /// The responses of a streaming RPC.
 type Replies<T> = BoxStream<'static, Result<T, Status>>;
@@ -73,7 +79,7 @@ struct Api {
     gateway: Gateway,
 }
 
-/// Adds all public services to a server. Returns their names for health checks.
+/// Adds all services to a server. Returns the names of the public ones for health checks.
 #[must_use]
 pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, Vec<&'static str>) {
     let deps = &gateway.inner.deps;
@@ -98,6 +104,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         ClusterServiceServer,
         CopyServiceServer,
         CustodyLogServiceServer,
+        DerivedFileServiceServer,
         DirectoryServiceServer,
         EvidenceServiceServer,
         FilingServiceServer,
@@ -110,9 +117,17 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         StationServiceServer,
         StatisticsServiceServer,
         TaskServiceServer,
+        TranscriptServiceServer,
         UploadServiceServer,
     );
-    (router, names)
+    let router = router.add_service(worker_service(api.gateway.clone()));
+    (router.add_service(preview_service(api.gateway)), names)
+}
+
+/// Returns the services for a media worker in the same process.
+#[must_use]
+pub fn for_worker(gateway: Gateway) -> Routes {
+    Routes::new(worker_service(gateway.clone())).add_service(preview_service(gateway))
 }
 
 impl Api {
@@ -215,7 +230,7 @@ fn exclusive(field: &str) -> GatewayError {
 }
 
 /// Parses a field of a request.
-fn parse<M, T: ProtoField<M>>(field: &str, value: M) -> Result<T, WireError> {
+pub(crate) fn parse<M, T: ProtoField<M>>(field: &str, value: M) -> Result<T, WireError> {
     Ok(T::from_proto(value).map_err(|error| error.in_field(field))?)
 }
 

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use custos_core::{media::Container, records::GrantScope};
+use custos_core::records::GrantScope;
 use custos_ledger::ViewRequest;
 use custos_remote::actor_of;
 use custos_transport::{Encoded, Responses, respond};
@@ -53,15 +53,10 @@ impl PlaybackService for Api {
         }
         let (layout, proof) =
             if offset == 0 { file.package_proof().await? } else { Default::default() };
-        let extension = match file.record().parts.media.as_ref().map(|it| it.container) {
-            Some(Container::Matroska) => "mkv",
-            Some(Container::MpegTs) => "ts",
-            _ => "mp4",
-        };
         Ok(Response::new(CopyClipResponse {
             log_index: file.log_index().0,
             size,
-            extension: extension.to_owned(),
+            extension: file.clip_extension().to_owned(),
             data: file.read(offset..size).await?.into(),
             layout,
             proof,
@@ -74,6 +69,7 @@ impl PlaybackService for Api {
     ) -> Reply<Self::StreamEvidenceStream> {
         let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
         let request = request.into_inner();
+        gateway.check_client_purpose(request.purpose.as_deref()).await?;
         let view = ViewRequest {
             evidence_id: parse("evidence", request.evidence)?,
             start: request.start,

@@ -5,7 +5,8 @@ use custos_core::{
     SealedParts, ShardSlot, UploadSession,
 };
 use custos_ledger::{
-    Command, GetEvidence, GetShardPolicy, Outcome, RecoverEvidence, holdings::Written,
+    Command, GetEvidence, GetShardPolicy, Outcome, RecoverEvidence, derived::SealDerived,
+    holdings::Written,
 };
 use custos_ports::LedgerError;
 use custos_wire::WireError;
@@ -26,9 +27,7 @@ impl Upload {
     /// or if the stores or the ledger fail.
     pub async fn finish(mut self, size: u64, blake3: Blake3Hash) -> Result<Receipt, GatewayError> {
         self.write_current().await;
-        while self.is_writing() {
-            self.next_durable().await?;
-        }
+        self.wait_for_writes().await?;
         let received = self.content_hash().await?;
         if size != self.received {
             let received = self.received.to_string();
@@ -59,7 +58,7 @@ impl Upload {
         self.seal(parts).await
     }
 
-    async fn content_hash(&self) -> Result<Blake3Hash, GatewayError> {
+    pub(super) async fn content_hash(&self) -> Result<Blake3Hash, GatewayError> {
         match (self.manifest.as_slice(), self.root_if_only) {
             ([], _) => Ok(custos_codec::EMPTY_BLAKE3),
             ([_], Some(root)) => Ok(root),
@@ -87,6 +86,7 @@ impl Upload {
                 wrapped_key: self.gateway.inner.deps.key_ring.wrap(&self.key, evidence_id),
                 parts: SealedParts { head_salt: Some(salt), ..parts.clone() },
                 signature: Vec::new(),
+                origin: self.origin.clone(),
             };
             let random = self.gateway.inner.deps.entropy.array();
             let record = recovery_key.encrypt(&bytes, item.encode(), random);
@@ -126,7 +126,7 @@ impl Upload {
             }
             Ok(record) => {
                 info!(evidence = %evidence_id, size, log_index = record.seal_index.0, "sealed");
-                self.gateway.metrics().sealed.inc();
+                self.gateway.metrics().sealed.inc_by(self.origin.is_none().into());
                 if self.is_resumed {
                     let kept = self.manifest.iter().map(|(entry, _)| entry.salt).collect();
                     cleanup::spawn_sealed(self.gateway.clone(), &record, kept);
@@ -173,7 +173,13 @@ impl Upload {
                 details: self.details.clone(),
             };
             let (evidence_id, parts) = (self.session.evidence_id, parts.clone());
-            let command = Command::Seal { evidence_id, parts, written };
+            let command = match self.origin.clone() {
+                None => Command::Seal { evidence_id, parts, written },
+                Some(origin) => {
+                    let (parts, holdings) = (Box::new(parts), written.holdings);
+                    SealDerived { id: evidence_id, origin, parts, holdings }.into()
+                }
+            };
             match self.gateway.submit(&self.session.actor, command).await {
                 // A node has signed falsely, or has restarted with a new key since.
                 Err(GatewayError::Ledger(LedgerError::Rejected(error)))

@@ -3,6 +3,7 @@
 mod abort;
 mod active;
 mod cleanup;
+mod derived;
 mod fanout;
 mod file;
 mod finish;
@@ -27,6 +28,7 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, MergeScope, Outcome, Recognition,
+    derived::Origin,
     holdings::Holding,
     maintenance::{CHARGE_BYTES, ChargeUpload, MaintenanceCommand, PROTOCOL_2},
 };
@@ -37,6 +39,7 @@ use tracing::{Instrument, info_span};
 
 pub(crate) use self::active::{ActiveUploads, Fenced};
 pub(crate) use self::cleanup::remove_from;
+pub(crate) use self::derived::DerivedPart;
 use self::fanout::{ChunkTarget, WrittenChunk};
 pub(crate) use self::hashing::HashPool;
 use self::hashing::PooledSha256;
@@ -70,6 +73,8 @@ pub struct Upload {
     merge: Option<MergeScope>,
     /// Further claims of the uploader, which the seal fixes.
     pub(crate) details: Option<Box<custos_core::details::DescriptorDetails>>,
+    /// Set before a derived file is sealed.
+    origin: Option<Origin>,
     /// The ledger must count the bytes.
     has_quota: bool,
     key: DataKey,
@@ -163,20 +168,34 @@ impl Gateway {
             }
             _ => return Err(GatewayError::unexpected("OpenUpload")),
         };
-        let fenced = self.inner.active_uploads.take_over(session.evidence_id);
         let key = deps.key_ring.unwrap(&wrapped_key, session.evidence_id)?;
         let is_resumed = session.evidence_id != evidence_id;
-        let mut upload = Upload {
-            gateway: self.clone(),
-            // The key that has opened the upload can have ended since, as that of a session does.
-            session: UploadSession { actor: actor.clone(), ..session },
-            upload_key: open.upload_key,
-            merge: recognition.and_then(|it| it.merge),
+        // The key that has opened the upload can have ended since, as that of a session does.
+        let session = UploadSession { actor: actor.clone(), ..session };
+        let mut upload = Upload::new(self, session, open.upload_key, key);
+        upload.merge = recognition.and_then(|it| it.merge);
+        (upload.has_quota, upload.is_resumed) = (has_quota, is_resumed);
+        if is_resumed {
+            upload.resume().await?;
+        }
+        Ok(Opened::Upload(Box::new(upload)))
+    }
+}
+
+impl Upload {
+    fn new(gateway: &Gateway, session: UploadSession, upload_key: UploadKey, key: DataKey) -> Self {
+        Self {
+            gateway: gateway.clone(),
+            fenced: gateway.inner.active_uploads.take_over(session.evidence_id),
+            session,
+            upload_key,
+            merge: None,
             details: None,
-            has_quota,
+            origin: None,
+            has_quota: false,
             key,
             manifest: Vec::new(),
-            sha256: PooledSha256::new(&self.inner.hash_pool, EvidenceSha256::new()),
+            sha256: PooledSha256::new(&gateway.inner.hash_pool, EvidenceSha256::new()),
             inspector: media::Inspector::default(),
             received: 0,
             durable: 0,
@@ -186,17 +205,10 @@ impl Gateway {
             missing_shards: 0,
             holders: BTreeSet::new(),
             early_holdings: Vec::new(),
-            is_resumed,
-            fenced,
-        };
-        if is_resumed {
-            upload.resume().await?;
+            is_resumed: false,
         }
-        Ok(Opened::Upload(Box::new(upload)))
     }
-}
 
-impl Upload {
     /// Returns the ID of the future evidence.
     #[must_use]
     pub fn evidence_id(&self) -> EvidenceId {
@@ -353,6 +365,13 @@ impl Upload {
             retain_until: self.session.retain_until,
             manifest: None,
         }
+    }
+
+    async fn wait_for_writes(&mut self) -> Result<(), GatewayError> {
+        while self.is_writing() {
+            self.next_durable().await?;
+        }
+        Ok(())
     }
 
     /// Waits until the oldest chunk in flight is durable. Returns the new durable offset.

@@ -3,7 +3,10 @@
 use std::{
     collections::BTreeMap,
     io::{self, Read},
-    sync::atomic::{AtomicU8, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicU8, Ordering},
+    },
 };
 
 use async_trait::async_trait;
@@ -50,6 +53,8 @@ struct Local {
     rig: Rig,
     actor: Actor,
     requests: AtomicU8,
+    /// Each frame of a copy loses its first byte.
+    is_damaging: bool,
 }
 
 pub(crate) fn member_key() -> SigningKey {
@@ -65,7 +70,7 @@ pub(crate) fn key_set() -> KeySet {
 impl Local {
     fn new() -> Self {
         let rig = Rig::new("2+1".parse::<ErasureProfile>().expect("a profile"));
-        Self { rig, actor: officer(), requests: AtomicU8::new(100) }
+        Self { rig, actor: officer(), requests: AtomicU8::new(100), is_damaging: false }
     }
 
     fn request_id(&self) -> [u8; 16] {
@@ -143,7 +148,9 @@ impl Source for Local {
         let messages = stream::try_unfold(view, |mut view| async move {
             view.next_frames().await.map(|frames| Some((frames?, view)))
         });
-        let bytes = messages.map_ok(|frames| stream::iter(frames).map(|it| Ok(it.data)));
+        let lost = usize::from(self.is_damaging);
+        let bytes = messages
+            .map_ok(move |frames| stream::iter(frames).map(move |it| Ok(it.data.slice(lost..))));
         Ok(Download { log_index, size, bytes: bytes.try_flatten().boxed() })
     }
 
@@ -351,4 +358,28 @@ async fn a_gateway_previews_and_executes_an_import() {
         assert!(matches!(second[..], [Same, Same, Rejected(_)]), "{second:?}");
     });
     task.await.expect("no panic");
+}
+
+#[tokio::test]
+async fn i7_a_zip_file_gets_its_directory_only_if_what_was_sent_verifies() {
+    for is_damaging in [false, true] {
+        let (local, _, request) = sealed(b"content", None).await;
+        local.publish(Publication::KeySet, key_set().to_string()).await;
+        let (folder, agency, time) = ("证据包".to_owned(), String::new(), local.rig.gateway.now());
+        let delivery = package::Delivery { folder, agency, is_chinese: true, time };
+        let (sender, mut receiver) = tokio::sync::mpsc::channel(1);
+        let (written, parts) = tokio::join!(
+            package::write_zip(
+                Arc::new(Local { is_damaging, ..local }),
+                &request,
+                &delivery,
+                sender
+            ),
+            stream::poll_fn(|context| receiver.poll_recv(context)).collect::<Vec<_>>(),
+        );
+        let sent = parts.concat();
+        let has_directory = sent[sent.len() - 22..].starts_with(b"PK\x05\x06");
+        let is_rejected = matches!(written, Err(PackageError::NotVerified(_)));
+        assert_eq!((has_directory, is_rejected), (!is_damaging, is_damaging));
+    }
 }

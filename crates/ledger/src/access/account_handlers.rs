@@ -315,9 +315,17 @@ pub(crate) fn list(kv: &impl KvRead, reader: &Actor, query: &ListAccounts) -> Ac
         return page;
     }
     let (limit, mut bytes) = (page_items(query.limit), 0);
-    for ((name, account), count) in
-        accounts::page(kv, query.after.as_deref(), limit).into_iter().zip(1..)
-    {
+    let load = |name: &String| (name.clone(), accounts::load(kv, name));
+    let found: Vec<_> = if !query.names.is_empty() {
+        query.names.iter().take(limit).map(load).collect()
+    } else if query.invited {
+        let names = accounts::invited(kv);
+        let later = names.iter().filter(|it| Some(*it) > query.after.as_ref());
+        later.filter(|it| find_person(kv, it).is_none()).take(limit).map(load).collect()
+    } else {
+        accounts::page(kv, query.after.as_deref(), limit)
+    };
+    for ((name, account), count) in found.into_iter().zip(1..) {
         if let Some(status) = status(kv, &name, account, time) {
             bytes += ProtoField::<v1::AccountStatus>::to_proto(&status).encoded_len();
             page.accounts.push(status);

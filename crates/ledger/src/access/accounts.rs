@@ -212,6 +212,10 @@ pub struct Invited {
 pub struct ListAccounts {
     /// Only that of the reader. Readers other than administrators never get more.
     pub own: bool,
+    /// Only those of these people, in one page. Empty for all.
+    pub names: Vec<String>,
+    /// Only those of people who were invited, and are not in the directory yet.
+    pub invited: bool,
     /// The end of the previous page.
     pub after: Option<String>,
     /// 0 for the default.

@@ -109,6 +109,7 @@ impl Command {
             | Self::RestoreLedger { .. }
             | Self::ConfirmReadBack(_)
             | Self::Publish(_)
+            | Self::Derived(_)
             | Self::RecoverEvidence(_)
             | Self::AdvanceClock
             | Self::RecordBackup => None,

@@ -106,7 +106,10 @@ pub(super) fn current(
     if let Some(record) = &mut record {
         withholding::withhold(kv, signer.clearance(), record);
     }
-    let found = evidence(command, record.as_ref()).iter().filter_map(|id| sealed(kv, *id));
-    let evidence: Vec<_> = found.map(|it| summary_of(kv, *it, None)).collect();
+    let summary = |id: &_| match sealed(kv, *id) {
+        Some(record) => Some(summary_of(kv, *record, None)),
+        None => Some(*crate::derived::reading::summary(kv, *id, None).ok()??),
+    };
+    let evidence: Vec<_> = evidence(command, record.as_ref()).iter().filter_map(summary).collect();
     describe(record.as_ref(), &evidence)
 }

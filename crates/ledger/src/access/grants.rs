@@ -19,8 +19,8 @@ use crate::{
             check_reason, check_text, reject, within,
         },
         context::{
-            CommandContext, effective_classification, find_case, find_grant, known, known_case,
-            metadata_of, sealed,
+            CommandContext, content, effective_classification, find_case, find_grant, known,
+            known_case, metadata_of, original,
         },
         dispatch::{RecordsContext, handlers},
     },
@@ -160,7 +160,7 @@ fn check_subject(
     }
     let mut units: Vec<Option<String>> = Vec::new();
     for id in &request.evidence {
-        let org_unit = metadata_of(kv, &sealed(kv, *id)?).org_unit;
+        let org_unit = metadata_of(kv, &original(kv, *id)?).org_unit;
         context.principal.check_agency(kv, "evidence", org_unit.as_deref())?;
         units.push(org_unit);
     }
@@ -184,7 +184,7 @@ fn check_ranges(
         let reason = "requires a single evidence item";
         return reject(RejectionCode::InvalidValue, Rule::R18, field, reason);
     };
-    let size = sealed(kv, id)?.parts.size;
+    let size = content(kv, id)?.parts.size;
     match ranges.iter().find(|range| range.start >= range.end || range.end > size) {
         None => Ok(()),
         Some(range) => {
@@ -241,7 +241,7 @@ fn approve(
     let case = grant.case.as_deref().and_then(|case| find_case(kv, case));
     let mut classification = case.map(|case| case.classification);
     for id in &grant.evidence {
-        let metadata = metadata_of(kv, &sealed(kv, *id)?);
+        let metadata = metadata_of(kv, &original(kv, *id)?);
         classification = classification.max(Some(effective_classification(kv, &metadata)));
     }
     classification.map_or(Ok(()), |highest| context.principal.check_cleared(highest))?;

@@ -23,13 +23,14 @@ use crate::{
         checks::reject,
         context::{
             agency_of, effective_classification, find_case, find_person, find_station, metadata_of,
-            sealed,
+            original,
         },
     },
     custody,
     evidence::views,
     filing::attributed,
     stored::{
+        derived::original_of,
         evidence::{self, EvidenceLifecycle},
         revisions,
     },
@@ -139,7 +140,7 @@ impl<'a> Reader<'a> {
         let mut org_unit = query.org_unit.clone();
         let (mut may_view, mut may_review) = (None, true);
         if let Some(id) = query.evidence_id {
-            let record = sealed(kv, id)?;
+            let record = original(kv, id)?;
             self.check_evidence(kv, &record)?;
             let metadata = metadata_of(kv, &record);
             may_view = Some(views::check_viewer(kv, &self.principal, &record, &metadata).is_ok());
@@ -200,7 +201,7 @@ impl<'a> Reader<'a> {
         if !self.reads_changes() {
             return self.principal.check(kv, Permission::Read, None);
         }
-        let lifecycle = evidence::load(kv, id);
+        let lifecycle = evidence::load(kv, original_of(kv, id));
         let (classification, org_unit) = match &lifecycle {
             Some(EvidenceLifecycle::Sealed(record)) => return self.check_evidence(kv, record),
             Some(EvidenceLifecycle::Open(session)) => {
@@ -212,7 +213,7 @@ impl<'a> Reader<'a> {
                 (Some(destroyed.classification), destroyed.org_unit.clone())
             }
             Some(EvidenceLifecycle::Aborted(aborted)) => (None, unit_of(kv, &aborted.actor)),
-            None => (None, None),
+            Some(EvidenceLifecycle::Derived(_)) | None => (None, None),
         };
         if !lifecycle.is_some_and(|it| self.is(it.actor())) {
             self.principal.check(kv, Permission::Read, org_unit.as_deref())?;

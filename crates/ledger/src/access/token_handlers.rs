@@ -14,7 +14,7 @@ use crate::{
     Kv, KvRead, Outcome,
     apply::{
         checks::{check_text, reject},
-        context::{CommandContext, find_grant, metadata_of, sealed},
+        context::{CommandContext, find_grant, metadata_of, original},
     },
     evidence::views,
     stored::{
@@ -237,7 +237,7 @@ fn revoke_link(
         return reject(RejectionCode::NotFound, Rule::R18, "link", reason);
     };
     if !is_same(&owner, &context.envelope.actor) {
-        let org_unit = metadata_of(kv, &sealed(kv, link.target.evidence_id)?).org_unit;
+        let org_unit = metadata_of(kv, &original(kv, link.target.evidence_id)?).org_unit;
         context.principal.check(kv, Permission::Revoke, org_unit.as_deref())?;
     }
     tokens::delete(kv, id);
@@ -352,14 +352,26 @@ pub(crate) fn access(kv: &impl KvRead, query: &GetToken) -> Result<TokenAccess, 
     let token = valid(kv, id_of(&query.secret), now)?;
     let principal = Principal::new(kv, &token.owner)?;
     let TokenKind::Link(Link { target, log_index, .. }) = &token.kind else {
-        return Ok(TokenAccess { token, session: None, grant: None, view: None });
+        return Ok(TokenAccess {
+            token,
+            session: None,
+            grant: None,
+            view: None,
+            derivatives: None,
+            derived: Vec::new(),
+        });
     };
     clock.check_restore_confirmed()?;
     let session = target.session.map(|id| valid(kv, id, now)).transpose()?;
     let access = views::check_link(kv, &principal, now, target)?;
     let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
+    let is_whole = access.is_whole_original();
     let view = log_index.map(|log_index| access.session(kv, log_index));
-    Ok(TokenAccess { token, session, grant, view })
+    let of_link =
+        |view| crate::derived::reading::of_link(kv, &principal, now, view, target.grant.as_deref());
+    let (derivatives, derived) =
+        view.as_ref().filter(|_| is_whole).map(of_link).unwrap_or_default();
+    Ok(TokenAccess { token, session, grant, view, derivatives, derived })
 }
 
 /// Returns the links of an actor that need no session and have not expired.

@@ -5,6 +5,7 @@
 
 use custos_core::{
     Actor, EvidenceId, LogIndex, Timestamp, TokenId, ViewSession,
+    derived::Derivatives,
     records::{ByteRange, Grant},
 };
 use sha2::{Digest, Sha256};
@@ -240,7 +241,12 @@ pub struct TokenAccess {
     /// The grant of a link.
     pub grant: Option<Grant>,
     /// The data key, if the custody log has the view of a link.
+    /// It is empty if the policy delivers only a viewing copy.
     pub view: Option<ViewSession>,
+    /// The derived files and their jobs, if that view is of a whole original.
+    pub derivatives: Option<Derivatives>,
+    /// The keys of its viewing copy and its sprite.
+    pub derived: Vec<ViewSession>,
 }
 
 /// Requests the reader's links for playback that need no session and have not expired.

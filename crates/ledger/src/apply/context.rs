@@ -319,6 +319,9 @@ pub(crate) fn known_case(kv: &impl KvRead, id: &str) -> Result<Case, Rejection> 
 pub(crate) fn sealed(kv: &impl KvRead, id: EvidenceId) -> Result<EvidenceRecord, Rejection> {
     let (code, rule, reason) = match evidence::load(kv, id) {
         Some(EvidenceLifecycle::Sealed(record)) => return Ok(*record),
+        Some(EvidenceLifecycle::Derived(_)) => {
+            return Err(crate::derived::files::not_evidence(kv, id));
+        }
         Some(EvidenceLifecycle::Destroyed(_)) => {
             (RejectionCode::EvidenceDestroyed, Rule::I3, format!("evidence {id} was destroyed"))
         }
@@ -330,6 +333,16 @@ pub(crate) fn sealed(kv: &impl KvRead, id: EvidenceId) -> Result<EvidenceRecord,
         }
     };
     reject(code, rule, "evidence", reason)
+}
+
+/// Returns the evidence whose rules apply to an ID: the item itself, or the original of a derived file.
+pub(crate) fn original(kv: &impl KvRead, id: EvidenceId) -> Result<EvidenceRecord, Rejection> {
+    sealed(kv, crate::stored::derived::original_of(kv, id))
+}
+
+/// Returns sealed evidence or a sealed derived file.
+pub(crate) fn content(kv: &impl KvRead, id: EvidenceId) -> Result<EvidenceRecord, Rejection> {
+    sealed(kv, id).or_else(|it| crate::derived::files::record(kv, id).map(|it| *it).ok_or(it))
 }
 
 /// Returns the current metadata of evidence.

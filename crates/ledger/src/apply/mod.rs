@@ -27,13 +27,16 @@ use crate::{
         register_node, repair_handlers, revoke_node,
     },
     custody::{self, NewEntry, publish},
+    derived,
     evidence::{
         read_back, recover, seal,
         uploads::{self, RequestedUpload},
         views,
     },
     retention::clock,
-    stored::{clock as stored_clock, clock::Clock, cluster::origin, rejections},
+    stored::{
+        clock as stored_clock, clock::Clock, cluster::origin, derived::original_of, rejections,
+    },
     supervision::findings,
 };
 
@@ -168,6 +171,9 @@ fn handle<K: Kv>(kv: &mut K, envelope: &Envelope, clock: &mut Clock) -> Result<O
                 None => uploads::open(kv, &CommandContext::new(kv, envelope, clock)?, requested),
             }
         }
+        Command::Seal { evidence_id, .. } if original_of(kv, *evidence_id) != *evidence_id => {
+            Err(derived::files::not_evidence(kv, *evidence_id))
+        }
         Command::Seal { evidence_id, parts, written } => {
             seal::seal(kv, envelope, clock, *evidence_id, parts, written)
         }
@@ -184,6 +190,9 @@ fn handle<K: Kv>(kv: &mut K, envelope: &Envelope, clock: &mut Clock) -> Result<O
         Command::Records { command, .. } => {
             let context = CommandContext::new(kv, envelope, clock)?;
             dispatch::execute(kv, &context, clock, command)
+        }
+        Command::Derived(command) => {
+            derived::execute(kv, &CommandContext::new(kv, envelope, clock)?, command)
         }
         Command::Repair(command) => repair_handlers::execute(kv, envelope, now, command),
         Command::Token(command) => {
@@ -310,6 +319,7 @@ fn attempted(command: &Command) -> Option<Attempt> {
             Some(("recover_evidence", Some(it.session.evidence_id), None))
         }
         Command::RecordView(view) => Some(("record_view", Some(view.evidence_id), None)),
+        Command::Derived(command) => derived::attempted(command),
         Command::RecordWatch { .. } => Some(("record_watch", None, None)),
         Command::Token(command) => {
             token_handlers::attempted(command).map(|(name, id)| (name, id, None))

@@ -37,6 +37,7 @@ fn is_suspended(kv: &impl KvRead, restored_at: Timestamp, command: &Command) -> 
     match command {
         // The actor or the holder of the grant may have lost access since.
         Command::RecordView { .. }
+        | Command::Derived(_)
         | Command::Token(TokenCommand::CreateLink(_) | TokenCommand::OpenLink(_)) => true,
         // The upload may have been sealed since.
         Command::AbortUpload { evidence_id, .. } => matches!(

@@ -156,7 +156,11 @@ pub(super) fn report_slot(kv: &mut impl Kv, report: &ReportSlot) -> Result<Chang
     }
     let parity = group.profile.parity();
     for id in &report.evidence {
-        let Some(EvidenceLifecycle::Sealed(record)) = evidence::load(kv, *id) else { continue };
+        let Some(EvidenceLifecycle::Sealed(record) | EvidenceLifecycle::Derived(record)) =
+            evidence::load(kv, *id)
+        else {
+            continue;
+        };
         if record.placement_group != placement_group {
             continue;
         }

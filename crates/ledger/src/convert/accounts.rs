@@ -37,5 +37,5 @@ proto_oneof!(CredentialChange => proto::change_credentials::Change {
 
 proto_message!(GetInvitation => internal::InvitationQuery { id } renamed { now as now_ms });
 proto_message!(Invited => internal::Invited { is_open, person });
-proto_message!(ListAccounts => internal::AccountsQuery { own, after, limit });
+proto_message!(ListAccounts => internal::AccountsQuery { own, names, invited, after, limit });
 proto_message!(AccountPage => internal::AccountPage { accounts, next });

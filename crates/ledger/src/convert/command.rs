@@ -173,6 +173,9 @@ impl ProtoField<Stored> for Command {
             Self::Maintenance(command) => {
                 Stored::Maintenance(proto::MaintenanceCommand { command: Some(command.to_proto()) })
             }
+            Self::Derived(command) => {
+                Stored::Derived(proto::DerivedCommand { command: Some(command.to_proto()) })
+            }
             Self::AdvanceClock => Stored::AdvanceClock(proto::AdvanceClock {}),
             Self::RecordBackup => Stored::RecordBackup(proto::RecordBackup {}),
             Self::RestoreLedger { token, source } => Stored::RestoreLedger(proto::RestoreLedger {
@@ -285,6 +288,7 @@ impl ProtoField<Stored> for Command {
             }
             Stored::Repair(it) => Self::Repair(required("command", it.command)?),
             Stored::Maintenance(it) => Self::Maintenance(required("command", it.command)?),
+            Stored::Derived(it) => Self::Derived(required("command", it.command)?),
             Stored::Token(it) => Self::Token(required("command", it.command)?),
             Stored::PublishKeySet(it) => Self::Publish(Publication::KeySet(it.note)),
             Stored::PublishCheckpoint(it) => Self::Publish(Publication::Checkpoint(it.note)),

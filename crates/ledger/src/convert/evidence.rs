@@ -18,7 +18,7 @@ proto_message!(SealedParts => proto::SealedParts {
     size, blake3, sha256, head_salt, manifest_root, missing_shards, media, recovery_bytes,
 });
 proto_message!(RecoverEvidence => proto::RecoverEvidence {
-    upload_key, wrapped_key, signature,
+    upload_key, wrapped_key, signature, origin,
 } required { session, parts });
 
 impl RecoverEvidence {

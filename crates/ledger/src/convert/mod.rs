@@ -28,6 +28,7 @@ mod accounts;
 mod cluster;
 mod command;
 mod custody;
+mod derived;
 mod evidence;
 mod maintenance;
 mod outcome;

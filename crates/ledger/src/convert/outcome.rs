@@ -57,6 +57,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
             }),
             Self::ClockAdvanced => Sent::ClockAdvanced(Nothing {}),
             Self::Maintained => Sent::Maintained(Nothing {}),
+            Self::Derived(it) => Sent::Derived(it.to_proto()),
             Self::Published => Sent::Published(Nothing {}),
             Self::TokenSaved => Sent::TokenSaved(Nothing {}),
         };
@@ -92,6 +93,7 @@ impl ProtoField<LedgerOutcome> for Outcome {
             },
             Sent::ClockAdvanced(Nothing {}) => Self::ClockAdvanced,
             Sent::Maintained(Nothing {}) => Self::Maintained,
+            Sent::Derived(it) => Self::Derived(field("derived", it)?),
             Sent::Published(Nothing {}) => Self::Published,
             Sent::TokenSaved(Nothing {}) => Self::TokenSaved,
         })

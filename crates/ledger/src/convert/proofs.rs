@@ -5,9 +5,10 @@ use custos_wire::{proto_message, proto_oneof, v1};
 use crate::{
     ProveConsistency, ProveInclusion,
     proofs::{
-        ConfirmReadBack, DiscloseEntries, DisclosedEntries, Endorsement, EndorsementProof,
-        Endorsements, GetEndorsements, GetHistory, GetReceipt, GetSignedCheckpoint, HistoryLines,
-        ListTileItems, ProofQuery, ProofResponse, SignedCheckpoint, SignedReceipt, TileItems,
+        ConfirmReadBack, DiscloseEntries, DisclosedEntries, DisposedItem, DisposedItems,
+        Endorsement, EndorsementProof, Endorsements, GetDisposedItems, GetEndorsements, GetHistory,
+        GetReceipt, GetSignedCheckpoint, HistoryLines, ListTileItems, ProofQuery, ProofResponse,
+        SignedCheckpoint, SignedReceipt, TileItems,
     },
     proto::{self, internal},
 };
@@ -19,6 +20,7 @@ proto_message!(ProveConsistency => internal::ProveConsistency { old, size });
 
 proto_oneof!(ProofQuery => internal::proof_query::Query {
     GetSignedCheckpoint, GetReceipt, GetHistory, GetEndorsements, ListTileItems, DiscloseEntries,
+    GetDisposedItems,
 });
 proto_message!(GetSignedCheckpoint => internal::GetSignedCheckpoint { min_size });
 proto_message!(GetReceipt => internal::GetReceipt { evidence_id });
@@ -28,6 +30,7 @@ proto_message!(ListTileItems => internal::ListTileItems { level, from, count });
 
 proto_oneof!(ProofResponse => internal::proof_response::Response {
     SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems, DisclosedEntries,
+    DisposedItems,
 });
 proto_message!(SignedCheckpoint => internal::SignedCheckpoint { note, key_sets });
 proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text, writers, read_back });
@@ -37,3 +40,7 @@ proto_message!(EndorsementProof => v1::Endorsement { signed_note, time_stamp, pa
 proto_message!(TileItems => internal::TileItems { count, data });
 proto_message!(DiscloseEntries => v1::DiscloseEntriesRequest { indexes, log_size });
 proto_message!(DisclosedEntries => v1::DiscloseEntriesResponse { text });
+proto_message!(GetDisposedItems => internal::GetDisposedItems { disposition });
+proto_message!(DisposedItems => internal::DisposedItems { items, withheld });
+proto_message!(DisposedItem => internal::DisposedItem { evidence, file_name, case, size, destruction }
+    renamed { sealed_at as sealed_at_ms });

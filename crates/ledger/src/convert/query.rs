@@ -98,6 +98,9 @@ impl ProtoField<LedgerQuery> for Query {
             Self::LedgerMembers => Sent::LedgerMembers(Nothing {}),
             Self::Token(it) => Sent::Token(it.to_proto()),
             Self::Maintenance => Sent::Maintenance(Nothing {}),
+            Self::Derived(it) => {
+                Sent::Derived(internal::DerivedQuery { query: Some(it.to_proto()) })
+            }
             Self::SignOn => Sent::SignOn(Nothing {}),
             Self::Inspections(it) => {
                 Sent::Inspections(internal::InspectionsQuery { evidence: it.to_proto() })
@@ -105,12 +108,16 @@ impl ProtoField<LedgerQuery> for Query {
             Self::Details(it) => {
                 Sent::Details(internal::InspectionsQuery { evidence: it.to_proto() })
             }
+            Self::Find(it) => Sent::Find(it.to_proto()),
             Self::CaseRecordings(it) => Sent::CaseRecordings(it.clone()),
             Self::Filing(it) => Sent::Filing(internal::FilingQuery { query: Some(it.to_proto()) }),
             Self::ApprovalKeys => Sent::ApprovalKeys(Nothing {}),
             Self::Settings => Sent::Settings(Nothing {}),
             Self::Tasks(it) => Sent::Tasks(it.to_proto()),
             Self::Alarms(now) => Sent::Alarms(now.to_proto()),
+            Self::FindEntries(it) => Sent::FindEntries(it.to_proto()),
+            Self::Releases => Sent::Releases(Nothing {}),
+            Self::Staffing => Sent::Staffing(Nothing {}),
             Self::Accounts(it) => Sent::Accounts(it.to_proto()),
             Self::Invitation(it) => Sent::Invitation(it.to_proto()),
             Self::CopyFailures(it) => {
@@ -157,12 +164,17 @@ impl ProtoField<LedgerQuery> for Query {
             Sent::SignOn(Nothing {}) => Self::SignOn,
             Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
             Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
+            Sent::Find(it) => Self::Find(field("find", it)?),
             Sent::CaseRecordings(it) => Self::CaseRecordings(it),
+            Sent::Derived(it) => Self::Derived(required("query", it.query)?),
             Sent::Filing(it) => Self::Filing(required("query", it.query)?),
             Sent::ApprovalKeys(Nothing {}) => Self::ApprovalKeys,
             Sent::Settings(Nothing {}) => Self::Settings,
             Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
             Sent::Alarms(it) => Self::Alarms(field("alarms", it)?),
+            Sent::FindEntries(it) => Self::FindEntries(field("find_entries", it)?),
+            Sent::Releases(Nothing {}) => Self::Releases,
+            Sent::Staffing(Nothing {}) => Self::Staffing,
             Sent::Accounts(it) => Self::Accounts(field("accounts", it)?),
             Sent::Invitation(it) => Self::Invitation(field("invitation", it)?),
             Sent::CopyFailures(it) => Self::CopyFailures(it.copies),

@@ -21,6 +21,11 @@ custos_core::with_commands!(stored_commands);
 proto_message!(RecordName => internal::RecordName { kind, id });
 proto_message!(HistoryPage => internal::HistoryPage { kind, id, after, limit });
 proto_message!(ListPage => internal::ListPage { list, kind, org_unit, prefix, after, limit });
+proto_message!(crate::finding::FindRecords => internal::FindRecords {
+    kind, text, ids, org_unit, role, issued_to, active_only, mine, declassifying, case_state, case_type, offset,
+    limit
+});
+proto_message!(crate::finding::FoundRecords => internal::FoundRecords { items, total });
 proto_message!(ClockQuery => internal::ClockQuery { limit });
 proto_message!(SigningQuery => internal::SigningQuery { caller, now });
 proto_message!(RecordPage => internal::RecordPage { items, next });

@@ -87,6 +87,7 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             }
             Self::Token(it) => Sent::Token(it.to_proto()),
             Self::Maintenance(it) => Sent::Maintenance(it.to_proto()),
+            Self::Derived(it) => Sent::Derived(it.to_proto()),
             Self::SignOn(it) => Sent::SignOn(it.to_proto()),
             Self::Inspections(it) => {
                 Sent::Inspections(internal::InspectionsResponse { evidence: it.to_proto() })
@@ -94,6 +95,7 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::Details(it) => {
                 Sent::Details(internal::DetailsResponse { evidence: it.to_proto() })
             }
+            Self::Found(it) => Sent::Found(it.to_proto()),
             Self::CaseRecordings(it) => {
                 Sent::CaseRecordings(internal::CaseRecordingsResponse { recordings: it.to_proto() })
             }
@@ -104,6 +106,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::Settings(it) => Sent::Settings(it.to_proto()),
             Self::Tasks(it) => Sent::Tasks(it.to_proto()),
             Self::Alarms(it) => Sent::Alarms(internal::Alarms { alarms: it.to_proto() }),
+            Self::Releases(it) => Sent::Releases(it.to_proto()),
+            Self::Staffing(it) => Sent::Staffing(it.to_proto()),
             Self::Accounts(it) => Sent::Accounts(it.to_proto()),
             Self::Invitation(it) => Sent::Invitation(it.to_proto()),
             Self::CopyFailures(it) => {
@@ -158,12 +162,16 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::SignOn(it) => Self::SignOn(field("sign_on", it)?),
             Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
             Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
+            Sent::Found(it) => Self::Found(field("found", it)?),
             Sent::CaseRecordings(it) => Self::CaseRecordings(field("recordings", it.recordings)?),
+            Sent::Derived(it) => Self::Derived(field("derived", it)?),
             Sent::Filing(it) => Self::Filing(required("response", it.response)?),
             Sent::ApprovalKeys(it) => Self::ApprovalKeys(field("approval_keys", it)?),
             Sent::Settings(it) => Self::Settings(field("settings", it)?),
             Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
             Sent::Alarms(it) => Self::Alarms(field("alarms", it.alarms)?),
+            Sent::Releases(it) => Self::Releases(field("releases", it)?),
+            Sent::Staffing(it) => Self::Staffing(field("staffing", it)?),
             Sent::Accounts(it) => Self::Accounts(field("accounts", it)?),
             Sent::Invitation(it) => Self::Invitation(field("invitation", it)?),
             Sent::CopyFailures(it) => Self::CopyFailures(field("failures", it.failures)?),

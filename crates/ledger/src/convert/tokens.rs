@@ -37,7 +37,8 @@ proto_message!(OpenLink => proto::OpenLink { link, code });
 proto_message!(RevokeLink => proto::RevokeLink { link });
 
 proto_message!(GetToken => internal::TokenQuery { secret } renamed { now as now_ms });
-proto_message!(TokenAccess => internal::TokenAccess { session, grant, view } required { token });
+proto_message!(TokenAccess => internal::TokenAccess { session, grant, view, derivatives, derived }
+    required { token });
 proto_message!(GetPermissions => internal::PermissionsQuery { org_unit, evidence_id });
 
 /// Leaves out the names that this version does not know.

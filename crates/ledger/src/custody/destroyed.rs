@@ -78,7 +78,7 @@ fn cases_of(kv: &impl KvRead, id: EvidenceId) -> BTreeSet<String> {
     for index in custody_log::indexes_of(kv, id, LogIndex(0), HISTORY_ENTRIES_MAX) {
         match custody::leaf_at(kv, index).action {
             CustodyAction::Sealed => {
-                uploaded = custody::private_at(kv, index).and_then(|it| it.described_case());
+                uploaded = custody::private_at(kv, index).and_then(|it| it.descriptor()?.case);
             }
             CustodyAction::Assigned => {
                 let entry = custody::entry_at(kv, index).expect("the log has no gaps");

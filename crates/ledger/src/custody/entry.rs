@@ -107,10 +107,10 @@ impl PrivatePart {
         self.corrected_time().map_or(content, |it| content.with_corrected_time(it.as_millis()))
     }
 
-    /// Returns the case that the descriptor names.
-    pub(super) fn described_case(&self) -> Option<String> {
+    /// Returns the descriptor of an upload.
+    pub(super) fn descriptor(&self) -> Option<custos_wire::v1::Descriptor> {
         let body = proto::CustodyPrivateBody::decode(&self.0.body[..]).ok()?;
-        custos_wire::v1::Descriptor::decode(&body.descriptor?[..]).ok()?.case
+        custos_wire::v1::Descriptor::decode(&body.descriptor?[..]).ok()
     }
 
     /// Returns whether the actor has signed the command.

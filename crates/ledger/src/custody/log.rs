@@ -30,16 +30,17 @@ pub(crate) fn append(
     let times = clock.as_ref().map(|it| other_times(it, entry.time)).unwrap_or_default();
     let private = PrivatePart::of(entry, times);
     let is_public = |it: &&RecordName| !matches!(it.kind, RecordKind::Person | RecordKind::Case);
+    let evidence_id = entry.evidence_id.map(|id| subject_of(kv, entry, id));
     let leaf = CustodyLeaf {
         index,
         time: clock.and_then(|it| it.log_time_ahead()).unwrap_or(entry.time),
         action: entry.action,
-        evidence_id: entry.evidence_id,
+        evidence_id,
         record: entry.record.as_ref().filter(is_public).map(record_path),
         subject: subject(&private),
         private_commitment: private.commitment(),
     };
-    custody_log::push(kv, index, entry.evidence_id, leaf.encode(), private.encode());
+    custody_log::push(kv, index, evidence_id, leaf.encode(), private.encode());
     if let Some(record) = &entry.record {
         custody_log::enter_record(kv, &record_path(record), index);
         if let Subject::SampleDrawn(drawn) = &leaf.subject {
@@ -47,6 +48,18 @@ pub(crate) fn append(
         }
     }
     index
+}
+
+/// Grants, links and rejections for a derived file belong to the history of its original.
+fn subject_of(
+    kv: &impl KvRead,
+    entry: &NewEntry<'_>,
+    id: custos_core::EvidenceId,
+) -> custos_core::EvidenceId {
+    use custos_core::CustodyAction::{LinkRevoked, Rejected};
+    let is_about_access = matches!(entry.action, LinkRevoked | Rejected)
+        || entry.record.as_ref().is_some_and(|it| it.kind == RecordKind::Grant);
+    if is_about_access { crate::stored::derived::original_of(kv, id) } else { id }
 }
 
 /// Returns the times that are earlier than that of the leaf: cluster time after a correction, and the

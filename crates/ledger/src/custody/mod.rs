@@ -4,6 +4,7 @@
 //! Start at `entry.rs`, then read `log.rs`, which appends and reads entries.
 
 pub(crate) mod destroyed;
+mod disposed;
 mod entry;
 pub(crate) mod history;
 pub(crate) mod inventory;

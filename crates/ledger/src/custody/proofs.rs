@@ -1,7 +1,9 @@
 //! Signatures over the custody log, and the proofs that lead to them (ADR 25).
 //! `docs/formats/proof.md` has the formats of all texts.
 
-use custos_core::{EvidenceId, LogIndex, Rejection, RejectionCode, Rule};
+use custos_core::{
+    EvidenceId, LogIndex, Rejection, RejectionCode, Rule, Timestamp, records::DestructionRecord,
+};
 use custos_verify::{
     key_set::{KeySet, Restored},
     merkle::{self, Hash},
@@ -148,6 +150,7 @@ proof_queries! {
     GetEndorsements => Endorsements,
     ListTileItems => TileItems,
     DiscloseEntries => DisclosedEntries,
+    GetDisposedItems => DisposedItems,
 }
 
 /// Requests the newest signed checkpoint.
@@ -312,4 +315,37 @@ pub struct TileItems {
     pub count: u64,
     /// Their bytes as in a tile.
     pub data: Vec<u8>,
+}
+
+/// Requests the items of a disposition, before or after their destruction. Needs protocol 2.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GetDisposedItems {
+    /// Its ID.
+    pub disposition: String,
+}
+
+/// The items of a disposition.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DisposedItems {
+    /// Those that the reader may know of.
+    pub items: Vec<DisposedItem>,
+    /// The number of the others.
+    pub withheld: u64,
+}
+
+/// What identifies evidence on a certificate of destruction.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DisposedItem {
+    /// Its ID.
+    pub evidence: EvidenceId,
+    /// After the destruction, only for auditors and for those who have proposed or approved it.
+    pub file_name: Option<String>,
+    /// Its last case, if the reader may read that.
+    pub case: Option<String>,
+    /// Bytes.
+    pub size: u64,
+    /// The time of the entry of its seal.
+    pub sealed_at: Timestamp,
+    /// Present if this or another disposition has destroyed it.
+    pub destruction: Option<DestructionRecord>,
 }

@@ -13,7 +13,7 @@ use custos_verify::{
 };
 use sha2::{Digest, Sha256};
 
-use super::history;
+use super::{disposed, history};
 use crate::{
     KvRead, Subject,
     access::reading::Reader,
@@ -57,6 +57,9 @@ pub(crate) fn respond(
         ProofQuery::GetEndorsements(it) => ProofResponse::Endorsements(endorsements(kv, it)?),
         ProofQuery::DiscloseEntries(it) => {
             ProofResponse::DisclosedEntries(disclose(kv, it, reader.ok_or(required)?)?)
+        }
+        ProofQuery::GetDisposedItems(it) => {
+            ProofResponse::DisposedItems(disposed::items(kv, it, reader.ok_or(required)?)?)
         }
         ProofQuery::ListTileItems(it) => ProofResponse::TileItems(tile_items(kv, it)),
     })

@@ -12,7 +12,7 @@ use crate::{
     access::reading::Reader,
     apply::{
         checks::{check_count, check_reason, reject},
-        context::sealed,
+        context::original,
         dispatch::{RecordsContext, handlers},
     },
     stored::details as stored,
@@ -39,7 +39,7 @@ pub(crate) fn respond(
 ) -> Result<Vec<DescriptorDetails>, Rejection> {
     check_count("evidence", ids.len(), QUERY_ITEMS_MAX)?;
     let of_one = |id: &EvidenceId| {
-        reader.check_evidence(kv, &sealed(kv, *id)?)?;
+        reader.check_evidence(kv, &original(kv, *id)?)?;
         let mut all = stored::history(kv, *id).into_iter();
         Ok(if reader.reads_changes() { all.next_back() } else { all.next() }.unwrap_or_default())
     };

@@ -15,7 +15,7 @@ use crate::{
     access::reading::Reader,
     apply::{
         checks::{check_reason, reject},
-        context::sealed,
+        context::{content, original},
         dispatch::{RecordsContext, handlers},
     },
     custody,
@@ -84,9 +84,8 @@ pub(crate) fn respond(
         return reject(RejectionCode::LimitExceeded, Rule::I10, "evidence", reason);
     }
     let of_one = |id: &EvidenceId| {
-        let record = sealed(kv, *id)?;
-        reader.check_evidence(kv, &record)?;
-        Ok(Inspections::of(kv, &record))
+        reader.check_evidence(kv, &original(kv, *id)?)?;
+        Ok(Inspections::of(kv, &content(kv, *id)?))
     };
     ids.iter().map(of_one).collect()
 }

@@ -17,7 +17,7 @@ use crate::{
 /// Checks that each chunk has enough signed shards. Holdings without a valid signature are ignored,
 /// so that one node cannot prevent a seal. Before the cluster has placement groups, nothing is
 /// signed, and the custody log shows this.
-pub(super) fn check_holdings(
+pub(crate) fn check_holdings(
     kv: &impl KvRead,
     session: &UploadSession,
     parts: &SealedParts,

@@ -8,7 +8,7 @@ use custos_core::{
 use crate::{
     EvidencePage, KvRead, ListEvidence, ShardPolicy,
     access::reading::Reader,
-    apply::context::metadata_of,
+    apply::context::{metadata_of, original},
     query::{
         PAGE_BYTES_MAX, page_items,
         records::{self, READ_MAX},
@@ -42,6 +42,20 @@ pub(crate) fn shard_policy(kv: &impl KvRead, id: EvidenceId) -> ShardPolicy {
         deletion: Some(DeletionAuthorization { reason, ledger_index }),
         ..nothing
     };
+    let of_sealed =
+        |record: &EvidenceRecord, original: &EvidenceRecord| match metadata_of(kv, original)
+            .authorized_at
+        {
+            Some(executed) => deleting(RemovalReason::Disposition, executed),
+            None => ShardPolicy {
+                placement_group: Some(record.placement_group),
+                retain_until: record.retain_until,
+                manifest: Some(record.manifest_root()),
+                chunk_bytes: record.chunk_size.bytes(),
+                incomplete: group_items::incomplete(kv, record).slots,
+                ..deleting(RemovalReason::SupersededAttempt, record.seal_index)
+            },
+        };
     match evidence::load(kv, id) {
         None => nothing,
         Some(EvidenceLifecycle::Open(upload)) => ShardPolicy {
@@ -50,17 +64,10 @@ pub(crate) fn shard_policy(kv: &impl KvRead, id: EvidenceId) -> ShardPolicy {
             chunk_bytes: upload.chunk_size.bytes(),
             ..nothing
         },
-        Some(EvidenceLifecycle::Sealed(record)) => match metadata_of(kv, &record).authorized_at {
-            Some(executed) => deleting(RemovalReason::Disposition, executed),
-            None => ShardPolicy {
-                placement_group: Some(record.placement_group),
-                retain_until: record.retain_until,
-                manifest: Some(record.manifest_root()),
-                chunk_bytes: record.chunk_size.bytes(),
-                incomplete: group_items::incomplete(kv, &record).slots,
-                ..deleting(RemovalReason::SupersededAttempt, record.seal_index)
-            },
-        },
+        Some(EvidenceLifecycle::Sealed(record)) => of_sealed(&record, &record),
+        Some(EvidenceLifecycle::Derived(record)) => {
+            of_sealed(&record, &original(kv, id).expect("it is destroyed with its original"))
+        }
         Some(EvidenceLifecycle::Aborted(it)) => {
             deleting(RemovalReason::AbortedUpload, it.abort_index)
         }

@@ -19,6 +19,7 @@ use crate::{
     },
     cluster::operation::check_operator,
     custody::{self, NewEntry},
+    derived::files,
     holdings::Coverage,
     stored::{
         clock::Clock,
@@ -36,7 +37,7 @@ pub(crate) fn recover(
     clock: &Clock,
     item: &RecoverEvidence,
 ) -> Result<Outcome, Rejection> {
-    let RecoverEvidence { upload_key, session, wrapped_key, parts, signature } = item;
+    let RecoverEvidence { upload_key, session, wrapped_key, parts, signature, origin } = item;
     check_operator(&envelope.actor)?;
     if signatures::origin(kv).1.is_none() {
         let reason = "was never restored, so it has lost no evidence";
@@ -60,9 +61,12 @@ pub(crate) fn recover(
     }
     check_placement_group(kv, session)?;
     seal::check_parts(parts)?;
+    origin.iter().try_for_each(|it| files::check_origin(kv, it).map(drop))?;
     let id = session.evidence_id;
     let open = match evidence::load(kv, id) {
-        Some(EvidenceLifecycle::Sealed(record)) => return Ok(Outcome::Sealed(record)),
+        Some(EvidenceLifecycle::Sealed(record) | EvidenceLifecycle::Derived(record)) => {
+            return Ok(Outcome::Sealed(record));
+        }
         Some(EvidenceLifecycle::Open(open)) => {
             check_opener(&open.actor, &session.actor)?;
             *open
@@ -73,7 +77,7 @@ pub(crate) fn recover(
         }
         None => {
             // The station can have uploaded the file again since the restore.
-            if uploads::evidence_of(kv, *upload_key).is_none() {
+            if origin.is_none() && uploads::evidence_of(kv, *upload_key).is_none() {
                 uploads::save(kv, *upload_key, id);
             }
             uploads::add_open(kv, &session.actor);
@@ -94,6 +98,9 @@ pub(crate) fn recover(
     // It is unknown where the shards are, so each disk checks its slot.
     let incomplete = (0..).map(ShardSlot).take(open.profile.total()).collect();
     let coverage = Coverage { incomplete, ..Coverage::default() };
+    if let Some(origin) = origin {
+        return Ok(files::complete(kv, &of_uploader, clock.time, open, parts, origin, coverage));
+    }
     let details = &Default::default();
     let stored = seal::Stored { gateway: None, coverage, properties: None, details };
     Ok(seal::complete(kv, &of_uploader, clock, open, parts, stored))

@@ -69,10 +69,6 @@ pub(crate) fn seal(
         EvidenceLifecycle::Sealed(record) if record.parts == *parts => {
             return Ok(Outcome::Sealed(record));
         }
-        EvidenceLifecycle::Sealed(_) => {
-            let reason = "differ from those of the sealed evidence, which never changes";
-            return reject(RejectionCode::ImmutableField, Rule::I3, "parts", reason);
-        }
         EvidenceLifecycle::Destroyed(destroyed) => {
             let reason = format!("was destroyed at {}", destroyed.destroyed_at);
             return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
@@ -85,6 +81,10 @@ pub(crate) fn seal(
             }
             let reason = format!("was aborted at {}", aborted.aborted_at);
             return reject(RejectionCode::UploadAborted, Rule::I3, "evidence", reason);
+        }
+        EvidenceLifecycle::Sealed(_) | EvidenceLifecycle::Derived(_) => {
+            let reason = "differ from those of the sealed evidence, which never changes";
+            return reject(RejectionCode::ImmutableField, Rule::I3, "parts", reason);
         }
     };
     check_parts(parts)?;
@@ -227,7 +227,7 @@ fn check_signature(
     (check, key)
 }
 
-pub(super) fn check_parts(parts: &SealedParts) -> Result<(), Rejection> {
+pub(crate) fn check_parts(parts: &SealedParts) -> Result<(), Rejection> {
     if parts.size > EVIDENCE_BYTES_MAX {
         let reason = format!("is {} bytes; must be at most {EVIDENCE_BYTES_MAX}", parts.size);
         return reject(RejectionCode::OutOfRange, Rule::I10, "size", reason);

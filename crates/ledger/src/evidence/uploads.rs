@@ -102,6 +102,7 @@ pub(crate) fn find(
             }
             return Ok(Some(Outcome::AlreadySealed(record)));
         }
+        EvidenceLifecycle::Derived(_) => return Err(no_such_evidence(id)),
         EvidenceLifecycle::Destroyed(destroyed) => {
             let reason = format!("its evidence was destroyed at {}", destroyed.destroyed_at);
             (RejectionCode::EvidenceDestroyed, reason)
@@ -189,7 +190,7 @@ pub(crate) fn open(
     Ok(Outcome::UploadOpen { session, wrapped_key: wrapped_key.to_vec(), has_quota })
 }
 
-pub(super) fn check_wrapped_key(wrapped_key: &[u8]) -> Result<(), Rejection> {
+pub(crate) fn check_wrapped_key(wrapped_key: &[u8]) -> Result<(), Rejection> {
     let len = wrapped_key.len();
     if len == 0 {
         let reason = "is empty; evidence is always encrypted";
@@ -232,7 +233,7 @@ fn check_complete(policy: &RecordsPolicy, descriptor: &Descriptor) -> Result<(),
 }
 
 /// Before the first node registers, there is no cluster map to check the placement group against.
-pub(super) fn check_placement_group(
+pub(crate) fn check_placement_group(
     kv: &impl KvRead,
     requested: &UploadSession,
 ) -> Result<(), Rejection> {
@@ -259,7 +260,7 @@ pub(crate) fn abort(
     let now = clock.time;
     check_line("reason", reason, ABORT_REASON_BYTES_MAX)?;
     let lifecycle = evidence::load(kv, id).ok_or_else(|| no_such_evidence(id))?;
-    if let EvidenceLifecycle::Sealed(_) = lifecycle {
+    if let EvidenceLifecycle::Sealed(_) | EvidenceLifecycle::Derived(_) = lifecycle {
         let reason = "is sealed; only an open upload can be aborted";
         return reject(RejectionCode::InvalidState, Rule::I3, "evidence", reason);
     }
@@ -273,7 +274,9 @@ pub(crate) fn abort(
     let session = match &lifecycle {
         EvidenceLifecycle::Open(session) => session,
         EvidenceLifecycle::Aborted(aborted) => return Ok(Outcome::Aborted(aborted.abort_index)),
-        EvidenceLifecycle::Sealed(_) | EvidenceLifecycle::Destroyed(_) => {
+        EvidenceLifecycle::Sealed(_)
+        | EvidenceLifecycle::Derived(_)
+        | EvidenceLifecycle::Destroyed(_) => {
             let reason = "was sealed and destroyed";
             return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
         }
@@ -284,7 +287,7 @@ pub(crate) fn abort(
 }
 
 /// Ends an open upload without a seal. Returns the entry that authorizes the deletion of its shards.
-pub(super) fn discard(
+pub(crate) fn discard(
     kv: &mut impl Kv,
     envelope: &Envelope,
     now: Timestamp,

@@ -3,6 +3,7 @@
 use custos_core::{
     CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule, Timestamp, ViewSession,
+    derived::DerivedKind,
     feed::Feed,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{
@@ -10,6 +11,7 @@ use custos_core::{
         RecordKind, RecordName, Revision,
     },
 };
+use custos_wire::statement::{CLIP_INDEX, READ_BACK, REINSPECTION};
 
 use super::metadata::check_not_being_destroyed;
 use crate::{
@@ -24,12 +26,17 @@ use crate::{
     apply::{
         check_opener,
         checks::{check_line, reject},
-        context::{CommandContext, effective_classification, find_grant, find_person, metadata_of},
+        context::{
+            CommandContext, effective_classification, find_grant, find_person, metadata_of,
+            original,
+        },
         no_such_evidence,
     },
     custody::{self, NewEntry, history, inventory},
+    derived::reading::is_withheld,
     stored::{
         cluster, custody_log, data_key,
+        derived::DerivedState,
         evidence::{self, EvidenceLifecycle},
         revisions,
     },
@@ -43,17 +50,40 @@ const PIECE_BYTES: u64 = 1024;
 pub(crate) struct Access {
     record: EvidenceRecord,
     metadata: EvidenceMetadata,
+    /// The derived file that is read in place of the evidence.
+    derived: Option<Box<EvidenceRecord>>,
+    /// The policy delivers only the viewing copy, so the key of the evidence stays in the ledger.
+    is_withheld: bool,
     ranges: Vec<ByteRange>,
     /// The grant is for a part of the evidence.
     is_limited: bool,
 }
 
+/// Releases a data key. The custody log must have the view.
+pub(crate) fn session(
+    kv: &impl KvRead,
+    record: EvidenceRecord,
+    log_index: LogIndex,
+) -> ViewSession {
+    let wrapped_key = data_key::load(kv, record.evidence_id);
+    let record = super::inspections::with_current_media(kv, record);
+    ViewSession { log_index, record, wrapped_key, is_limited: false }
+}
+
 impl Access {
     /// Releases the data key. The custody log must have the view.
     pub(crate) fn session(self, kv: &impl KvRead, log_index: LogIndex) -> ViewSession {
-        let wrapped_key = data_key::load(kv, self.record.evidence_id);
-        let record = super::inspections::with_current_media(kv, self.record);
-        ViewSession { log_index, record, wrapped_key, is_limited: self.is_limited }
+        let mut session = session(kv, self.derived.map_or(self.record, |it| *it), log_index);
+        if self.is_withheld {
+            session.wrapped_key.clear();
+        }
+        ViewSession { is_limited: self.is_limited, ..session }
+    }
+
+    pub(crate) fn is_whole_original(&self) -> bool {
+        self.derived.is_none()
+            && !self.is_limited
+            && self.ranges == [ByteRange::from(0..self.record.parts.size)]
     }
 
     /// Enters the view of a link in the custody log.
@@ -82,21 +112,26 @@ impl Access {
         if let Some(id) = &request.grant {
             count_use(kv, id)?;
         }
+        let (id, file) = (self.record.evidence_id, self.derived.as_ref().map(|it| it.evidence_id));
+        let size = self.derived.as_deref().unwrap_or(&self.record).parts.size;
+        let listed = file
+            .and_then(|file| DerivedState::load(kv, id).files.into_iter().find(|it| it.id == file));
+        let kind = listed
+            .map(|it| it.derivation.kind)
+            .or(self.is_withheld.then_some(DerivedKind::ViewingCopy));
         // As in HTTP, the second number is the last byte. An empty range has no such form.
         let ranges = self.ranges.iter().filter(|it| it.start < it.end);
         // The proof of a range needs the rest of its first and last KiB.
         let delivered = ranges.clone().filter(|_| self.is_limited).map(|it| {
-            let end = it
-                .end
-                .div_ceil(PIECE_BYTES)
-                .saturating_mul(PIECE_BYTES)
-                .min(self.record.parts.size.max(1));
+            let end = it.end.div_ceil(PIECE_BYTES).saturating_mul(PIECE_BYTES).min(size.max(1));
             format!("{}-{}", it.start / PIECE_BYTES * PIECE_BYTES, end - 1)
         });
         let parameters = parameters
+            .with_all(ParameterKey::Kind, kind)
+            .with_all(ParameterKey::Evidence, file)
             .with_all(ParameterKey::Range, ranges.map(|it| format!("{}-{}", it.start, it.end - 1)))
             .with_all(ParameterKey::Delivered, delivered)
-            .with(ParameterKey::Bytes, self.record.parts.size)
+            .with(ParameterKey::Bytes, size)
             .with_all(ParameterKey::LogIndex, inventory)
             .with_all(ParameterKey::Purpose, purpose);
         let action = match request.scope {
@@ -106,9 +141,9 @@ impl Access {
         };
         let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
         let entry = NewEntry::new(context.envelope, context.now, action, parameters);
-        let entry = NewEntry { evidence_id: Some(request.evidence_id), record: grant, ..entry };
+        let entry = NewEntry { evidence_id: Some(id), record: grant, ..entry };
         let end = LogIndex(custody_log::size(kv));
-        let history = (request.scope != GrantScope::View)
+        let history = (request.scope != GrantScope::View && file.is_none())
             .then(|| history::of(kv, &self.record, end, inventory));
         let subject = history.flatten().map(|it| Subject::History(history::commit_to(&it)));
         Ok(custody::append(kv, &entry, |_| subject.unwrap_or(Subject::None)))
@@ -122,8 +157,8 @@ pub(crate) fn record(
     request: &ViewRequest,
 ) -> Result<Outcome, Rejection> {
     check_line("purpose", purpose_of(kv, request).1.unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
-    let mut access = check(kv, &context.principal, context.now, request)?;
-    if request.purpose.as_deref() == Some(custos_wire::statement::READ_BACK) {
+    let mut access = check_stream(kv, context, request)?;
+    if request.purpose.as_deref() == Some(READ_BACK) {
         check_opener(&access.record.actor, &context.envelope.actor)?;
     }
     let mut parameters = Parameters::default();
@@ -188,8 +223,43 @@ pub(crate) fn resume(
     request: &ViewRequest,
     log_index: LogIndex,
 ) -> Result<Outcome, Rejection> {
-    let access = check(kv, &context.principal, context.now, request)?;
+    let access = check_stream(kv, context, request)?;
     Ok(Outcome::ViewRecorded(Box::new(access.session(kv, log_index))))
+}
+
+/// Checks a view whose bytes are streamed, so that no viewing copy can take their place.
+fn check_stream(
+    kv: &impl KvRead,
+    context: &CommandContext<'_>,
+    request: &ViewRequest,
+) -> Result<Access, Rejection> {
+    let access = check(kv, &context.principal, context.now, request)?;
+    // For these purposes, the content stays in the gateway.
+    let is_internal =
+        matches!(request.purpose.as_deref(), Some(READ_BACK | CLIP_INDEX | REINSPECTION));
+    if access.is_withheld && !is_internal {
+        return original_needs_grant();
+    }
+    Ok(Access { is_withheld: false, ..access })
+}
+
+fn original_needs_grant<T>() -> Result<T, Rejection> {
+    let reason = "with the scope copy is required for the original, because the policy has \
+                  view_copies_only; use its viewing copy (`custos derived make`), or apply for one";
+    reject(RejectionCode::GrantRequired, Rule::R18, "grant", reason)
+}
+
+/// Checks that an actor may watch all of an item, if only as a viewing copy.
+pub(crate) fn check_whole(
+    kv: &impl KvRead,
+    principal: &Principal<'_>,
+    now: Timestamp,
+    evidence_id: EvidenceId,
+    grant: Option<&str>,
+) -> Result<(), Rejection> {
+    let (scope, grant) = (GrantScope::View, grant.map(str::to_owned));
+    let request = ViewRequest { evidence_id, start: 0, end: None, purpose: None, scope, grant };
+    check(kv, principal, now, &request).map(drop)
 }
 
 /// Checks that the owner of a link may view its target.
@@ -201,11 +271,19 @@ pub(crate) fn check_link(
 ) -> Result<Access, Rejection> {
     let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
     let granted = grant.map(|it| granted_ranges(&it)).filter(|_| target.range.is_none());
-    let Some(ranges @ [first, ..]) = granted.as_deref() else {
-        return check(kv, principal, now, &view_of(target));
+    let access = match granted.as_deref() {
+        Some(ranges @ [first, ..]) => {
+            let request =
+                ViewRequest { start: first.start, end: Some(first.end), ..view_of(target) };
+            Access { ranges: ranges.to_vec(), ..check(kv, principal, now, &request)? }
+        }
+        _ => check(kv, principal, now, &view_of(target))?,
     };
-    let request = ViewRequest { start: first.start, end: Some(first.end), ..view_of(target) };
-    Ok(Access { ranges: ranges.to_vec(), ..check(kv, principal, now, &request)? })
+    if access.is_withheld && !access.is_whole_original() {
+        original_needs_grant()
+    } else {
+        Ok(access)
+    }
 }
 
 fn view_of(target: &LinkTarget) -> ViewRequest {
@@ -231,15 +309,19 @@ fn check(
     request: &ViewRequest,
 ) -> Result<Access, Rejection> {
     let evidence_id = request.evidence_id;
-    let record = match evidence::load(kv, evidence_id) {
-        Some(EvidenceLifecycle::Sealed(record)) => *record,
+    let (record, derived) = match evidence::load(kv, evidence_id) {
+        Some(EvidenceLifecycle::Sealed(record)) => (*record, None),
+        Some(EvidenceLifecycle::Derived(_)) if request.scope == GrantScope::Original => {
+            return Err(crate::derived::files::not_evidence(kv, evidence_id));
+        }
+        Some(EvidenceLifecycle::Derived(file)) => (original(kv, evidence_id)?, Some(file)),
         Some(EvidenceLifecycle::Destroyed(destroyed)) => {
             let reason = format!("was destroyed by disposition {}", destroyed.disposition);
             return reject(RejectionCode::EvidenceDestroyed, Rule::I3, "evidence", reason);
         }
         _ => return Err(no_such_evidence(evidence_id)),
     };
-    let size = record.parts.size;
+    let size = derived.as_deref().unwrap_or(&record).parts.size;
     let range = request.start..request.end.unwrap_or(size);
     if range.start > range.end || range.end > size {
         let reason = format!("{}..{} is not within {size} bytes", range.start, range.end);
@@ -251,7 +333,11 @@ fn check(
     principal.check_cleared(effective_classification(kv, &metadata))?;
     let grant = request.grant.as_deref().and_then(|id| find_grant(kv, id));
     let is_limited = grant.is_some_and(|it| !granted_ranges(&it).is_empty());
-    let access = Access { record, metadata, ranges: vec![range.into()], is_limited };
+    let is_withheld = derived.is_none()
+        && request.scope == GrantScope::View
+        && is_withheld(kv, principal, &record, request.grant.as_deref());
+    let access =
+        Access { record, metadata, derived, is_withheld, ranges: vec![range.into()], is_limited };
     match &request.grant {
         Some(id) => check_grant(kv, principal, now, &access, request.scope, id)?,
         None if request.scope != GrantScope::View && principal.role() != Role::Developer => {
@@ -342,7 +428,7 @@ fn check_grant(
     kv: &impl KvRead,
     principal: &Principal<'_>,
     now: Timestamp,
-    Access { record, metadata, ranges, .. }: &Access,
+    Access { record, metadata, derived, ranges, is_limited, .. }: &Access,
     scope: GrantScope,
     id: &str,
 ) -> Result<(), Rejection> {
@@ -365,9 +451,12 @@ fn check_grant(
     if grant.valid_until.is_none_or(|until| now >= until) {
         return rejected(RejectionCode::GrantExpired, format!("{id} has expired"));
     }
-    let covers = match &grant.case {
-        Some(case) => metadata.case.as_ref() == Some(case),
-        None => grant.evidence.contains(&record.evidence_id),
+    let covers = match (&grant.case, derived) {
+        (Some(case), _) => metadata.case.as_ref() == Some(case),
+        (None, Some(file)) if grant.evidence.contains(&file.evidence_id) => true,
+        // The ranges of an original say nothing about the bytes of a derived file.
+        (None, Some(_)) if *is_limited => false,
+        (None, _) => grant.evidence.contains(&record.evidence_id),
     };
     if !covers {
         return rejected(RejectionCode::GrantScopeExceeded, format!("{id} is for other evidence"));

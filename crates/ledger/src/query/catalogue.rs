@@ -1,5 +1,7 @@
 //! Reads of the state for projections on the same member, such as the search index.
 
+use std::sync::Arc;
+
 use custos_core::{
     Descriptor, EvidenceId, EvidenceKind, EvidenceRecord, EvidenceSummary, LogIndex, Rejection,
     RejectionCode, Role, Rule, Timestamp,
@@ -17,13 +19,13 @@ use crate::{
     access::registers,
     apply::{
         checks::reject,
-        context::{find_case, metadata_history_of},
+        context::{find_case, find_disposition, metadata_history_of},
     },
     cases::case_report,
     custody,
     evidence::queries::{sealed, summary_of},
     inspections,
-    retention::policy,
+    retention::{clock_steps, policy, retention_status},
     stored::{
         clock, details,
         record_index::{self, SecondaryIndex},
@@ -139,6 +141,12 @@ impl Item {
         custody::leaf_at(kv, self.record.seal_index).time.min(self.record.sealed_at)
     }
 
+    /// Returns the start and the end of its retention.
+    pub fn retention(&self, kv: &impl KvRead) -> [Timestamp; 2] {
+        let (end, _) = retention_status::retain_until(kv, &self.record, &self.metadata);
+        [clock_steps::retention_start(kv, &self.record), end]
+    }
+
     /// Returns whether it has passed all its reviews; `None` if it has none.
     pub fn has_passed(&self, kv: &impl KvRead) -> Option<bool> {
         reviews::has_passed(kv, self.record.evidence_id)
@@ -239,6 +247,17 @@ pub fn findings(kv: &impl KvRead) -> impl Iterator<Item = Revision> {
 /// Returns what a case lacks in the stages that it has left.
 pub fn overdue_in(kv: &impl KvRead, case: &Case) -> Vec<MissingItem> {
     case_report::overdue(kv, &policy::current(kv), case)
+}
+
+/// Returns the policy that is in force.
+pub fn current_policy(kv: &impl KvRead) -> Arc<RecordsPolicy> {
+    policy::current(kv)
+}
+
+/// Returns the evidence of all dispositions that have not ended.
+pub fn in_dispositions(kv: &impl KvRead) -> impl Iterator<Item = EvidenceId> {
+    let ids = record_index::all(kv, &SecondaryIndex::DispositionsPending).into_iter();
+    ids.filter_map(|id| find_disposition(kv, &id)).flat_map(|it| it.evidence)
 }
 
 /// Returns cluster time.

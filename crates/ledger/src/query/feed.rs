@@ -66,6 +66,8 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
         let leaf = CustodyLeaf::decode(&bytes).expect("a stored entry decodes");
         match (leaf.action, leaf.evidence_id) {
             (A::Destroyed, Some(id)) => Event::Destroyed(id),
+            // The seal of a derived file changes no record.
+            (A::Related, _) if leaf.record.is_none() => Event::Other,
             (A::Reviewed, Some(id)) => Event::Reviewed(id),
             (A::ReadBack, Some(id)) if matches!(leaf.subject, crate::Subject::ReadBack(0)) => {
                 Event::Reviewed(id)

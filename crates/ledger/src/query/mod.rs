@@ -3,17 +3,20 @@
 //!
 //! Start at [`query()`], which passes each query to the folder of its topic.
 
+pub mod audit;
 pub mod catalogue;
 pub mod feed;
+pub mod finding;
 pub mod preview;
 pub(crate) mod records;
+pub mod staffing;
 pub mod tasks;
 pub(crate) mod types;
 
 use custos_core::{
     Rejection, RejectionCode, Rule,
     limits::{PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
-    records::Revision,
+    records::{RecordKind, Revision},
     repair::RepairCounts,
 };
 use custos_wire::{ProtoField, v1};
@@ -34,6 +37,7 @@ use crate::{
         self, proving,
         queries::{check_entries, list_entries},
     },
+    derived,
     evidence::queries::{list_evidence, sealed, shard_policy, summary_of},
     evidence::{copies, details, inspections, zones},
     references,
@@ -80,15 +84,16 @@ fn respond(
             let protocol = cluster::protocol(kv);
             ClusterInfo { origin, clock: clock.into(), doubtful_entries, protocol }
         })),
-        Query::Evidence(id) if reader.is_none() => QueryResponse::Evidence(sealed(kv, *id)),
-        Query::EvidenceSummary(id) => {
-            let found = sealed(kv, *id);
-            if let (Some(record), Some(reader)) = (&found, reader) {
-                reader.check_evidence(kv, record)?;
-            }
-            let summary = found.map(|record| Box::new(summary_of(kv, *record, reader)));
-            QueryResponse::EvidenceSummary(summary)
+        Query::Evidence(id) if reader.is_none() => {
+            QueryResponse::Evidence(sealed(kv, *id).or_else(|| derived::files::record(kv, *id)))
         }
+        Query::EvidenceSummary(id) => QueryResponse::EvidenceSummary(match sealed(kv, *id) {
+            Some(record) => {
+                reader.map_or(Ok(()), |reader| reader.check_evidence(kv, &record))?;
+                Some(Box::new(summary_of(kv, *record, reader)))
+            }
+            None => derived::reading::summary(kv, *id, reader)?,
+        }),
         Query::Upload(id) if reader.is_none() => {
             QueryResponse::Upload(match evidence::load(kv, *id) {
                 Some(EvidenceLifecycle::Open(session)) => Some(session),
@@ -149,9 +154,15 @@ fn respond(
         Query::CaseRecordings(case) => {
             QueryResponse::CaseRecordings(recordings::respond(kv, required_reader()?, case)?)
         }
+        Query::Find(query) => {
+            QueryResponse::Found(finding::respond(kv, required_reader()?, query)?)
+        }
         Query::Zone(name) => QueryResponse::Zone(zones::of_device(kv, required_reader()?, name)?),
         Query::Filing(query) => {
             QueryResponse::Filing(crate::filing::queries::respond(kv, required_reader(), query)?)
+        }
+        Query::Derived(query) => {
+            QueryResponse::Derived(Box::new(derived::respond(kv, required_reader(), query)?))
         }
         Query::Links => {
             QueryResponse::Links(token_handlers::links_of(kv, required_reader()?.actor()))
@@ -169,6 +180,17 @@ fn respond(
         Query::Entries(page) => {
             check_entries(kv, page, reader)?;
             QueryResponse::Entries(list_entries(kv, page, reader))
+        }
+        Query::FindEntries(query) => {
+            let reader = required_reader()?.actor();
+            QueryResponse::Entries(audit::LogSummary::default().find(kv, reader, query)?)
+        }
+        Query::Releases => {
+            let reader = required_reader()?.actor();
+            QueryResponse::Releases(audit::LogSummary::default().releases(kv, reader)?)
+        }
+        Query::Staffing => {
+            QueryResponse::Staffing(required_reader()?.directory(kv, RecordKind::Person).collect())
         }
         Query::Proof(query) => QueryResponse::Proof(proving::respond(kv, query, reader)?),
         Query::ProveInclusion(it) => {

@@ -3,7 +3,7 @@
 
 use custos_core::{
     Actor, Rejection,
-    records::{AnyCommand, Record},
+    records::{AnyCommand, Record, RecordsPolicy},
 };
 use custos_wire::{
     FieldError, ProtoField, proto_message,
@@ -76,6 +76,14 @@ pub(crate) fn respond(
     };
     let rejected = |rejection| Verdict { proposed: false, rejection: Some(rejection) };
     Ok(Preview { verdicts: commands.iter().map(|it| judge(it).unwrap_or_else(rejected)).collect() })
+}
+
+/// Checks the values of a policy that would replace the `current` one.
+///
+/// # Errors
+/// The rejection that its command would get.
+pub fn check_policy(policy: &RecordsPolicy, current: &RecordsPolicy) -> Result<(), Rejection> {
+    crate::retention::policy::check(policy, current.min_retention_days)
 }
 
 macro_rules! import_commands {

@@ -206,7 +206,12 @@ fn candidates(
             }
             Ok(found)
         }
-        RecordList::HoldsToReview => indexed(&SecondaryIndex::HoldReview, RecordKind::Hold),
+        RecordList::HoldsToReview => {
+            // The prefix `case/ID` spares the page of a case reading all holds.
+            let case = page.prefix.as_deref().and_then(|it| it.strip_prefix("case/"));
+            let index = case.map_or(SecondaryIndex::HoldReview, SecondaryIndex::HoldsOfCase);
+            indexed(&index, RecordKind::Hold)
+        }
         RecordList::GrantsPending => indexed(&SecondaryIndex::GrantsPending, RecordKind::Grant),
         RecordList::ChangesPending => indexed(&SecondaryIndex::ChangesPending, RecordKind::Change),
         RecordList::KeysRecovered => indexed(&SecondaryIndex::KeysRecovered, RecordKind::Key),
@@ -215,6 +220,7 @@ fn candidates(
             let kind = match page.list {
                 RecordList::FindingsNewest => RecordKind::Finding,
                 RecordList::SamplesNewest => RecordKind::Sample,
+                _ if page.kind == Some(RecordKind::Disposition) => RecordKind::Disposition,
                 _ => RecordKind::Grant,
             };
             let end = match after {

@@ -85,6 +85,7 @@ fn candidates<K: KvRead>(
         WorkList::DoubtfulMatches => filing::tasks::doubtful_matches(kv, query.now, after, wanted),
         WorkList::Important => filing::tasks::undecided_holds(kv, query.now, after, wanted),
         WorkList::HeldWithoutCopy => of_found(copies::missing_copy),
+        WorkList::EvidenceToDeclassify => of_found(to_declassify),
         WorkList::MediaToCheck => Ok(copies::media_to_check(kv, query.now, after, wanted)),
         _ => reject(RejectionCode::InvalidValue, Rule::I10, "list", "is unknown"),
     }
@@ -152,5 +153,12 @@ fn undescribed(kv: &impl KvRead, record: &EvidenceRecord) -> Option<Task> {
     let mut task = of_evidence(kv, record);
     task.causes =
         Item::load(kv, record.evidence_id)?.missing_basics(kv).into_iter().map(cause).collect();
+    Some(task)
+}
+
+fn to_declassify(kv: &impl KvRead, record: &EvidenceRecord) -> Option<Task> {
+    let request = metadata_of(kv, record).classification_request?;
+    let mut task = of_evidence(kv, record);
+    (task.person, task.time) = (Some(request.actor), Some(request.at));
     Some(task)
 }

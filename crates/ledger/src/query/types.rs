@@ -24,14 +24,18 @@ use crate::{
     GetCopyFailures, GetSettings, ListApprovalKeys,
     accounts::{AccountPage, GetInvitation, Invited, ListAccounts},
     alarms::GetAlarms,
+    audit::{FindEntries, ListReleases},
+    derived::{DerivedQuery, DerivedResponse},
     details::{GetCaseRecordings, GetDetails},
     feed::Position,
     filing::{FilingQuery, FilingResponse},
+    finding::{FindRecords, FoundRecords},
     inspections::{GetInspections, GetZone, Inspections},
     maintenance::{GetMaintenance, MaintenanceStatus},
     preview::{Preview, PreviewImport},
     proofs::{ProofQuery, ProofResponse},
     sign_on::{GetSignOn, SignOnState},
+    staffing::{GetStaffing, Staffing},
     tasks::{ListTasks, TaskPage},
     tokens::{GetPermissions, GetToken, ListLinks, Permission, Token, TokenAccess},
 };
@@ -99,11 +103,15 @@ ledger_queries! {
     GetInspections => Inspections(Vec<Inspections>) = |it| Query::Inspections(it.0);
     GetDetails => Details(Vec<DescriptorDetails>) = |it| Query::Details(it.0);
     GetCaseRecordings => CaseRecordings(Vec<CaseRecording>) = |it| Query::CaseRecordings(it.0);
+    FindRecords => Found(FoundRecords) = Query::Find;
     GetZone => Zone(Zone) = |it| Query::Zone(it.0);
     ListApprovalKeys => ApprovalKeys(RecordPage) = |ListApprovalKeys| Query::ApprovalKeys;
     GetSettings => Settings(PolicySettings) = |GetSettings| Query::Settings;
     ListTasks => Tasks(TaskPage) = Query::Tasks;
     GetAlarms => Alarms(Vec<ClusterAlarm>) = |it| Query::Alarms(it.now);
+    FindEntries => Entries(EntryPage) = Query::FindEntries;
+    ListReleases => Releases(RecordPage) = |ListReleases| Query::Releases;
+    GetStaffing => Staffing(Staffing) = |GetStaffing| Query::Staffing;
     ListAccounts => Accounts(AccountPage) = Query::Accounts;
     GetInvitation => Invitation(Invited) = Query::Invitation;
     GetCopyFailures => CopyFailures(Vec<CopyFailure>) = |it| Query::CopyFailures(it.0);
@@ -443,6 +451,12 @@ pub enum Query {
     Alarms(Timestamp),
     /// See [`ListAccounts`].
     Accounts(ListAccounts),
+    /// See [`FindEntries`].
+    FindEntries(FindEntries),
+    /// See [`ListReleases`].
+    Releases,
+    /// See [`GetStaffing`].
+    Staffing,
     /// See [`GetInvitation`].
     Invitation(GetInvitation),
     /// See [`GetCopyFailures`].
@@ -457,10 +471,14 @@ pub enum Query {
     Details(Vec<EvidenceId>),
     /// See [`GetCaseRecordings`].
     CaseRecordings(String),
+    /// See [`FindRecords`].
+    Find(FindRecords),
     /// See [`GetZone`].
     Zone(RecordName),
     /// A query about filing or stations. Needs protocol 2.
     Filing(FilingQuery),
+    /// A query about derived files or their jobs. Needs protocol 2.
+    Derived(DerivedQuery),
     /// See [`GetPermissions`].
     Permissions(GetPermissions),
     /// See [`CheckReferences`]. Needs protocol 2.
@@ -536,6 +554,10 @@ pub enum QueryResponse {
     Alarms(Vec<ClusterAlarm>),
     /// For [`Query::Accounts`].
     Accounts(AccountPage),
+    /// For [`Query::Releases`].
+    Releases(RecordPage),
+    /// For [`Query::Staffing`].
+    Staffing(Staffing),
     /// For [`Query::Invitation`].
     Invitation(Invited),
     /// For [`Query::CopyFailures`].
@@ -552,10 +574,14 @@ pub enum QueryResponse {
     Details(Vec<DescriptorDetails>),
     /// For [`Query::CaseRecordings`].
     CaseRecordings(Vec<CaseRecording>),
+    /// For [`Query::Find`].
+    Found(FoundRecords),
     /// For [`Query::Zone`].
     Zone(Zone),
     /// For [`Query::Filing`].
     Filing(FilingResponse),
+    /// For [`Query::Derived`].
+    Derived(Box<DerivedResponse>),
     /// For [`Query::Permissions`].
     Permissions(Vec<Permission>),
     /// For [`Query::References`].

@@ -190,7 +190,7 @@ fn keep_unchecked(
 
 /// Returns the time from which the retention of evidence counts: the latest at which it can have
 /// been sealed (rule R10).
-pub(super) fn retention_start(kv: &impl KvRead, record: &EvidenceRecord) -> Timestamp {
+pub(crate) fn retention_start(kv: &impl KvRead, record: &EvidenceRecord) -> Timestamp {
     let (errors, LogIndex(index)) = (clock_errors::all(kv), record.seal_index);
     let step = confirmed_steps::of_entry(kv, record.seal_index);
     let stepped = step.map(|it| plus_ms(record.sealed_at, it.step_ms).min(it.confirmed_at));

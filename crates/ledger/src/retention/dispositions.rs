@@ -23,8 +23,10 @@ use crate::{
         dispatch::{RecordsContext, handlers},
     },
     custody,
+    derived::files,
     stored::{
         data_key,
+        derived::DerivedState,
         evidence::{self, DestroyedEvidence, EvidenceLifecycle},
         group_items,
         listing::{self, Listing},
@@ -252,6 +254,7 @@ fn execute(
     let action = context.action;
     let log_index = context.enter(kv, action, None, Some(name.clone()), parameters, 0);
     for (part, (evidence, mut metadata)) in (1..).zip(authorized) {
+        files::discard_uploads(kv, context, evidence, |_| true);
         let (evidence, none) = (Some(evidence), Parameters::default());
         let log_index = context.enter(kv, action, evidence, Some(name.clone()), none, part);
         metadata.disposition = Some(id.to_owned());
@@ -283,7 +286,10 @@ fn complete_destruction(
         return reject(RejectionCode::InvalidState, Rule::I3, "evidence", reason);
     };
     let name = RecordName { kind: RecordKind::Disposition, id: id.to_owned() };
-    let parameters = Parameters::default().with(ParameterKey::LogIndex, authorization_index);
+    let derived = DerivedState::load(kv, evidence_id).files;
+    let parameters = Parameters::default()
+        .with(ParameterKey::LogIndex, authorization_index)
+        .with_all(ParameterKey::Evidence, derived.iter().map(|it| it.id));
     let action = context.action;
     let log_index = context.enter(kv, action, Some(evidence_id), Some(name), parameters, 0);
     let classification = effective_classification(kv, &metadata);
@@ -303,6 +309,7 @@ fn complete_destruction(
         classification,
         org_unit: metadata.org_unit,
     };
+    files::destroy(kv, evidence_id, &destroyed);
     evidence::save(kv, evidence_id, &EvidenceLifecycle::Destroyed(Box::new(destroyed)));
     it.destroyed.push(evidence_id);
     if it.destroyed.len() + it.excluded.len() == it.evidence.len() {

@@ -2,7 +2,7 @@
 
 use custos_core::{
     ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    records::{PolicySettings, Setting, UpdatePolicySettings},
+    records::{ClusterMode, PolicySettings, Setting, UpdatePolicySettings},
 };
 
 use super::policy;
@@ -13,7 +13,7 @@ use crate::{
         checks::reject,
         dispatch::{RecordsContext, handlers},
     },
-    stored::settings,
+    stored::{cluster, settings},
 };
 
 handlers! {
@@ -25,7 +25,10 @@ handlers! {
 pub struct GetSettings;
 
 pub(crate) fn current(kv: &impl KvRead) -> PolicySettings {
-    PolicySettings::standard().changed_by(&settings::load(kv))
+    let is_development = cluster::mode(kv) == ClusterMode::Development;
+    PolicySettings::standard()
+        .with(Setting::MediaReadsOrdinary, is_development)
+        .changed_by(&settings::load(kv))
 }
 
 pub(crate) fn is_on(kv: &impl KvRead, setting: Setting) -> bool {

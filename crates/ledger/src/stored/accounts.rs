@@ -4,6 +4,8 @@
 //! - `0xb1 ‖ kind (u8) ‖ ID` → person, for each [`Handle`].
 //! - `0xb2 ‖ tag of a name (u64)` → `Failures`.
 
+use std::collections::BTreeSet;
+
 use custos_core::{
     Actor, Sha256Hash, Timestamp,
     records::{Attribution, Person},
@@ -122,6 +124,12 @@ pub(crate) fn page(kv: &impl KvRead, after: Option<&str>, limit: usize) -> Vec<(
     found
         .map(|(key, it)| (text(key[1..].to_vec()), decode_stored::<proto::Account, _>(&it)))
         .collect()
+}
+
+/// Returns the people who have an invitation, which can have expired.
+pub(crate) fn invited(kv: &impl KvRead) -> BTreeSet<String> {
+    let found = scan_after(kv, &[prefix::ACCOUNT_HANDLE, 1], None, usize::MAX);
+    found.into_iter().map(|(_, name)| text(name)).collect()
 }
 
 fn failures_key(tag: u64) -> Vec<u8> {

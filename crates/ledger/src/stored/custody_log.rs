@@ -56,6 +56,13 @@ pub(crate) fn private(kv: &impl KvRead, index: LogIndex) -> Option<Vec<u8>> {
     kv.get(&numbered(&[prefix::LOG_PRIVATE], index))
 }
 
+/// Returns up to `limit` private parts, from `from` on.
+pub(crate) fn privates(kv: &impl KvRead, from: LogIndex, limit: usize) -> Vec<(LogIndex, Vec<u8>)> {
+    let prefix = [prefix::LOG_PRIVATE];
+    let found = scan_from(kv, &prefix, &numbered(&prefix, from), limit);
+    found.into_iter().map(|(key, private)| (index_of(&key), private)).collect()
+}
+
 /// Adds an entry to the entries about a record.
 pub(crate) fn enter_record(kv: &mut impl Kv, path: &str, index: LogIndex) {
     kv.put(&numbered(&of_record(path), index), Vec::new());
@@ -83,11 +90,11 @@ pub(crate) fn indexes_of_record(
 
 fn indexes(kv: &impl KvRead, prefix: &[u8], from: LogIndex, limit: usize) -> Vec<LogIndex> {
     let found = scan_from(kv, prefix, &numbered(prefix, from), limit);
-    let index_of = |(key, _): (Vec<u8>, Vec<u8>)| {
-        let (_, index) = key.split_last_chunk().expect("the key ends with an index");
-        LogIndex(u64::from_be_bytes(*index))
-    };
-    found.into_iter().map(index_of).collect()
+    found.iter().map(|(key, _)| index_of(key)).collect()
+}
+
+fn index_of(key: &[u8]) -> LogIndex {
+    LogIndex(u64::from_be_bytes(*key.last_chunk().expect("the key ends with an index")))
 }
 
 /// The stored Merkle tree.

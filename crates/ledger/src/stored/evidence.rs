@@ -15,6 +15,8 @@ use crate::{Kv, KvRead, convert::required, proto};
 pub(crate) enum EvidenceLifecycle {
     Open(Box<UploadSession>),
     Sealed(Box<EvidenceRecord>),
+    /// A sealed derived file. Code that asks for sealed evidence does not find it.
+    Derived(Box<EvidenceRecord>),
     /// Aborted before it was sealed.
     Aborted(AbortedUpload),
     Destroyed(Box<DestroyedEvidence>),
@@ -56,7 +58,7 @@ proto_message!(DestroyedEvidence => proto::DestroyedEvidence {
 } required { actor, classification }
   renamed { sealed_at as sealed_at_ms, destroyed_at as destroyed_at_ms });
 proto_oneof!(EvidenceLifecycle => proto::evidence_lifecycle::Lifecycle {
-    Open, Sealed, Aborted, Destroyed,
+    Open, Sealed, Derived, Aborted, Destroyed,
 });
 
 impl ProtoField<proto::EvidenceLifecycle> for EvidenceLifecycle {
@@ -74,7 +76,7 @@ impl EvidenceLifecycle {
     pub(crate) fn actor(&self) -> &Actor {
         match self {
             Self::Open(session) => &session.actor,
-            Self::Sealed(record) => &record.actor,
+            Self::Sealed(record) | Self::Derived(record) => &record.actor,
             Self::Aborted(aborted) => &aborted.actor,
             Self::Destroyed(destroyed) => &destroyed.actor,
         }

@@ -18,6 +18,7 @@ pub(crate) mod confirmed_steps;
 pub(crate) mod custody_log;
 pub(crate) mod damage;
 pub(crate) mod data_key;
+pub(crate) mod derived;
 pub(crate) mod details;
 pub(crate) mod duplicates;
 pub(crate) mod endorser_faults;
@@ -141,6 +142,12 @@ mod prefix {
     pub(super) const PROPOSAL: u8 = 0xb8;
     pub(super) const JOIN_CODE: u8 = 0xbc;
     pub(super) const JOINED_KEY: u8 = 0xbd;
+    pub(super) const DERIVED: u8 = 0xc1;
+    pub(super) const ORIGINAL: u8 = 0xc2;
+    pub(super) const JOB_LANE: u8 = 0xc3;
+    pub(super) const JOB_QUEUE: u8 = 0xc4;
+    pub(super) const JOB_COUNTS: u8 = 0xc5;
+    pub(super) const TRANSCRIPT_CHANGE: u8 = 0xc6;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

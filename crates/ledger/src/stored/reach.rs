@@ -32,7 +32,7 @@ pub(super) fn add_record(kv: &mut impl Kv, record: &Record, index: LogIndex) {
     };
     let name = RecordName { kind: record.kind(), id: record.id().to_owned() };
     for id in evidence {
-        add(kv, Scope::Evidence(*id), index, &name);
+        add(kv, Scope::Evidence(super::derived::original_of(kv, *id)), index, &name);
     }
     let wider = match (case, record) {
         _ if !evidence.is_empty() => return,

@@ -89,6 +89,7 @@ fn forget_oldest(kv: &mut impl Kv, clock: &mut Clock) {
 /// - The first adopted key is never replaced.
 /// - Publishing signatures again changes nothing.
 /// - Maintenance can be repeated. At worst, 64 MiB are counted twice for a quota.
+/// - A claim finds its job by its nonce. Keys of derived files are released only with a new entry.
 ///
 /// A rejection is stored with its text, which can differ between replicas of different versions.
 /// This is safe because nothing else depends on the text: the custody log and later outcomes only
@@ -103,6 +104,7 @@ fn stored_result(result: &Result<Outcome, Rejection>) -> Option<Done> {
             | Outcome::Aborted(_)
             | Outcome::KeyAdopted(_)
             | Outcome::Published
+            | Outcome::Derived(_)
             | Outcome::Maintained
             | Outcome::ClockAdvanced,
         ) => return None,

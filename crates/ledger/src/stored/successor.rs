@@ -12,6 +12,7 @@ use super::{
     clock, cluster_map, confirmed_steps, custody_log,
     data_key::{self, KekState},
     decode_stored,
+    derived::{keeps_files, original_of},
     evidence::{self, EvidenceLifecycle},
     load_number, prefix, record_index, revisions,
 };
@@ -100,6 +101,12 @@ impl<K: KvRead> States<'_, K> {
                     .last_chunk()
                     .is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id))),
             },
+            prefix::DERIVED => {
+                keeps_files(value, other)
+                    || key
+                        .last_chunk()
+                        .is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
+            }
             prefix::DISPATCH_RULE if key.len() == 1 => {
                 load_number(later, key) >= load_number(own, key)
             }
@@ -173,6 +180,8 @@ impl<K: KvRead> States<'_, K> {
             prefix::KEKS
             | prefix::CONTENT_INDEXED
             | prefix::QUOTA_DAY
+            | prefix::JOB_QUEUE
+            | prefix::JOB_COUNTS
             | prefix::STATION_HEALTH
             | prefix::ENDORSER_FAULTS
             | prefix::PROVIDER
@@ -185,6 +194,7 @@ impl<K: KvRead> States<'_, K> {
             prefix::DATA_KEY
             | prefix::PROCESS
             | prefix::ZONE
+            | prefix::JOB_LANE
             | prefix::FILING_INDEX
             | prefix::RECORD_INDEX
             | prefix::OPEN_UPLOADS
@@ -219,7 +229,7 @@ impl<K: KvRead> States<'_, K> {
     }
 
     fn is_evidence_continued(&self, value: &[u8], other: &[u8]) -> bool {
-        use CustodyAction::{Destroyed, Sealed, UploadAborted};
+        use CustodyAction::{Destroyed, Related, Sealed, UploadAborted};
         use EvidenceLifecycle as State;
         let keeps_key = |id| {
             let key = data_key::key(id);
@@ -234,11 +244,27 @@ impl<K: KvRead> States<'_, K> {
                     && sealed.retain_until >= open.retain_until
                     && self.entered_at(sealed.seal_index, Sealed, open.evidence_id).is_some()
             }
+            [State::Open(open), State::Derived(file)] => {
+                let original = original_of(self.own, open.evidence_id);
+                original != open.evidence_id
+                    && keeps_key(open.evidence_id)
+                    && self.entered_at(file.seal_index, Related, original).is_some()
+            }
+            [State::Derived(file), State::Derived(_)] => {
+                value == other && keeps_key(file.evidence_id)
+            }
+            [State::Derived(file), State::Destroyed(_)] => {
+                self.is_destroyed(original_of(self.own, file.evidence_id))
+            }
             [State::Open(open), State::Aborted(aborted)] => {
                 self.entered_at(aborted.abort_index, UploadAborted, open.evidence_id).is_some()
             }
             [State::Open(open), State::Destroyed(it)] => {
-                let at = self.entered_at(it.destruction_index, Destroyed, open.evidence_id);
+                let at = self.entered_at(
+                    it.destruction_index,
+                    Destroyed,
+                    original_of(self.own, open.evidence_id),
+                );
                 at >= Some(open.retain_until)
             }
             [State::Sealed(sealed), State::Sealed(_)] => {

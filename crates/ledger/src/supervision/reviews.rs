@@ -187,7 +187,11 @@ fn check_watched(
     let indexes = custody_log::indexes_of(kv, id, LogIndex(0), usize::MAX);
     let newest = indexes.into_iter().rev().take(ENTRIES_MAX);
     let mut entries = newest.filter_map(|index| custody::entry_at(kv, index));
-    if entries.any(|it| it.action == CustodyAction::Viewed && it.actor.as_ref() == Some(&name)) {
+    if entries.any(|it| {
+        it.action == CustodyAction::Viewed
+            && crate::derived::reading::is_watching(&it.parameters)
+            && it.actor.as_ref() == Some(&name)
+    }) {
         return Ok(());
     }
     let reason = format!("{} has not watched it; watch it first", context.principal.name());

@@ -4,14 +4,18 @@ use std::collections::BTreeSet;
 
 use custos_core::{
     Actor, CustodyAction, Descriptor, RejectionCode, Rule, Stage,
-    records::{DestructionRecord, DispositionState, ExcludedEvidence, HoldReason, RecordKind},
+    records::{
+        Classification, DestructionRecord, DispositionState, ExcludedEvidence, HoldReason,
+        RecordKind,
+    },
 };
-use custos_ledger::{GetDestructionRecord, GetRetentionStatus};
+use custos_ledger::{GetDestructionRecord, GetRetentionStatus, ReadAs, proofs::GetDisposedItems};
 
 use crate::{
     agency::{
-        Agency, assign, copy, custodian, describe, disposal, disposition_of, execute, extend, note,
-        of_evidence, officer, photo, records, relate, without_log,
+        Agency, assign, classify, copy, custodian, describe, disposal, disposition_of, execute,
+        extend, harbour_auditor, head, note, of_evidence, officer, photo, reassign, records,
+        relate, second_auditor, second_head, without_log,
     },
     world::{ask, station, try_ask},
 };
@@ -121,7 +125,7 @@ fn i3_i5_destruction_deletes_everything_but_the_log_and_a_destruction_record() {
 fn i8_the_revocation_of_a_key_cancels_what_its_holder_has_approved() {
     use custos_core::records::{AddKey, DispositionState, Record, RecordKind, RevokeKey};
 
-    use crate::agency::{Agency, administrator, head};
+    use crate::agency::administrator;
 
     let mut agency = Agency::new();
     let evidence = agency.expired("C-1", 1);
@@ -146,4 +150,43 @@ fn the_record_of_a_destruction_has_the_time_that_the_entry_of_the_seal_proves() 
     agency.pass_days(2000);
     agency.destroyed(&[record.evidence_id]);
     assert_eq!(ask(&agency.kv, GetDestructionRecord(record.evidence_id)).sealed_at, entry.time);
+}
+
+#[test]
+fn r19_a_certificate_names_the_last_case_and_keeps_file_names_from_bystanders() {
+    let mut agency = Agency::new();
+    agency.create_case("C-1");
+    agency.create_case("C-2");
+    let named = Descriptor { file_name: Some("Wei Ming.jpg".to_owned()), ..photo("C-1") };
+    let ids = [(); 3].map(|()| agency.put(&station(), named.clone()).evidence_id);
+    agency.done(&custodian(), reassign(ids[1], "C-2", Stage::Initiation));
+    agency.done(&custodian(), classify(ids[2], Classification::TradeSecret));
+    agency.pass_days(3700);
+    agency.destroyed(&ids);
+    let read = |reader| {
+        let query = GetDisposedItems { disposition: "D1".to_owned() };
+        try_ask(&agency.kv, ReadAs { reader, query })
+    };
+    for (reader, count, has_names) in [
+        (custodian(), 3, true),
+        (head(), 3, true),
+        (second_auditor(), 3, true),
+        (second_head(), 3, false),
+        (officer(), 2, false),
+    ] {
+        let found = read(reader).expect("of the agency");
+        let cases = Vec::from_iter(found.items.iter().filter_map(|it| it.case.as_deref()));
+        assert_eq!(
+            (&cases[..], found.withheld),
+            (&["C-1", "C-2", "C-1"][..count], 3 - count as u64)
+        );
+        for item in found.items {
+            assert_eq!(item.file_name, named.file_name.clone().filter(|_| has_names));
+            assert_eq!(
+                item.destruction,
+                Some(ask(&agency.kv, GetDestructionRecord(item.evidence)))
+            );
+        }
+    }
+    assert_eq!(read(harbour_auditor()).map_err(|it| it.rule), Err(Rule::R23));
 }

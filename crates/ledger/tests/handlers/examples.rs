@@ -5,6 +5,7 @@ use custos_core::{
     Actor, Blake3Hash, ChunkSize, Descriptor, ErasureProfile, EvidenceId, EvidenceKind, LogIndex,
     NodeIdentity, NodeRole, Period, PlacementGroupId, Role, Rule, SealedParts, Sha256Hash, Stage,
     Timestamp, TokenId, UploadKey, UploadSession,
+    derived::{Derivation, DerivedKind, JobKind, JobState},
     feed::Feed,
     filing::DispatchLine,
     records::*,
@@ -17,6 +18,10 @@ use custos_ledger::{
         NewCredential, NewPasskey, NewPassword, PasswordProof, Proof,
     },
     alarms::{EndorserFault, EndorserFaults},
+    derived::{
+        AbortDerived, AddSibling, AssignmentId, ClaimJob, OpenDerived, Origin, ReadDerived,
+        RequestJob, SealDerived, UpdateJob,
+    },
     maintenance::MaintenanceCommand,
     proofs::{ConfirmReadBack, Endorsement, Publication},
     sign_on::{Provider, ProviderKey},
@@ -103,6 +108,11 @@ values!(
     NewCredential => Self::Password(example(field)),
     CredentialChange => Self::AddPasskey(example(field)),
     Proof => Self::Password(example(field)),
+    DerivedKind => Self::Sprite,
+    JobKind => Self::Pictures,
+    JobState => Self::Failed,
+    Derivation => Self::new(example(field), "media_type", "tool", "settings").with_fact("tiles", 9),
+    Box<UploadSession> => Self::new(example(field)),
     Descriptor => complete(),
     SealedParts => parts(1000),
 );
@@ -123,6 +133,8 @@ structs! {
     NewPasskey { origin, response }
     NewPassword { verifier, totp_secret, code }
     PasswordProof { person, signature, code }
+    AssignmentId { original, nonce }
+    Origin { original, derivation }
     ByteRange { start, end }
     Clip { start_ms, end_ms, covered_start_ms, covered_end_ms, ranges, layout_sha256 }
     EvidenceFilter {
@@ -163,7 +175,8 @@ pub(crate) fn others() -> Vec<Command> {
     let mut report = custos_core::station::StationReport::default();
     (report.version, report.time) = (example("version"), example("time"));
     (report.waiting_files, report.free_bytes) = (example("waiting_files"), example("free_bytes"));
-    let recovered = filled!(RecoverEvidence { upload_key, session, wrapped_key, parts, signature });
+    let recovered =
+        filled!(RecoverEvidence { upload_key, session, wrapped_key, parts, signature, origin });
     let account = |it| Account { browser: example("browser"), command: Box::new(it) }.into();
     vec![
         Command::AdvanceClock,
@@ -176,7 +189,22 @@ pub(crate) fn others() -> Vec<Command> {
             log_size,
             chunks
         })),
-        Command::RecoverEvidence(Box::new(recovered)),
+        Command::RecoverEvidence(Box::new(RecoverEvidence { origin: None, ..recovered })),
+        filled!(RequestJob { original, kind, grant, retry }).into(),
+        filled!(ClaimJob { nonce, host, kinds, problems, requested, background, lease_seconds })
+            .into(),
+        filled!(UpdateJob { assignment, state, percent, code, detail }).into(),
+        filled!(AddSibling { assignment, candidates }).into(),
+        filled!(OpenDerived { original, kind, assignment, session, wrapped_key }).into(),
+        SealDerived {
+            id: example("id"),
+            origin: example("origin"),
+            parts: Box::new(example("parts")),
+            holdings: Vec::new(),
+        }
+        .into(),
+        filled!(AbortDerived { id }).into(),
+        filled!(ReadDerived { originals, kinds, grant }).into(),
         Command::Publish(Publication::KeySet(example("note"))),
         Command::Publish(Publication::Checkpoint(example("note"))),
         Command::Publish(Publication::Endorsement(filled!(Endorsement { note, time_stamp }))),

@@ -8,6 +8,7 @@ use custos_core::{
     Parameters, PlacementGroupId, PlacementGroupRecord, RevokedNode, RunId, Salt, SealedParts,
     ShardDamage, ShardKey, ShardSlot, SignatureCheck, Timestamp, TokenId, UploadKey, UploadSession,
     ViewSession,
+    derived::{Derivation, Derivatives, DerivedFile, DerivedKind, Job, JobKind, JobState},
     feed::Feed,
     media::{Area, Container, MediaInfo},
     records::{
@@ -82,6 +83,10 @@ generate_values!(
     DiskState => one_of(&[DiskState::InService, DiskState::Released, DiskState::Removed]),
     LedgerMemberState => one_of(&[LedgerMemberState::Admitted, LedgerMemberState::Retired]),
     MergeScope => one_of(&[MergeScope::Uploader, MergeScope::Recorder]),
+    JobKind => one_of(JobKind::ALL),
+    JobState => one_of(JobState::ALL),
+    Derivation => (one_of(DerivedKind::ALL), any::<[String; 5]>())
+        .prop_map(|(kind, [a, b, c, name, value])| Self::new(kind, a, b, c).with_fact(&name, value)),
     Feed => one_of(Feed::ALL),
     SignatureCheck => one_of(SignatureCheck::ALL),
     Container => one_of(Container::ALL),
@@ -150,7 +155,10 @@ generate_structs! {
     RevokeLink { link }
     GetToken { secret, now }
     GetPermissions { org_unit, evidence_id }
-    TokenAccess { token, session, grant, view }
+    TokenAccess { token, session, grant, view, derivatives, derived }
+    Derivatives { original, files, jobs, may_watch, original_needs_grant }
+    DerivedFile { id, original, original_blake3, derivation, size, blake3, made_by, sealed_at, log_index }
+    Job { kind, state, attempts, percent, worker, code, detail }
     ViewSession { log_index, record, wrapped_key, is_limited }
     Checkpoint { origin, size, root }
     CustodyEntry { index, time, action, evidence_id, actor, parameters, record, leaf }

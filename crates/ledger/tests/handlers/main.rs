@@ -3,6 +3,7 @@
 mod accounts;
 mod agency;
 mod approvals;
+mod audit;
 mod authenticator;
 mod clock;
 mod cluster;
@@ -11,6 +12,7 @@ mod copies;
 mod custody_log;
 mod damage;
 mod data_keys;
+mod derived;
 mod details;
 mod dispositions;
 mod duplicates;

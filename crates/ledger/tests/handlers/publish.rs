@@ -83,7 +83,14 @@ fn i3_only_a_restored_ledger_recovers_evidence_and_it_replaces_nothing() {
     let session = lost.open(&station(), 1, complete());
     let upload_key = custos_core::UploadKey([1; 32]);
     let (wrapped_key, signature) = (vec![7], Vec::new());
-    let unsigned = RecoverEvidence { upload_key, session, wrapped_key, parts: parts(5), signature };
+    let unsigned = RecoverEvidence {
+        upload_key,
+        session,
+        wrapped_key,
+        parts: parts(5),
+        signature,
+        origin: None,
+    };
     let signed_by = |key: u8, item: &RecoverEvidence| RecoverEvidence {
         signature: SigningKey::new(&[key; 32]).signature(&recovery_message(&item.digest())),
         ..item.clone()

@@ -31,12 +31,15 @@ pub(crate) fn set(setting: Setting, value: impl Into<SettingValue>) -> UpdatePol
 #[test]
 fn a_setting_changes_only_when_a_command_names_it() {
     let mut agency = agency();
-    assert_eq!(ask(&agency.kv, GetSettings), PolicySettings::standard());
+    // Only development mode lets media workers read without a decision.
+    assert!(!PolicySettings::standard().is_on(Setting::MediaReadsOrdinary));
+    let defaults = PolicySettings::standard().with(Setting::MediaReadsOrdinary, true);
+    assert_eq!(ask(&agency.kv, GetSettings), defaults);
     agency.done(&administrator(), set(Setting::RequireSignatures, true));
     let before = agency.kv.clone();
     agency.update_policy(|it| it.grace_days = 9);
     agency.done(&administrator(), set(Setting::MediaCheckDays, 30));
-    let expected = PolicySettings::standard().with(Setting::RequireSignatures, true);
+    let expected = defaults.with(Setting::RequireSignatures, true);
     assert_eq!(ask(&agency.kv, GetSettings), expected.with(Setting::MediaCheckDays, 30));
     assert_eq!((agency.policy().0.grace_days, agency.policy().1), (9, 4));
     check_successor(&before, &agency.kv).expect("a later state");

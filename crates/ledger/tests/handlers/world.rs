@@ -127,8 +127,10 @@ impl World {
         }
         if let Ok(outcome) = &done {
             self.history.push((self.now, envelope.clone()));
-            let may_release =
-                matches!(outcome, Outcome::UploadOpen { .. } | Outcome::ViewRecorded(_));
+            let may_release = matches!(
+                outcome,
+                Outcome::UploadOpen { .. } | Outcome::ViewRecorded(_) | Outcome::Derived(_)
+            );
             assert!(may_release || !has_wrapped_key(&outcome.encode()), "I8: {outcome:?}");
         }
         done

@@ -1,5 +1,6 @@
 //! The index and the change feed on a ledger in memory.
 
+mod daily;
 mod feed;
 mod findings;
 mod model;

@@ -31,6 +31,9 @@ const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
 type Failure = Box<dyn Error + Send + Sync>;
 
+/// Precedes the recipient in the error of a delivery.
+pub(super) const UNDELIVERED: &str = "cannot send to ";
+
 /// One recipient. Each mail address is a channel, so that a closed mailbox does not silence the rest.
 #[derive(Clone, Copy)]
 pub(super) enum Channel<'a> {
@@ -52,7 +55,7 @@ impl<'a> Channel<'a> {
                 .map_err(|error| format!("{}: {error}", config.server)),
             Self::Webhook(url) => post(url, message).await,
         };
-        sent.map_err(|cause| format!("cannot send to {self}: {:.400}", printable::line(&cause)))
+        sent.map_err(|cause| format!("{UNDELIVERED}{self}: {:.400}", printable::line(&cause)))
     }
 }
 

@@ -31,8 +31,17 @@ impl Forecast {
                 text::count(days, "day", "days"),
                 text::size(report.free_bytes)
             );
+            let free = text::size(report.free_bytes);
+            let message_zh =
+                format!("{}/{} 剩余 {free}，按近期速度约 {days} 天后写满", node.name, disk.name);
             let kind = "disk-filling".to_owned();
-            (days <= WARNING_DAYS).then_some(Alarm { kind, subject, is_error: false, message })
+            (days <= WARNING_DAYS).then_some(Alarm {
+                kind,
+                subject,
+                is_error: false,
+                message,
+                message_zh,
+            })
         });
         alarms.collect()
     }

@@ -1,6 +1,6 @@
 //! The words of a message, and its JSON form.
 
-use custos_core::Timestamp;
+use custos_core::{Timestamp, health};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -28,34 +28,20 @@ pub(super) struct Message<'a> {
     pub(super) language: Language,
 }
 
-/// Beginnings of kinds, and what they mean in English and Chinese. The first match counts. The
-/// advice follows the bar.
-#[rustfmt::skip]
-const MEANINGS: &[(&[&str], &str, &str)] = &[
-    (&["disk-full", "disk-filling"], "Disk space is running out|Add a disk.", "磁盘空间即将用尽|请添加磁盘。"),
-    (&["disk-offline", "disk-missing"], "A disk has failed or is not mounted|Mount or replace it.", "磁盘故障或未挂载|请重新挂载或更换磁盘。"),
-    (&["disk-", "damage", "quarantine"], "A disk has a problem|Check it, and replace it if this happens again.", "磁盘异常|请检查磁盘，如再次出现请更换。"),
-    (&["backup-"], "The backup is out of date|Check that its location is mounted, writable and not full.", "备份未完成|请检查备份位置是否已挂载、可写入且空间充足。"),
-    (&["ledger-filling"], "Space for the records is running out|Free space, or enlarge the volume.", "档案库空间即将用尽|请清理空间或扩容。"),
-    (&["clock-", "ledger-clock"], "The clock needs attention|Check the time of the server, and have two people confirm it.", "时钟异常|请核对服务器时间，并由两人确认。"),
-    (&["restore-"], "A restore is not confirmed|An administrator and an auditor must confirm it.", "恢复尚未确认|须由管理员和审计员分别确认。"),
-    (&["ledger-", "node-"], "A server has a problem|Read its log.", "服务器异常|请查看服务器日志。"),
-    (&["station-", "quota-"], "A station or its uploads need attention|Check its power, network and quota.", "采集站或上传异常|请检查采集站的电源、网络和配额。"),
-    (&["certificate-"], "A certificate expires soon|Renew it.", "证书即将到期|请续期。"),
-    (&["witness-split"], "A witness has seen another custody log|Inform the auditor at once.", "见证方发现日志分叉|请立即通知审计员。"),
-    (&["witness-", "time-stamp-"], "The custody log is not confirmed from outside|Ask the operator of that service.", "见证方或时间戳服务无响应|请联系该服务的运维人员。"),
-    (&["key-", "kek-"], "A key needs attention|Tell all administrators.", "密钥需要处理|请通知所有管理员。"),
-    (&["alarms-"], "Alarms do not reach a recipient|Run `custosd alarms test`.", "告警未送达|请运行 `custosd alarms test`。"),
-    (&[""], "Stored evidence needs attention|Open the status in the console, and erase no disk.", "证据存储需要处理|请在控制台查看系统状态，切勿清空任何磁盘。"),
-];
-
 impl Message<'_> {
     /// Returns the headline and the advice.
     fn meaning(&self, alarm: &Alarm) -> (&'static str, &'static str) {
-        let found = MEANINGS.iter().find(|it| it.0.iter().any(|it| alarm.kind.starts_with(it)));
-        let (_, english, chinese) = found.expect("the last row matches all kinds");
-        let text = if self.language == Language::Zh { chinese } else { english };
-        text.split_once('|').expect("each text has a bar")
+        let [english, chinese] = health::meaning(&alarm.kind);
+        if self.language == Language::Zh { chinese } else { english }
+    }
+
+    /// Returns a line that says what is affected, if there is one.
+    fn detail(&self, alarm: &Alarm, english_label: &str) -> String {
+        match self.language {
+            Language::En => format!("\n  {english_label}: {}", alarm.message),
+            Language::Zh if alarm.message_zh.is_empty() => String::new(),
+            Language::Zh => format!("\n  涉及：{}", alarm.message_zh),
+        }
     }
 
     pub(super) fn subject(&self) -> String {
@@ -90,19 +76,22 @@ impl Message<'_> {
         let Self { server, time, language, .. } = self;
         let mut parts = vec![self.subject()];
         for alarm in &self.alarms {
-            let ((headline, advice), detail) = (self.meaning(alarm), &alarm.message);
+            let ((headline, advice), detail) = (self.meaning(alarm), self.detail(alarm, "Details"));
             parts.push(say!(
                 language,
-                "{headline}. {advice}\n  Details: {detail}",
-                "{headline}。{advice}\n  技术详情：{detail}"
+                "{headline}. {advice}{detail}",
+                "{headline}。{advice}{detail}"
             ));
         }
+        if *language == Language::Zh && !self.alarms.is_empty() {
+            parts.push("具体原因见控制台的“系统状态”页；如无法打开，请查看服务器日志。".to_owned());
+        }
         for alarm in &self.resolved {
-            let (headline, detail) = (self.meaning(alarm).0, &alarm.message);
+            let (headline, detail) = (self.meaning(alarm).0, self.detail(alarm, "It was"));
             parts.push(say!(
                 language,
-                "Resolved: {headline}.\n  It was: {detail}",
-                "已解除：{headline}。\n  原告警：{detail}"
+                "Resolved: {headline}.{detail}",
+                "已解除：{headline}。{detail}"
             ));
         }
         parts.push(say!(
@@ -130,17 +119,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_kind_has_its_own_headline_in_both_languages() {
-        for (kinds, english, chinese) in MEANINGS {
-            for (language, text) in [(Language::En, english), (Language::Zh, chinese)] {
-                let alarms: Vec<_> =
-                    kinds.iter().map(|it| Alarm::error(it, String::new())).collect();
-                let (time, resolved) = (Timestamp::from_millis(0), Vec::new());
-                let message =
-                    Message { event: Event::Alarm, server: "", time, alarms, resolved, language };
-                assert!(message.alarms.iter().all(|it| text.starts_with(message.meaning(it).0)));
-                assert_eq!(message.text().is_ascii(), language == Language::En);
-            }
+    fn a_message_has_the_headline_in_its_language() {
+        for (language, headline) in [(Language::En, "Disk space"), (Language::Zh, "磁盘空间")] {
+            let alarms = vec![Alarm::error("disk-full", String::new())];
+            let (time, resolved) = (Timestamp::from_millis(0), Vec::new());
+            let message =
+                Message { event: Event::Alarm, server: "", time, alarms, resolved, language };
+            assert!(message.subject().contains(headline));
+            assert_eq!(message.text().is_ascii(), language == Language::En);
         }
     }
 }

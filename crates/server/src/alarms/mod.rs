@@ -138,9 +138,14 @@ impl Alarms {
         now: Timestamp,
     ) -> Result<Vec<Alarm>, Box<dyn std::error::Error + Send + Sync>> {
         let status = self.gateway.cluster_status().await?;
+        let name_of = |issue: &HealthIssue| {
+            let disk = status.disks().find(|(_, disk)| Some(disk.id) == issue.disk);
+            disk.map(|(node, disk)| format!("{}/{}", node.name, disk.name)).or(issue.node.clone())
+        };
         let issues = HealthIssue::all_of(&status).into_iter();
         let issues = issues.filter(|it| !PROGRESS_KINDS.contains(&it.kind)).map(|it| Alarm {
             kind: it.kind.to_owned(),
+            message_zh: name_of(&it).unwrap_or_default(),
             subject: it.disk.map(|it| it.to_string()).or(it.node).unwrap_or_default(),
             is_error: it.severity == Severity::Error,
             message: it.message,
@@ -162,7 +167,9 @@ impl Alarms {
         let percent = (100 * used).checked_div(used + volume.f_bavail)?;
         let (dir, free) = (self.data_dir.display(), text::size(volume.f_bavail * volume.f_frsize));
         let message = format!("the volume of {dir} is {percent} % full: {free} are free");
-        let alarm = Alarm { is_error: false, ..Alarm::error("ledger-filling", message) };
+        let message_zh = format!("{dir} 所在的卷已用 {percent}%，剩余 {free}");
+        let alarm =
+            Alarm { is_error: false, message_zh, ..Alarm::error("ledger-filling", message) };
         (percent > LEDGER_VOLUME_PERCENT_MAX).then_some(alarm)
     }
 

@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use super::message::Event;
 use crate::config::AlarmsConfig;
 
+use super::channel::UNDELIVERED;
+
 /// An alarm ends after this many checks without it, so that a loose cable causes one message.
 const CHECKS_TO_RESOLVE: u32 = 3;
 
@@ -16,11 +18,15 @@ pub(super) struct Alarm {
     pub(super) subject: String,
     pub(super) is_error: bool,
     pub(super) message: String,
+    /// What a Chinese text has in place of the message: the name of the subject, and any figures.
+    #[serde(default)]
+    pub(super) message_zh: String,
 }
 
 impl Alarm {
     pub(super) fn error(kind: &str, message: String) -> Self {
-        Self { kind: kind.to_owned(), subject: String::new(), is_error: true, message }
+        let (subject, message_zh) = Default::default();
+        Self { kind: kind.to_owned(), subject, is_error: true, message, message_zh }
     }
 
     /// The message has figures that change while the problem stays the same.
@@ -31,7 +37,9 @@ impl Alarm {
 
 impl From<ClusterAlarm> for Alarm {
     fn from(ClusterAlarm { kind, is_error, subject, message }: ClusterAlarm) -> Self {
-        Self { kind, subject, is_error, message }
+        let recipient = message.split_once(UNDELIVERED).and_then(|it| it.1.split(": ").next());
+        let message_zh = recipient.unwrap_or(&subject).to_owned();
+        Self { kind, subject, is_error, message, message_zh }
     }
 }
 

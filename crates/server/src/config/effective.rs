@@ -15,6 +15,7 @@ pub(crate) fn effective(process: &Process) -> String {
         ledger.as_ref().map(|_| Role::Ledger),
         storage.as_ref().map(|_| Role::Storage),
         gateway.as_ref().map(|_| Role::Gateway),
+        server.media.as_ref().map(|_| Role::Media),
     ];
     let profile = ledger.as_ref().map(|it| it.profile).or(gateway.as_ref().map(|it| it.profile));
     let mut buckets = BTreeMap::new();
@@ -27,7 +28,8 @@ pub(crate) fn effective(process: &Process) -> String {
         listen: server.listen,
         metrics: server.metrics_listen,
         shutdown_delay_seconds: server.shutdown_delay_seconds,
-        ledger: ledger.is_none().then_some(server.ledger_endpoints),
+        ledger: Some(server.ledger_endpoints).filter(|it| !it.is_empty()),
+        media: server.media,
         profile,
         cluster_name: ledger.as_ref().map(|it| it.cluster_name.clone()),
         development: ledger.as_ref().map(|it| it.development),

@@ -16,14 +16,15 @@ use serde::{Deserialize, Deserializer, Serialize, de::Error};
 
 use super::{
     AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ConsoleConfig, LogOptions,
-    RaftConfig, RateLimits, ScrubConfig, StationsConfig, TelemetryOptions, TlsFiles,
+    MediaConfig, RaftConfig, RateLimits, ScrubConfig, StationsConfig, TelemetryOptions, TlsFiles,
 };
 
 /// The whole file. TOML requires the tables after the plain values.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ConfigFile {
-    /// The roles of this process: one or more of `"ledger"`, `"storage"` and `"gateway"`.
+    /// The roles of this process: one or more of `"ledger"`, `"storage"`, `"gateway"` and
+    /// `"media"`. The role `media` runs beside `gateway`, or alone.
     pub(super) roles: BTreeSet<Role>,
     /// Directory for the state of this process, including the ledger and its search index.
     pub(super) data_dir: PathBuf,
@@ -37,7 +38,7 @@ pub(super) struct ConfigFile {
     #[serde(default)]
     pub(super) shutdown_delay_seconds: u32,
     /// Addresses of all ledger members, such as `["https://10.0.0.1:7400"]`. A process with the
-    /// role `ledger` must not have this key. Default: required without the role `ledger`.
+    /// role `ledger`, or with only `media`, must not have this key. Default: required for all others.
     pub(super) ledger: Option<Vec<String>>,
     /// Roles `ledger` and `gateway`. Data and parity shards of the first placement groups, and of
     /// uploads that choose no profile: `"2+1"`, `"4+2"`, `"8+3"` or `"10+4"`.
@@ -98,6 +99,8 @@ pub(super) struct ConfigFile {
     /// Role `gateway`. With this table, the process sends the problems of the cluster by mail, to a
     /// webhook, or both.
     pub(super) alarms: Option<AlarmsConfig>,
+    /// Role `media`. The worker that makes viewing copies, pictures and transcripts.
+    pub(super) media: Option<MediaConfig>,
     /// Role `ledger`, for a new cluster only. The first records policy; `custos policy set` changes
     /// it later.
     pub(super) policy: Option<PolicyTable>,
@@ -128,6 +131,7 @@ pub(super) enum Role {
     Ledger,
     Storage,
     Gateway,
+    Media,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

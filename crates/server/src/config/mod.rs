@@ -21,8 +21,8 @@ pub(crate) use effective::effective;
 pub(crate) use resolve::origin_of;
 pub(crate) use resolved::{
     AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig,
-    DiskConfig, GatewayConfig, LedgerConfig, LogFormat, LogOptions, MailConfig, Process,
-    RaftConfig, RateLimits, ScrubConfig, ServerConfig, StationsConfig, StorageConfig,
+    DiskConfig, GatewayConfig, LedgerConfig, LogFormat, LogOptions, MailConfig, MediaConfig,
+    Process, RaftConfig, RateLimits, ScrubConfig, ServerConfig, StationsConfig, StorageConfig,
     TelemetryOptions, TlsFiles,
 };
 

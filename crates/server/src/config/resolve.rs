@@ -9,14 +9,14 @@ use std::{
 use custos_backup::BackupLocation;
 use custos_core::records::RecordsPolicy;
 use custos_core::{ChunkSize, ErasureProfile, Labels, is_node_name};
-use custos_ledger::RETENTION_DAYS_MIN;
+use custos_ledger::{RETENTION_DAYS_MIN, derived::LEASE_SECONDS_MAX};
 use custos_verify::note::{KeyType, VerifierKey};
 use tracing_subscriber::EnvFilter;
 
 use super::{
     AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig,
-    DiskConfig, GatewayConfig, LedgerConfig, MailConfig, Process, RaftConfig, ServerConfig,
-    StationsConfig, StorageConfig, TlsFiles,
+    DiskConfig, GatewayConfig, LedgerConfig, MailConfig, MediaConfig, Process, RaftConfig,
+    ServerConfig, StationsConfig, StorageConfig, TlsFiles,
     file::{ConfigFile, DiskEntry, NodeTable, Role},
 };
 use crate::alarms::{MailServer, mailbox};
@@ -29,6 +29,7 @@ const CLUSTER_NAME_DEFAULT: &str = "custos.local";
 const SHUTDOWN_DELAY_SECONDS_MAX: u32 = 300;
 const WITNESSES_MAX: usize = 16;
 const RECIPIENTS_MAX: usize = 16;
+const MEDIA_JOBS_MAX: usize = 64;
 const COLD_DAYS_DEFAULT: u32 = 90;
 
 const LABEL: &str = "a name of 1 to 64 bytes on one line";
@@ -45,8 +46,10 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
     let ledger = file.roles.contains(&Role::Ledger).then(|| ledger(&file, dir)).transpose()?;
     let gateway = file.roles.contains(&Role::Gateway).then(|| gateway(&file, dir)).transpose()?;
     let storage = file.roles.contains(&Role::Storage).then(|| storage(&file, dir)).transpose()?;
+    let media = file.roles.contains(&Role::Media).then(|| media(&file, dir)).transpose()?;
     let ledger_endpoints = match ledger {
         Some(_) => Vec::new(),
+        None if storage.is_none() && gateway.is_none() => Vec::new(),
         None => {
             let endpoints = required(file.ledger, "ledger", "the addresses of the ledger")?;
             ensure(!endpoints.is_empty(), "ledger", &endpoints, "at least one address")?;
@@ -81,15 +84,18 @@ pub(super) fn resolve(file: ConfigFile, dir: &Path) -> Result<Process, String> {
         ledger,
         storage,
         gateway,
+        media,
     };
     Ok(Process { server, log: file.log, telemetry: file.telemetry })
 }
 
 /// Rejects keys of roles that the process does not have.
 fn check_roles(file: &ConfigFile) -> Result<(), String> {
-    use Role::{Gateway, Ledger, Storage};
+    use Role::{Gateway, Ledger, Media, Storage};
     let keys: [(&str, bool, &[Role]); _] = [
         ("ledger", file.ledger.is_some() && file.roles.contains(&Ledger), &[]),
+        ("ledger", file.ledger.is_some(), &[Storage, Gateway]),
+        ("media", file.media.is_some(), &[Media]),
         ("profile", file.profile.is_some(), &[Ledger, Gateway]),
         ("cluster_name", file.cluster_name.is_some(), &[Ledger]),
         ("development", file.development.is_some(), &[Ledger]),
@@ -219,6 +225,40 @@ fn gateway(file: &ConfigFile, dir: &Path) -> Result<GatewayConfig, String> {
     })
 }
 
+fn media(file: &ConfigFile, dir: &Path) -> Result<MediaConfig, String> {
+    let table = file.media.clone().unwrap_or_default();
+    let MediaConfig { gateways, jobs, lease_seconds, language, .. } = &table;
+    if !file.roles.contains(&Role::Gateway) {
+        if file.roles.len() > 1 {
+            return Err("the role media must be the only one, or run beside gateway".to_owned());
+        }
+        let gateways =
+            required(gateways.as_ref(), "media.gateways", "the addresses of the gateways")?;
+        ensure(!gateways.is_empty(), "media.gateways", gateways, "at least one address")?;
+        gateways.iter().try_for_each(|it| check_endpoint("media.gateways", it))?;
+    } else if gateways.is_some() {
+        return Err("media.gateways is not used beside the role gateway; remove it".to_owned());
+    }
+    ensure(*jobs <= MEDIA_JOBS_MAX, "media.jobs", jobs, "0 to 64")?;
+    ensure(
+        (2..=LEASE_SECONDS_MAX).contains(lease_seconds),
+        "media.lease_seconds",
+        lease_seconds,
+        "2 to 600",
+    )?;
+    if let Some(language) = language {
+        let is_known = ["auto", "zh", "en"].contains(&language.as_str());
+        ensure(is_known, "media.language", language, "auto, zh or en")?;
+    }
+    let file = |key, file: &Option<PathBuf>| file.as_ref().map(|it| path(dir, key, it)).transpose();
+    Ok(MediaConfig {
+        ffmpeg: file("media.ffmpeg", &table.ffmpeg)?,
+        models_dir: file("media.models_dir", &table.models_dir)?,
+        engines_dir: file("media.engines_dir", &table.engines_dir)?,
+        ..table
+    })
+}
+
 fn backup(table: &BackupConfig, dir: &Path) -> Result<BackupConfig, String> {
     let to = match table.to.parse() {
         Ok(BackupLocation::Folder(folder)) => {
@@ -331,7 +371,7 @@ pub(crate) fn origin_of(url: &str) -> Option<&str> {
 
 fn storage(file: &ConfigFile, dir: &Path) -> Result<StorageConfig, String> {
     // A process with all roles can be the only one. Then no other process connects to it.
-    let is_complete = file.roles.len() == 3;
+    let is_complete = file.roles.is_superset(&[Role::Ledger, Role::Storage, Role::Gateway].into());
     let default = NodeTable::default();
     let node = file.node.as_ref().unwrap_or(&default);
     let name = match &node.name {

@@ -37,9 +37,15 @@ pub(crate) struct ServerConfig {
     pub(crate) ledger: Option<LedgerConfig>,
     pub(crate) storage: Option<StorageConfig>,
     pub(crate) gateway: Option<GatewayConfig>,
+    pub(crate) media: Option<MediaConfig>,
 }
 
 impl ServerConfig {
+    /// Whether `media` is its only role. Such a process knows neither the ledger nor any key.
+    pub(crate) fn is_worker(&self) -> bool {
+        self.media.is_some() && self.gateway.is_none()
+    }
+
     pub(crate) fn console(&self) -> Option<&ConsoleConfig> {
         self.gateway.as_ref()?.console.as_ref()
     }
@@ -65,6 +71,47 @@ impl ServerConfig {
     pub(crate) fn own_placement_group_profile(&self) -> Option<ErasureProfile> {
         let ledger = self.ledger.as_ref()?;
         (self.storage.is_some() && ledger.expect_nodes == 1).then_some(ledger.profile)
+    }
+}
+
+/// The role `media`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct MediaConfig {
+    /// Addresses of all gateways, such as `["https://10.0.0.1:7400"]`. A name stands for all its
+    /// addresses. Default: required without the role `gateway`.
+    pub(crate) gateways: Option<Vec<String>>,
+    /// Concurrent background jobs of each kind, from 0 to 64. Each uses one core at the lowest
+    /// priority. Jobs that somebody waits for run in addition.
+    pub(crate) jobs: usize,
+    /// A job goes to another worker if this one is silent for so long: 2 to 600.
+    pub(crate) lease_seconds: u32,
+    /// Lets decoders run on a kernel that cannot confine them. A crafted file can then take over
+    /// this process.
+    pub(crate) allow_unconfined: bool,
+    /// The program `ffmpeg`, with `ffprobe` beside it. Default: from `PATH`.
+    pub(crate) ffmpeg: Option<PathBuf>,
+    /// Directory of the speech models. Default: `CUSTOS_MODELS_DIR`, or `/var/lib/custos-models`.
+    pub(crate) models_dir: Option<PathBuf>,
+    /// Directory of the programs that run them. Default: `CUSTOS_ENGINES_DIR`, or
+    /// `/usr/lib/custos/engines`.
+    pub(crate) engines_dir: Option<PathBuf>,
+    /// The spoken language: `"zh"` or `"en"`. Default: `"auto"`, which detects it.
+    pub(crate) language: Option<String>,
+}
+
+impl Default for MediaConfig {
+    fn default() -> Self {
+        Self {
+            gateways: None,
+            jobs: 1,
+            lease_seconds: 30,
+            allow_unconfined: false,
+            ffmpeg: None,
+            models_dir: None,
+            engines_dir: None,
+            language: None,
+        }
     }
 }
 

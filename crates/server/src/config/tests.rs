@@ -229,3 +229,17 @@ fn the_console_has_tls_and_needs_its_address_unless_it_is_local() {
         &["console is not used"],
     );
 }
+
+#[test]
+fn i8_a_worker_on_its_own_has_gateways_but_neither_ledger_nor_key() {
+    let worker = "roles = ['media']\ndata_dir = 'd'\nlisten = '127.0.0.1:0'\n\
+                  tls = { ca = 'a', certificate = 'b', key = 'c' }\n\
+                  [media]\ngateways = ['https://g:7400']";
+    let process = parse(worker, Path::new("/etc")).expect("valid");
+    assert_eq!(parse(&effective(&process), Path::new("/etc")), Ok(process));
+    check(worker, "[media]", "key_file = 'k'\n[media]", &["key_file is not used"]);
+    check(worker, "[media]", "ledger = ['https://l:1']\n[media]", &["ledger is not used"]);
+    check(worker, "'media'", "'media', 'ledger'", &["only one"]);
+    check(worker, "gateways", "#", &["media.gateways"]);
+    check(worker, "[media]", "[media]\nlease_seconds = 0", &["media.lease_seconds", "2 to 600"]);
+}

@@ -12,7 +12,7 @@ use std::{
 
 use custos_authority::{check_station_issuer, current_certificate, renewals_path};
 use custos_core::{ErrorKind, NodeIdentity, NodeRole, Timestamp, keys::ProcessReport, with_causes};
-use custos_remote::{Channels, PeerTls, nodes_in};
+use custos_remote::{Channels, PeerTls, nodes_in, worker_in};
 use custos_transport::{Credentials, TlsError, TlsStream};
 use parking_lot::RwLock;
 use rustls::{
@@ -126,6 +126,11 @@ impl Certificates {
     /// Returns new, separate connections to other processes.
     pub(crate) fn channels(&self) -> Channels {
         Channels::renewing(self.pem.subscribe())
+    }
+
+    /// Returns the current certificate, and each renewal.
+    pub(crate) fn changes(&self) -> watch::Receiver<PeerTls> {
+        self.pem.subscribe()
     }
 
     /// Uses changed files as soon as they are valid. Never returns.
@@ -354,6 +359,14 @@ fn check_identity_in(config: &ServerConfig, certificate: &str) -> Result<(), Ser
         let message = format!("certificate {} {reason}", path.display());
         ServerError::new(ErrorKind::Invalid, message)
     })?;
+    if config.is_worker() && !(named.is_empty() && names_worker(certificate)) {
+        let message = format!(
+            "certificate {} is not for a media worker: issue one whose only URI is \
+             custos://media/NAME (`custos ca issue NAME --role media`)",
+            path.display()
+        );
+        return Err(ServerError::new(ErrorKind::Invalid, message));
+    }
     let missing = missing_identities(&config.nodes(), &named);
     if missing.is_empty() {
         return Ok(());
@@ -386,6 +399,11 @@ fn missing_identities(
         name: name.or(default).map_or_else(|| format!("{role}-1"), str::to_owned),
     });
     missing.collect()
+}
+
+fn names_worker(pem: &str) -> bool {
+    let chain = certificates(pem).unwrap_or_default();
+    chain.first().and_then(|der| worker_in(&X509Certificate::from_der(der).ok()?.1)).is_some()
 }
 
 fn nodes_of(pem: &str) -> Result<Vec<NodeIdentity>, String> {

@@ -23,8 +23,8 @@ use crate::{
     ServerError,
     cli::DevArgs,
     config::{
-        ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, RateLimits, ScrubConfig,
-        ServerConfig, StorageConfig, TlsFiles,
+        ConsoleConfig, DiskConfig, GatewayConfig, LedgerConfig, MediaConfig, RateLimits,
+        ScrubConfig, ServerConfig, StorageConfig, TlsFiles,
     },
 };
 
@@ -84,6 +84,7 @@ pub(crate) fn configuration(dir: &Path, args: &DevArgs) -> ServerConfig {
             disks: (0..profile.total()).map(disk).collect(),
             scrub: ScrubConfig::default(),
         }),
+        media: Some(MediaConfig::default()),
         gateway: Some(GatewayConfig {
             stations: None,
             spread_over_hosts: false,

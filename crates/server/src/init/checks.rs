@@ -81,6 +81,7 @@ pub(super) fn usable(dir: &Path, layout: &Layout, language: Language) -> Result<
 
 /// With three drives or more, two directories on one of them would only give up redundancy.
 pub(super) fn drives(disks: &[PathBuf], language: Language) -> Result<(), ServerError> {
+    distinct(disks, language)?;
     let groups = machine::by_drive(disks);
     let Some(shared) = groups.iter().find(|it| groups.len() >= 3 && it.len() > 1) else {
         return Ok(());
@@ -118,9 +119,39 @@ pub(super) fn values(
             "--profile {profile} needs {needed} disks, but --disk names {given}"
         )));
     }
+    directories(plan, layout)?;
+    let addresses = plan.addresses();
+    for (index, (option, address)) in addresses.into_iter().enumerate() {
+        let has_port = |it: &(&str, SocketAddr)| it.1.port() == address.port();
+        if let Some((other, _)) = addresses[..index].iter().find(|it| has_port(it)) {
+            return Err(invalid(format!("{other} and {option} are both {}", address.port())));
+        }
+        if !earlier.is_some_and(|it| it.addresses().iter().any(has_port)) {
+            port(option, address, language)?;
+        }
+    }
+    Ok(())
+}
+
+fn distinct(dirs: &[PathBuf], language: Language) -> Result<(), ServerError> {
+    let Some((_, dir)) = dirs.iter().enumerate().find(|(at, it)| dirs[..*at].contains(it)) else {
+        return Ok(());
+    };
+    let dir = dir.display();
+    Err(invalid(say!(
+        language,
+        "{dir} is named twice; each disk, the records, the backups and the kept keys need a directory of their own",
+        "{dir} 被指定了两次；每块磁盘、档案库、备份和异地保管的密钥都须使用单独的目录"
+    )))
+}
+
+/// Checks that the service can use its directories, and that none is inside another.
+pub(super) fn directories(plan: &Plan, layout: &Layout) -> Result<(), ServerError> {
+    let language = plan.language;
     let mut dirs: Vec<_> = plan.disk.iter().chain([&plan.data]).map(PathBuf::as_path).collect();
     dirs.extend(plan.backup_dir());
     dirs.iter().try_for_each(|dir| usable(dir, layout, language))?;
+    distinct(&plan.disk, language)?;
     // One drive can have everything, side by side.
     let disks = plan.disk_dirs();
     dirs.splice(..plan.disk.len(), disks.iter().chain([&plan.keep]).map(PathBuf::as_path));
@@ -130,22 +161,13 @@ pub(super) fn values(
         if let Some(other) =
             dirs[..index].iter().find(|it| it.starts_with(one) || one.starts_with(it))
         {
+            distinct(&[one.into(), other.into()], language)?;
             let (one, other) = (one.display(), other.display());
             return Err(invalid(say!(
                 language,
                 "{one} and {other} overlap; each disk, the records, the backups and the kept keys need a directory of their own",
                 "{one} 与 {other} 重叠；每块磁盘、档案库、备份和异地保管的密钥都须使用单独的目录"
             )));
-        }
-    }
-    let addresses = plan.addresses();
-    for (index, (option, address)) in addresses.into_iter().enumerate() {
-        let has_port = |it: &(&str, SocketAddr)| it.1.port() == address.port();
-        if let Some((other, _)) = addresses[..index].iter().find(|it| has_port(it)) {
-            return Err(invalid(format!("{other} and {option} are both {}", address.port())));
-        }
-        if !earlier.is_some_and(|it| it.addresses().iter().any(has_port)) {
-            port(option, address, language)?;
         }
     }
     Ok(())

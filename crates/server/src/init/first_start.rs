@@ -65,7 +65,9 @@ pub(super) async fn set_up(
     // The key comes last, so it shows that the settings were made. People may have changed them since.
     match client.get::<GetKeyRequest>(&key).await {
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            let settings = PolicySettings::recommended().with(Setting::ConsoleApprovals, true);
+            let settings = PolicySettings::recommended()
+                .with(Setting::ConsoleApprovals, true)
+                .with(Setting::MediaReadsOrdinary, true);
             client
                 .execute(UpdatePolicySettings { settings, policy: None })
                 .await

@@ -6,6 +6,7 @@
 
 mod args;
 mod checks;
+mod doubts;
 mod first_start;
 mod layout;
 mod machine;
@@ -211,6 +212,9 @@ impl Run {
             return Ok(());
         }
         note(&format!("\n{}", report::overview(&self.plan)));
+        for doubt in self.doubts() {
+            note(&say!(language, "\nWARNING: {doubt}", "\n警告：{doubt}"));
+        }
         if self.earlier.finished.is_some() {
             note(&say!(
                 language,
@@ -219,6 +223,10 @@ impl Run {
             ));
         }
         questions::confirm(*language)
+    }
+
+    fn doubts(&self) -> Vec<String> {
+        doubts::of(&self.plan, self.earlier.finished.as_ref(), &self.layout)
     }
 
     fn lock(&self) -> Result<File, ServerError> {
@@ -250,7 +258,8 @@ impl Run {
             service.start()?;
         }
         let link = first_start::set_up(layout, service).await?;
-        let warnings = if has_work { self.finish().await? } else { Vec::new() };
+        let mut warnings = if has_work { self.finish().await? } else { Vec::new() };
+        warnings.extend(self.doubts());
         let fingerprint = secrets::fingerprint(layout)?;
         Ok(Report {
             plan,

@@ -39,6 +39,7 @@ pub(super) fn ask_all(plan: &mut Plan, given: &Table, layout: &Layout) -> Result
             }
         })?;
     }
+    check_options(plan, &is_open, layout)?;
     note(&say!(
         plan.language,
         "\nEnter accepts the answer in brackets. Nothing changes until you confirm at the end.",
@@ -46,8 +47,50 @@ pub(super) fn ask_all(plan: &mut Plan, given: &Table, layout: &Layout) -> Result
     ));
     network(plan, &is_open)?;
     storage(plan, &is_open, layout)?;
+    checks::directories(plan, layout)?;
     mail(plan, &is_open)?;
     services(plan, &is_open)
+}
+
+/// Rejects a wrong option before somebody answers questions in vain.
+fn check_options(plan: &Plan, is_open: &dyn Fn(&str) -> bool, layout: &Layout) -> Result<()> {
+    let language = plan.language;
+    let disks = if is_open("disk") { &[] } else { &plan.disk[..] };
+    checks::drives(disks, language)?;
+    let backups = plan.backup_dir().filter(|_| !is_open("backup_to"));
+    for dir in disks.iter().map(PathBuf::as_path).chain(backups) {
+        checks::usable(dir, layout, language).and_then(|()| check_empty(dir, language))?;
+    }
+    if !is_open("keep") {
+        check_empty(&plan.keep, language)?;
+    }
+    let urls = [
+        ("--webhook", &plan.webhook),
+        ("--time-stamp-url", &plan.time_stamp_url),
+        ("--witness", &plan.witness),
+    ];
+    let mails = plan.mail_to.iter().map(|it| ("--mail-to", mail_address(it, language)));
+    for (option, checked) in mails.chain(urls.map(|(option, it)| (option, url(it, language)))) {
+        checked.map_err(|error| invalid(format!("{option}: {error}")))?;
+    }
+    Ok(())
+}
+
+fn mail_address(text: &str, language: Language) -> Result<String> {
+    let wrong =
+        |_| invalid(say!(language, "{text} is not a mail address.", "{text} 不是邮箱地址。"));
+    mailbox(text).map(|_| text.to_owned()).map_err(wrong)
+}
+
+fn url(text: &str, language: Language) -> Result<String> {
+    match text.is_empty() || origin_of(text).is_some() {
+        true => Ok(text.to_owned()),
+        false => Err(invalid(say!(
+            language,
+            "Type an address that begins with http:// or https://.",
+            "请输入以 http:// 或 https:// 开头的地址。"
+        ))),
+    }
 }
 
 fn network(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
@@ -166,12 +209,7 @@ fn mail(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
             "Which mail addresses shall get alarms, such as a failed disk? Enter skips this.",
             "磁盘故障等告警发到哪些邮箱？按回车键跳过。"
         );
-        let address = |it: &str| match mailbox(it) {
-            Ok(_) => Ok(it.to_owned()),
-            Err(_) => {
-                Err(invalid(say!(language, "{it} is not a mail address.", "{it} 不是邮箱地址。")))
-            }
-        };
+        let address = |it: &str| mail_address(it, language);
         plan.mail_to =
             ask(
                 &question,
@@ -208,14 +246,6 @@ fn mail(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
 
 fn services(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
     let language = plan.language;
-    let url = |it: &str| match it.is_empty() || origin_of(it).is_some() {
-        true => Ok(it.to_owned()),
-        false => Err(invalid(say!(
-            language,
-            "Type an address that begins with http:// or https://.",
-            "请输入以 http:// 或 https:// 开头的地址。"
-        ))),
-    };
     for (key, value, question) in [
         (
             "webhook",
@@ -245,7 +275,7 @@ fn services(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
             *value = ask(
                 &say!(language, "{question} Enter skips this.", "{question}按回车键跳过。"),
                 "",
-                url,
+                |it| url(it, language),
             )?;
         }
     }

@@ -9,6 +9,7 @@ pub(crate) mod first_placement_group;
 pub(crate) mod joining;
 pub(crate) mod ledger_repair;
 pub(crate) mod ledger_start;
+pub(crate) mod media_start;
 pub(crate) mod raft_start;
 pub(crate) mod storage_start;
 pub(crate) mod waiting;

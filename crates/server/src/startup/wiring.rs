@@ -46,8 +46,8 @@ use crate::{
         server::{Server, StartCondition},
     },
     startup::{
-        first_placement_group, joining, ledger_repair, ledger_start, raft_start, storage_start,
-        waiting::wait_for,
+        first_placement_group, joining, ledger_repair, ledger_start, media_start, raft_start,
+        storage_start, waiting::wait_for,
     },
 };
 
@@ -151,6 +151,10 @@ impl Wiring<'_> {
         mut services: Services,
         roles: &mut Roles,
     ) -> Result<(Services, StartCondition), ServerError> {
+        if let Some(config) = self.config.media.as_ref().filter(|_| self.config.is_worker()) {
+            media_start::start(config, &self.tls, roles)?;
+            return Ok((services, StartCondition::Immediate));
+        }
         let Identity { manifest, kek, stage } = identity;
         let (access, mut manifest) = match &self.config.ledger {
             Some(ledger) => self.open_ledger(ledger, manifest, stage, raft_listener, roles).await?,
@@ -206,10 +210,15 @@ impl Wiring<'_> {
             let gateway = self.gateway(config, ring, access, peers, metrics, roles).await;
             roles.tasks.spawn(gateway.clone().run_disposition_controller());
             roles.tasks.spawn(gateway.clone().run_repair_controller());
+            let index_dir = self.deps.data_dir.path().join("transcript-index");
+            roles.tasks.spawn(gateway.clone().run_transcript_index(index_dir));
             roles.tasks.spawn(gateway.clone().count_alarms());
             self.start_backups_and_alarms(config, &gateway, &ledger, &manifest.origin, roles);
             roles.gateway = Some(gateway.clone());
             services = services.add_gateway(gateway).await;
+        }
+        if let Some(config) = &self.config.media {
+            media_start::start(config, &self.tls, roles)?;
         }
         write_cluster_files(self.config, &manifest.origin);
         let (entropy, tls) = (self.deps.entropy.clone(), self.tls.clone());

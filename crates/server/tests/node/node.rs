@@ -32,6 +32,7 @@ pub(crate) struct Node {
 /// Returns a `custosd` command without the environment variables that it reads.
 pub(crate) fn custosd<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_custosd"));
+    command.env("CUSTOS_MEDIA", "off");
     command.args(arguments).env_remove("CUSTOS_LOG").env_remove("OTEL_EXPORTER_OTLP_ENDPOINT");
     command
 }

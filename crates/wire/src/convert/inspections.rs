@@ -47,7 +47,10 @@ pub(super) use open_messages;
 open_enums!(Format, TimeSource, ZoneSource);
 open_messages! {
     DescriptorDetails { first_sequence, last_sequence, others_present, position, important }
-    SearchRefinement { stage, volume, media_type, consent, causes, undescribed, important }
+    SearchRefinement {
+        stage, volume, media_type, consent, causes, undescribed, important, mine, unassigned,
+        expires_before, expires_since, declassifying, lenient, among
+    }
     Zone { utc_offset_minutes, source }
     Inspection { log_index, properties }
     FileProperties {

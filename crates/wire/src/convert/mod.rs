@@ -2,6 +2,7 @@
 
 mod accounts;
 mod commands;
+mod derived;
 mod evidence;
 mod filing;
 mod inspections;

@@ -36,67 +36,40 @@ impl Release<'_> {
 
     /// Writes the packages into the staging directory, and returns their names.
     pub(super) fn write(&self) -> Result<[String; 3]> {
-        fs::create_dir(self.staging.join("root/DEBIAN"))?;
-        self.run("chmod", &["-R", "a=rX,u+w,a-s", "root"])?;
+        self.set_modes()?;
         // The archive is the last, because it changes the units.
         Ok([self.deb()?, self.rpm()?, self.archive()?])
     }
 
     fn deb(&self) -> Result<String> {
-        let architecture = if ARCH == "aarch64" { "arm64" } else { "amd64" };
-        let (root, revision) = (self.staging.join("root"), self.revision);
-        let usage = self.run("du", &["-sk", "--apparent-size", "root"])?;
-        let kib = usage.split_whitespace().next().unwrap_or_default();
         let control = format!(
-            "Package: custos
-Version: {VERSION}-{revision}
-Architecture: {architecture}
-Maintainer: The Custos project
-Section: admin
-Priority: optional
-Installed-Size: {kib}
-Depends: libc6 (>= {GLIBC}), libgcc-s1 | libgcc1, ca-certificates, passwd, tzdata
+            "Depends: libc6 (>= {GLIBC}), libgcc-s1 | libgcc1, ca-certificates, ffmpeg, passwd, tzdata
+Suggests: custos-engines
 Description: {SUMMARY}
  {DESCRIPTION}
 "
         );
-        write_file(&root.join("DEBIAN/control"), control)?;
-        write_file(&root.join("DEBIAN/md5sums"), checksums("md5sum", &root, "usr")?)?;
         for (script, action, hook) in [
             ("postinst", "configure", "after_installation"),
             ("prerm", "remove", "before_removal"),
             ("postrm", "remove", "after_removal"),
         ] {
             let commands = format!("{HOOKS}\n[ \"$1\" != {action} ] || {hook}");
-            write_script(&root.join("DEBIAN").join(script), &commands)?;
+            write_script(&self.staging.join("root/DEBIAN").join(script), &commands)?;
         }
-        let name = format!("custos_{VERSION}-{revision}_{architecture}.deb");
-        self.run("dpkg-deb", &["--root-owner-group", "-Zgzip", "-z6", "--build", "root", &name])?;
-        Ok(name)
+        self.build_deb("custos", &control)
     }
 
     fn rpm(&self) -> Result<String> {
-        let revision = self.revision;
-        let name = format!("custos-{VERSION}-{revision}.{ARCH}.rpm");
-        // Digest 8 is SHA-256, without which a system in FIPS mode rejects the package.
+        // RHEL has ffmpeg only in other repositories, and must be able to install Custos without them.
         let spec = format!(
-            "%define _binary_filedigest_algorithm 8
-%define _binary_payload w6.gzdio
-%define _build_id_links none
-%define __os_install_post %{{nil}}
-%define debug_package %{{nil}}
-Name: custos
-Version: {VERSION}
-Release: {revision}
-Summary: {SUMMARY}
+            "Summary: {SUMMARY}
 License: Apache-2.0
-AutoReqProv: no
 Requires: glibc >= {GLIBC}, libgcc_s.so.1()(64bit), ca-certificates, /usr/sbin/useradd, tzdata
+Recommends: /usr/bin/ffmpeg
+Suggests: custos-engines
 %description
 {DESCRIPTION}
-%install
-mkdir -p '%{{buildroot}}'
-cp -al '%{{_topdir}}/root/usr' '%{{buildroot}}'
 %post
 {HOOKS}
 after_installation
@@ -117,6 +90,71 @@ after_installation
 /usr/share/zsh/*/*
 "
         );
+        self.build_rpm("custos", &spec)
+    }
+
+    fn archive(&self) -> Result<String> {
+        let folder = format!("custos-{VERSION}-{}-{ARCH}-linux", self.revision);
+        let top = self.staging.join(&folder);
+        fs::rename(self.prefix(), &top)?;
+        for unit in fs::read_dir(top.join(UNIT_DIR))? {
+            let unit = unit?.path();
+            let text = fs::read_to_string(&unit)?;
+            fs::write(unit, text.replace("/usr/bin/custos", "/usr/local/bin/custos"))?;
+        }
+        write_file(&top.join("share/custos/SHA256SUMS"), checksums("sha256sum", &top, ".")?)?;
+        self.build_archive(&folder)
+    }
+
+    pub(super) fn set_modes(&self) -> Result<()> {
+        fs::create_dir(self.staging.join("root/DEBIAN"))?;
+        self.run("chmod", &["-R", "a=rX,u+w,a-s", "root"]).map(drop)
+    }
+
+    /// `fields` has the dependencies and the description.
+    pub(super) fn build_deb(&self, package: &str, fields: &str) -> Result<String> {
+        let architecture = if ARCH == "aarch64" { "arm64" } else { "amd64" };
+        let (root, revision) = (self.staging.join("root"), self.revision);
+        let usage = self.run("du", &["-sk", "--apparent-size", "root"])?;
+        let kib = usage.split_whitespace().next().unwrap_or_default();
+        let control = format!(
+            "Package: {package}
+Version: {VERSION}-{revision}
+Architecture: {architecture}
+Maintainer: The Custos project
+Section: admin
+Priority: optional
+Installed-Size: {kib}
+{fields}"
+        );
+        write_file(&root.join("DEBIAN/control"), control)?;
+        write_file(&root.join("DEBIAN/md5sums"), checksums("md5sum", &root, "usr")?)?;
+        let name = format!("{package}_{VERSION}-{revision}_{architecture}.deb");
+        self.run("dpkg-deb", &["--root-owner-group", "-Zgzip", "-z6", "--build", "root", &name])?;
+        Ok(name)
+    }
+
+    /// `sections` has the dependencies, the description, the scripts and the files.
+    pub(super) fn build_rpm(&self, package: &str, sections: &str) -> Result<String> {
+        let revision = self.revision;
+        let name = format!("{package}-{VERSION}-{revision}.{ARCH}.rpm");
+        // Digest 8 is SHA-256, without which a system in FIPS mode rejects the package.
+        let spec = format!(
+            "%define _binary_filedigest_algorithm 8
+%define _binary_payload w6.gzdio
+%define _build_id_links none
+%define __os_install_post %{{nil}}
+%define debug_package %{{nil}}
+Name: {package}
+Version: {VERSION}
+Release: {revision}
+AutoReqProv: no
+{sections}
+%install
+mkdir -p '%{{buildroot}}'
+cp -al '%{{_topdir}}/root/usr' '%{{buildroot}}'
+"
+        );
         write_file(&self.staging.join("custos.spec"), spec)?;
         let top = format!("--define=_topdir {}", self.staging.display());
         let host = "--define=_buildhost localhost";
@@ -125,18 +163,10 @@ after_installation
         Ok(name)
     }
 
-    fn archive(&self) -> Result<String> {
-        let folder = format!("custos-{VERSION}-{}-{ARCH}-linux", self.revision);
-        let (top, name) = (self.staging.join(&folder), format!("{folder}.tar.gz"));
-        fs::rename(self.prefix(), &top)?;
-        for unit in fs::read_dir(top.join(UNIT_DIR))? {
-            let unit = unit?.path();
-            let text = fs::read_to_string(&unit)?;
-            fs::write(unit, text.replace("/usr/bin/custos", "/usr/local/bin/custos"))?;
-        }
-        write_file(&top.join("share/custos/SHA256SUMS"), checksums("sha256sum", &top, ".")?)?;
+    pub(super) fn build_archive(&self, folder: &str) -> Result<String> {
+        let name = format!("{folder}.tar.gz");
         let attributes = ["--sort=name", "--owner=root:0", "--group=root:0", "--mode=a+rX,go-w"];
-        self.run("tar", &[&attributes[..], &["-czf", &name, &folder]].concat())?;
+        self.run("tar", &[&attributes[..], &["-czf", &name, folder]].concat())?;
         Ok(name)
     }
 

@@ -1,6 +1,7 @@
 //! Writes the `.deb`, the `.rpm` and the archive, which all have the same files (ADR 49).
 
 mod contents;
+pub(crate) mod engines;
 mod formats;
 mod licences;
 mod manual;
@@ -25,12 +26,13 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// # Errors
 /// An argument is invalid, a tool is missing or fails, or a program needs too new a system.
 pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
-    let (mut output, mut binaries) = (workspace.target().join("packages"), None);
+    let (mut output, mut binaries, mut is_engines) = (None, None, false);
     let (mut profile, mut revision) = ("release".into(), 1);
     for pair in arguments.chunks(2) {
         match (pair[0].to_str(), pair.get(1)) {
             (Some("--profile"), Some(value)) => profile = value.to_string_lossy(),
-            (Some("--output"), Some(value)) => output = path::absolute(value)?,
+            (Some("--output"), Some(value)) => output = Some(path::absolute(value)?),
+            (Some("--kind"), Some(value)) if value == "engines" => is_engines = true,
             (Some("--binaries"), Some(value)) => binaries = Some(PathBuf::from(value)),
             (Some("--revision"), Some(value)) => {
                 let number = value.to_str().and_then(|it| it.parse().ok());
@@ -38,33 +40,39 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
                     number.with_context(|| format!("--revision is {value:?}; must be a number"))?;
             }
             _ => bail!(
-                "`package` takes --profile NAME, --output DIR, --revision N and --binaries DIR"
+                "`package` takes --kind engines, --profile NAME, --output DIR, --revision N and --binaries DIR"
             ),
         }
     }
+    let folder = if is_engines { "packages/engines" } else { "packages" };
+    let output = output.unwrap_or_else(|| workspace.target().join(folder));
     fs::create_dir_all(&output).with_context(|| format!("cannot create {}", output.display()))?;
     setup::for_packaging()?;
-    let binaries = binaries.map_or_else(|| programs::compile(workspace, &profile), Ok)?;
-    for program in PROGRAMS.map(|name| binaries.join(name)) {
-        ensure!(program.is_file(), "{} does not exist", program.display());
-        programs::check(&program)?;
-    }
     let staging = output.join(format!("{}.tmp", std::process::id()));
-    let written =
-        write_all(workspace, &binaries, &Release { staging: &staging, revision }, &output);
+    let release = Release { staging: &staging, revision };
+    let names = if is_engines {
+        engines::pack(workspace, &release)
+    } else {
+        let binaries = binaries.map_or_else(|| programs::compile(workspace, &profile), Ok)?;
+        pack(workspace, &binaries, &release)
+    };
+    let written = names.and_then(|names| publish(&release, names, &output));
     // It does not exist if it could not be created.
     let _ = fs::remove_dir_all(&staging);
     written
 }
 
-fn write_all(
-    workspace: &Workspace,
-    binaries: &Path,
-    release: &Release,
-    output: &Path,
-) -> Result<()> {
+fn pack(workspace: &Workspace, binaries: &Path, release: &Release) -> Result<[String; 3]> {
+    for program in PROGRAMS.map(|name| binaries.join(name)) {
+        ensure!(program.is_file(), "{} does not exist", program.display());
+        programs::check(&program)?;
+    }
     contents::write(workspace, binaries, &release.prefix())?;
-    let names = release.write()?;
+    release.write()
+}
+
+/// Moves the packages out of the staging directory, and lists their checksums.
+fn publish(release: &Release, names: [String; 3], output: &Path) -> Result<()> {
     let sums =
         process::stdout_of(Command::new("sha256sum").args(&names).current_dir(release.staging))?;
     for name in names {

@@ -64,7 +64,7 @@ spec:
             volumeAttributes:
               csi.cert-manager.io/issuer-name: custos
               csi.cert-manager.io/common-name: ${POD_NAME}
-              csi.cert-manager.io/dns-names: custos.${POD_NAMESPACE}.svc,localhost
+              csi.cert-manager.io/dns-names: custos.${POD_NAMESPACE}.svc,custos-gateway.${POD_NAMESPACE}.svc,localhost
               csi.cert-manager.io/uri-sans: custos://gateway/${POD_NAME}
               csi.cert-manager.io/key-usages: digital signature,server auth,client auth
               csi.cert-manager.io/duration: 2160h

@@ -95,8 +95,7 @@ fn a_failed_disk_a_stale_backup_and_filling_disks_are_sent_and_resolved() {
     fs::remove_dir_all(&backups).and_then(|()| fs::write(&backups, "")).expect("replaced");
     server.daemon.restart();
 
-    for words in
-        ["磁盘故障或未挂载。", "备份未完成。", "will be full in about", "cannot send to gone@"]
+    for words in ["磁盘故障或未挂载。", "备份未完成。", "天后写满", "涉及：gone@"]
     {
         receivers.expect(words);
     }
@@ -111,6 +110,10 @@ fn a_failed_disk_a_stale_backup_and_filling_disks_are_sent_and_resolved() {
             .any(|it| it["subject"].as_str().is_some_and(|it| it.starts_with("Custos 告警：")))
     );
     assert!(lines.iter().any(|it| it["resolved"].to_string().contains("backup-stale")));
+    for english in ["will be full in about", "cannot send to gone@"] {
+        assert!(lines.iter().any(|it| it["alarms"].to_string().contains(english)));
+        assert!(!lines.iter().any(|it| it["text"].to_string().contains(english)));
+    }
 }
 
 #[test]

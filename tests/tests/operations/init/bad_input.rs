@@ -51,3 +51,38 @@ fn a_wrong_plan_is_rejected_before_anything_is_written() {
     run_custosd(init_args(&dir, &[]), &[]).expect_exit(2).expect_message(&["add --yes"]);
     assert!(!dir.exists() && files(scratch.path()) == before);
 }
+
+#[test]
+fn a_wrong_option_is_rejected_before_the_questions() {
+    let scratch = Scratch::new("init");
+    let (dir, disk) =
+        (scratch.path().join("server"), scratch.path().join("a").display().to_string());
+    for (options, message) in [
+        (&["--webhook", "localhost", "--language", "zh"][..], "--webhook: 请输入"),
+        (&["--mail-to", "nobody"], "--mail-to: nobody is not a mail address"),
+        (&["--disk", "/usr"], "is not empty"),
+        (&["--disk", &disk, "--disk", &disk], "is named twice"),
+        (&["--backup-to", &disk, "--keep", &disk, "--yes"], "is named twice"),
+    ] {
+        run_custosd(init_args(&dir, options), &[]).expect_exit(2).expect_message(&[message]);
+    }
+}
+
+#[test]
+fn doubtful_answers_get_a_warning_before_the_confirmation() {
+    let scratch = Scratch::new("init");
+    let at = |name| scratch.path().join(name).display().to_string();
+    let (dir, disk, backups) = (scratch.path().join("server"), at("disk"), at("backups"));
+    let answers = "--host office --host custos.example --host 192.0.2.77 --listen 127.0.0.1 \
+                   --keep /media/custos-test/keep --mail-to= --webhook= --time-stamp-url= --witness= --witness-key=";
+    let options: Vec<_> =
+        answers.split(' ').chain(["--disk", &disk, "--backup-to", &backups]).collect();
+    let run = run_custosd(init_args(&dir, &options), &[]);
+    run.expect_exit(2).expect_message(&[
+        "WARNING: At the name office",
+        "WARNING: 192.0.2.77 is not an address of this machine",
+        "WARNING: /media/custos-test/keep is on the system drive",
+        "Go ahead?",
+    ]);
+    assert!(!run.stderr.contains("name custos.example") && !dir.exists());
+}

@@ -2,6 +2,7 @@
 
 mod alarms;
 mod bad_input;
+mod media;
 mod restore;
 mod setup;
 

@@ -8,6 +8,7 @@ use std::{
 
 use custos_core::{
     ErrorKind, Role,
+    derived::worker_name,
     records::{
         AddKey, ApproveChange, ApproveDisposition, Key, Record, RecoverKey, RejectChange,
         ReleaseHold, Revision, RevokeKey, Setting,
@@ -22,7 +23,7 @@ use custos_wire::{
 };
 use futures::TryStreamExt;
 use serde_json::Value;
-use x509_parser::pem::Pem;
+use x509_parser::{extensions::GeneralName, pem::Pem};
 
 use super::Session;
 use crate::{
@@ -132,8 +133,14 @@ fn parse_certificate(pem: &[u8]) -> Result<AddKey, &'static str> {
     let subject = certificate.subject();
     let holder = subject.iter_common_name().next().and_then(|it| it.as_str().ok());
     let role = subject.iter_organizational_unit().find_map(|it| Role::from_name(it.as_str().ok()?));
-    let (holder, role) =
-        holder.zip(role).ok_or("is not that of a client: it needs a name (CN) and a role (OU)")?;
+    let names = certificate.subject_alternative_name().ok().flatten();
+    let worker = names.iter().flat_map(|it| &it.value.general_names).find_map(|name| match name {
+        GeneralName::URI(uri) => Some((worker_name(uri)?, Role::Playback)),
+        _ => None,
+    });
+    let (holder, role) = worker
+        .or(holder.zip(role))
+        .ok_or("is not that of a client: it needs a name (CN) and a role (OU)")?;
     let key = custos_client::key_id(certificate.public_key().raw);
     Ok(AddKey { key, holder: holder.to_owned(), role })
 }

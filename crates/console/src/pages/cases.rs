@@ -1,0 +1,148 @@
+//! The list of cases, and the routes of all forms that file evidence in them.
+
+use askama::Template;
+use axum::{
+    Router,
+    response::Response,
+    routing::{get, post},
+};
+use custos_core::{
+    Role,
+    records::{
+        Case, CaseState, CaseType, Classification, Record, RecordKind, RecordName, Revision,
+    },
+};
+use custos_ledger::{finding::FindRecords, tokens::Permission};
+
+use super::{Visit, bulk, case_forms, case_url, corrections, picker};
+use crate::{
+    Console,
+    failure::{Failure, Problem},
+    form::Form,
+    page::{Page, render},
+    table::{Cell, Table, Tone},
+};
+
+const PAGE_ITEMS: usize = 50;
+
+pub(crate) fn routes() -> Router<Console> {
+    Router::new()
+        .route("/cases", get(show))
+        .route("/cases/{action}", post(case_forms::perform))
+        .route("/actions/assign", post(corrections::assign))
+        .route("/actions/classify", post(corrections::classify))
+        .route("/actions/correct", post(corrections::correct))
+        .route("/pick", get(picker::suggest))
+        .merge(bulk::routes())
+}
+
+#[derive(Template)]
+#[template(path = "cases.html")]
+struct CasesScreen {
+    page: Page,
+    query: Form,
+    problem: Problem,
+    total: u64,
+    table: Table,
+    /// With what the form for a new case starts.
+    org_unit: String,
+    officers: Vec<String>,
+    custodian: String,
+}
+
+async fn show(visit: Visit) -> Result<Response, Failure> {
+    let Visit { page, query, .. } = &visit;
+    let find = async {
+        let offset = query.parse("offset")?.unwrap_or(0);
+        let wanted = FindRecords {
+            text: query.text("text"),
+            org_unit: query.optional("unit"),
+            mine: query.has("mine"),
+            case_state: query.parse("state")?,
+            case_type: query.parse("case_type")?,
+            offset,
+            limit: PAGE_ITEMS,
+            ..FindRecords::of(RecordKind::Case)
+        };
+        Ok::<_, Failure>((offset, visit.find_records(wanted).await?))
+    };
+    let (found, problem) = page.attempt(find.await)?;
+    let (offset, found) = found.unwrap_or_default();
+    let next = Some(offset + found.items.len()).filter(|it| (*it as u64) < found.total);
+    let table = table(page, found.items)
+        .if_empty(
+            page.t("No case that you may read matches.", "您有权查看的案件中没有符合条件的。"),
+        )
+        .more(next.map(|it| query.with("offset", &it.to_string())));
+    let (org_unit, officers, custodian) = match visit.own_record().await? {
+        Some(own) if own.role == Role::Custodian => (own.org_unit, Vec::new(), own.id),
+        Some(own) if page.may(Permission::RunCase) => {
+            let custodian = custodian_of(&visit, &own.org_unit).await?;
+            let number = own.certificate_no.filter(|_| own.role == Role::Officer);
+            (own.org_unit, Vec::from_iter(number), custodian)
+        }
+        _ => Default::default(),
+    };
+    let (Visit { page, query, .. }, total) = (visit, found.total);
+    Ok(render(&CasesScreen { page, query, problem, total, table, org_unit, officers, custodian }))
+}
+
+/// Returns a custodian of a unit or of the nearest one above it, or an empty text.
+async fn custodian_of(visit: &Visit, unit: &str) -> Result<String, Failure> {
+    let (role, all) = (Some(Role::Custodian), FindRecords::of(RecordKind::Person));
+    let found =
+        visit.find_records(FindRecords { role, active_only: true, limit: 1000, ..all }).await?;
+    let mut next = Some(unit.to_owned());
+    while let Some(id) = next.take() {
+        let is_here =
+            |it: &&Revision| matches!(&it.record, Record::Person(it) if it.org_unit == id);
+        if let Some(custodian) = found.items.iter().find(is_here) {
+            return Ok(custodian.record.id().to_owned());
+        }
+        let unit = visit.read(RecordName { kind: RecordKind::OrgUnit, id }).await?;
+        if let Some(Record::OrgUnit(unit)) = unit.map(|it| it.record) {
+            next = unit.parent;
+        }
+    }
+    Ok(String::new())
+}
+
+/// Returns the stage of an open case, and the state of another.
+pub(super) fn progress(page: &Page, case: &Case) -> String {
+    if case.state == CaseState::Open { page.name(case.stage) } else { page.name(case.state) }
+}
+
+pub(super) fn table(page: &Page, cases: Vec<Revision>) -> Table {
+    let rows = cases.into_iter().filter_map(|it| {
+        let Record::Case(case) = it.record else { return None };
+        let parties = Vec::from_iter(case.parties.iter().take(3).map(|it| it.name.as_str()));
+        let state = match (case.state, case.archive_due) {
+            (CaseState::Open, _) => Cell::tag(Tone::Good, progress(page, &case)),
+            (CaseState::Closed, Some(due)) => {
+                let tone = if due < page.now { Tone::Alert } else { Tone::Plain };
+                Cell::tag(tone, progress(page, &case))
+                    .note(page.t("Archive by", "归档期限"))
+                    .time(due)
+            }
+            _ => Cell::tag(Tone::Plain, progress(page, &case)),
+        };
+        let cells = [
+            Cell::text(&case.id).link(case_url(&case.id)).note(case.title.unwrap_or_default()),
+            state,
+            Cell::text(page.name(case.case_type)),
+            Cell::text(parties.join(page.t(", ", "、"))),
+            Cell::text(page.officers(&case.officers)).note(page.unit(&case.org_unit)),
+            Cell::at(case.opened_at),
+        ];
+        Some((cells, Vec::new()))
+    });
+    let headings = [
+        page.t("Case", "案件"),
+        page.t("Progress", "进展"),
+        page.t("Type", "执法类别"),
+        page.t("Parties", "当事人"),
+        page.t("Officers", "执法人员"),
+        page.t("Opened", "立案时间"),
+    ];
+    Table::new(page, headings, rows)
+}

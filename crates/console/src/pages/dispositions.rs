@@ -1,0 +1,191 @@
+//! Dispositions: their list, the way of one from its proposal to the destruction, and its certificate.
+
+use askama::Template;
+use axum::{Router, extract::Path, response::Response, routing::get};
+use custos_core::{
+    Timestamp,
+    records::{
+        DestructionRecord, Disposition, DispositionState, ListPage, Record, RecordKind, RecordList,
+    },
+};
+use custos_ledger::{
+    proofs::{DisposedItem, DisposedItems, GetDisposedItems},
+    tokens::Permission,
+};
+
+use super::{Visit, list};
+use crate::{
+    Console,
+    failure::Failure,
+    page::{Page, render},
+    table::{Button, Cell, Table, Tone},
+    wording::WITHHELD,
+};
+
+/// The ledger checks the clearance for each of up to 256 items of a disposition.
+const PAGE_ITEMS: u32 = 15;
+
+pub(crate) fn routes() -> Router<Console> {
+    Router::new()
+        .route("/dispositions", get(show_list))
+        .route("/dispositions/{id}", get(show))
+        .route("/dispositions/{id}/certificate", get(certificate))
+}
+
+#[derive(Template)]
+#[template(path = "dispositions.html")]
+struct ListScreen {
+    page: Page,
+    table: Table,
+}
+
+#[derive(Template)]
+#[template(path = "disposition.html")]
+struct DispositionScreen {
+    page: Page,
+    it: Disposition,
+    disposed: DisposedItems,
+    may_approve: bool,
+    may_cancel: bool,
+}
+
+#[derive(Template)]
+#[template(path = "certificate.html")]
+struct Certificate<'a> {
+    page: Page,
+    it: &'a Disposition,
+    agency: String,
+    cases: Vec<&'a str>,
+    items: Vec<(&'a DisposedItem, &'a DestructionRecord)>,
+    withheld: u64,
+    bytes: u64,
+    destroyed_at: Timestamp,
+    backups_until: Timestamp,
+}
+
+fn state_of(page: &Page, it: &Disposition) -> &'static str {
+    match it.state {
+        DispositionState::Proposed => page.t("Waits for approval", "待审批"),
+        DispositionState::Approved => page.t("In its grace period", "已批准，宽限期内"),
+        DispositionState::Executing => page.t("Being destroyed", "正在销毁"),
+        DispositionState::Done => page.t("Done", "已完成"),
+        DispositionState::Cancelled => page.t("Cancelled", "已取消"),
+    }
+}
+
+fn has_certificate(it: &Disposition) -> bool {
+    it.state == DispositionState::Done && !it.destroyed.is_empty()
+}
+
+/// The ledger replaces the reasons in a record that is classified above its reader.
+pub(super) fn reason<'a>(page: &Page, text: &'a str) -> &'a str {
+    if text == WITHHELD { page.t(WITHHELD, "（涉密）") } else { text }
+}
+
+async fn show_list(visit: Visit) -> Result<Response, Failure> {
+    check_upgraded(&visit).await?;
+    let (kind, after) = (Some(RecordKind::Disposition), visit.query.optional("after"));
+    let found =
+        visit.read(ListPage { kind, after, ..list(RecordList::GrantsNewest, PAGE_ITEMS) }).await?;
+    let page = &visit.page;
+    let rows = found.items.iter().filter_map(|revision| {
+        let Record::Disposition(it) = &revision.record else { return None };
+        let url = format!("/dispositions/{}", it.id);
+        let tone = if it.state == DispositionState::Done { Tone::Good } else { Tone::Plain };
+        let cells = [
+            Cell::text(format!("{} · {}", it.id, reason(page, &it.proposed.reason))).link(&url),
+            Cell::text(it.evidence.len()),
+            Cell::text(page.person(&it.proposed.actor))
+                .note(it.org_unit.as_ref().map(|it| page.unit(it)).unwrap_or_default()),
+            Cell::at(it.proposed.at),
+            Cell::tag(tone, state_of(page, it)),
+        ];
+        let button = Button::link(format!("{url}/certificate"), page.t("Certificate", "销毁证明"));
+        Some((cells, Vec::from_iter(has_certificate(it).then_some(button))))
+    });
+    let headings = [
+        page.t("Disposition", "销毁申请"),
+        page.t("Items", "证据数"),
+        page.t("Proposed by", "申请人"),
+        page.t("Proposed", "申请时间"),
+        page.t("State", "状态"),
+    ];
+    let table = Table::new(page, headings, rows)
+        .if_empty(page.t("Nothing was proposed for destruction yet.", "还没有销毁申请。"))
+        .more(found.next.map(|it| visit.query.with("after", &it)));
+    Ok(render(&ListScreen { page: visit.page, table }))
+}
+
+/// Older members of the ledger do not know the queries of these screens.
+pub(super) async fn check_upgraded(visit: &Visit) -> Result<(), Failure> {
+    let refusal = Failure::said(
+        "",
+        "This page is available when all servers are upgraded. Try again later.",
+        "所有服务器升级完成后才能使用本页面，请稍后再试。",
+    );
+    visit.console.gateway.settings().await?.map(drop).ok_or(refusal)
+}
+
+async fn read(visit: &Visit, id: String) -> Result<(Disposition, DisposedItems), Failure> {
+    check_upgraded(visit).await?;
+    let found = visit.console.gateway.record(&visit.actor, RecordKind::Disposition, &id).await?;
+    let Record::Disposition(it) = found.record else { return Err(Failure::not_found()) };
+    Ok((it, visit.read(GetDisposedItems { disposition: id }).await?))
+}
+
+async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure> {
+    let (it, disposed) = read(&visit, id).await?;
+    let permissions = visit.permissions_in(it.org_unit.clone()).await?;
+    let may_approve = permissions.has(Permission::Approve)
+        && it.state == DispositionState::Proposed
+        && it.proposed.actor != visit.actor.name
+        && it.approvals.iter().all(|it| it.role != visit.actor.role)
+        && disposed.withheld == 0;
+    let may_cancel = permissions.has(Permission::CancelDisposition)
+        && matches!(it.state, DispositionState::Proposed | DispositionState::Approved);
+    Ok(render(&DispositionScreen { page: visit.page, it, disposed, may_approve, may_cancel }))
+}
+
+impl DispositionScreen {
+    fn outcome(&self, item: &DisposedItem) -> &'static str {
+        let Self { page, it, .. } = self;
+        match it.excluded.iter().find(|it| it.evidence == item.evidence) {
+            Some(kept) if kept.holds.is_empty() => {
+                page.t("Kept: longer retention", "未销毁：保存期已延长")
+            }
+            Some(_) => page.t("Kept: under a hold", "未销毁：已被保全"),
+            None if it.destroyed.contains(&item.evidence) => page.t("Destroyed", "已销毁"),
+            None if it.cancelled.is_some() => page.t("Kept", "未销毁"),
+            None => page.t("To be destroyed", "待销毁"),
+        }
+    }
+}
+
+async fn certificate(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure> {
+    let (it, disposed) = &read(&visit, id).await?;
+    let records = disposed.items.iter().filter_map(|item| Some((item, item.destruction.as_ref()?)));
+    let items: Vec<_> = records.filter(|(_, record)| record.disposition == it.id).collect();
+    let last = items.iter().map(|it| it.1).max_by_key(|it| it.destruction_index);
+    let Some(last) = last.filter(|_| has_certificate(it)) else {
+        return Err(Failure::said(
+            "",
+            "There is a certificate only when a disposition is done and has destroyed evidence.",
+            "销毁执行完毕、且确有证据被销毁后，才能出具销毁证明。",
+        ));
+    };
+    let mut cases: Vec<_> = items.iter().filter_map(|it| it.0.case.as_deref()).collect();
+    cases.sort_unstable();
+    cases.dedup();
+    let agency = visit.console.agency_name(it.org_unit.as_deref(), &it.proposed.actor).await?;
+    Ok(render(&Certificate {
+        page: visit.page,
+        it,
+        agency,
+        cases,
+        withheld: disposed.withheld,
+        bytes: items.iter().map(|it| it.0.size).sum(),
+        destroyed_at: last.destroyed_at,
+        backups_until: items.iter().fold(last.backups_until, |a, b| a.max(b.1.backups_until)),
+        items,
+    }))
+}

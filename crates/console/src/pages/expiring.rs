@@ -1,0 +1,123 @@
+//! The evidence of the viewer's unit whose retention has ended or ends soon, and that nothing else keeps.
+
+use askama::Template;
+use axum::{Router, response::Response, routing::get};
+use custos_core::{
+    Role,
+    records::{ExtendRetention, Record, RecordKind, RecordName},
+    search::{RefinedSearch, SearchPage},
+    when::Direction,
+};
+use custos_ledger::{GetRetentionStatus, tokens::Permission};
+use custos_wire::WireError;
+use futures::future::try_join_all;
+
+use super::{Visit, dispositions::check_upgraded, grants, item::Item, submission::Submission};
+use crate::{
+    Console,
+    failure::Failure,
+    page::{Page, render},
+    table::{Button, Cell, Table},
+};
+
+const SOON_DAYS: u32 = 30;
+const PAGE_ITEMS: usize = 25;
+
+pub(crate) fn routes() -> Router<Console> {
+    Router::new().route("/expiring", get(show).post(extend))
+}
+
+#[derive(Template)]
+#[template(path = "expiring.html")]
+struct ExpiringScreen {
+    page: Page,
+    expired: Vec<Item>,
+    expired_count: u64,
+    /// Finds all expired items on the screen of the search.
+    search: String,
+    more_expired: Option<String>,
+    coming: Table,
+    coming_count: u64,
+}
+
+/// Returns the search for both lists together.
+async fn search_for_all(visit: &Visit) -> Result<RefinedSearch, Failure> {
+    let person = RecordName { kind: RecordKind::Person, id: visit.actor.name.clone() };
+    let mut all = RefinedSearch::default();
+    all.search.filter.org_unit = match visit.read(person).await?.map(|it| it.record) {
+        // An auditor decides for the whole agency.
+        Some(Record::Person(it)) if it.role != Role::Auditor => Some(it.org_unit),
+        _ => None,
+    };
+    all.search.filter.held = Some(false);
+    (all.search.oldest_first, all.search.limit) = (true, PAGE_ITEMS);
+    all.refinement.expires_before = Some(visit.page.now.plus_days(SOON_DAYS));
+    Ok(all)
+}
+
+/// Counts the items of this screen. There are none during an upgrade.
+pub(super) async fn count(visit: &Visit) -> Result<u64, Failure> {
+    if visit.console.gateway.settings().await?.is_none() {
+        return Ok(0);
+    }
+    let mut all = search_for_all(visit).await?;
+    all.search.limit = 1;
+    Ok(visit.read(all).await?.total_size.unwrap_or_default())
+}
+
+async fn show(visit: Visit) -> Result<Response, Failure> {
+    check_upgraded(&visit).await?;
+    let mut coming = search_for_all(&visit).await?;
+    let mut search = form_urlencoded::Serializer::new(String::new())
+        .extend_pairs(coming.search.filter.org_unit.iter().map(|it| ("unit", it)))
+        .finish();
+    search += "&expires=0&free=1";
+    let mut expired = coming.clone();
+    expired.refinement.expires_before = Some(visit.page.now);
+    expired.search.after = visit.query.parse("expired_after")?;
+    coming.refinement.expires_since = Some(visit.page.now);
+    coming.search.after = visit.query.parse("after")?;
+    let (expired, coming) = tokio::try_join!(visit.read(expired), visit.read(coming))?;
+    Ok(render(&ExpiringScreen {
+        coming_count: coming.total_size.unwrap_or_default(),
+        coming: table(&visit, coming).await?,
+        expired_count: expired.total_size.unwrap_or_default(),
+        more_expired: expired.next.map(|it| visit.query.with("expired_after", &it.to_string())),
+        expired: Item::of_results(expired.results, &visit.page),
+        search,
+        page: visit.page,
+    }))
+}
+
+async fn table(visit: &Visit, found: SearchPage) -> Result<Table, Failure> {
+    let page = &visit.page;
+    let ids = Vec::from_iter(found.results.iter().map(|it| it.evidence.evidence_id));
+    let statuses =
+        try_join_all(ids.into_iter().map(|id| visit.read(GetRetentionStatus(id)))).await?;
+    let rows = found.results.iter().zip(statuses).map(|(result, status)| {
+        let name = grants::name_of(page, &result.evidence);
+        let cells = [
+            Cell::text(&name)
+                .link(format!("/evidence/{}", status.evidence))
+                .note(grants::facts_of(page, &result.evidence)),
+            Cell::at(status.retain_until),
+        ];
+        let extend = Button::opens("extend", page.t("Keep longer", "延长保存期"))
+            .with("evidence", status.evidence)
+            .with("summary", name)
+            .with("until", status.retain_until.plus_days(365));
+        (cells, Vec::from_iter(page.may(Permission::Extend).then_some(extend)))
+    });
+    Ok(Table::new(page, [page.t("Evidence", "证据"), page.t("Expires", "到期时间")], rows)
+        .if_empty(page.t("Nothing expires within 30 days.", "30 天内没有证据到期。"))
+        .more(found.next.map(|it| visit.query.with("after", &it.to_string()) + "#coming")))
+}
+
+async fn extend(sent: Submission) -> Result<Response, Failure> {
+    let Submission { visit, form } = &sent;
+    let calendar = visit.console.policy(&visit.actor).await?.supervision.calendar();
+    let until = form.time("until", calendar, visit.page.now, Direction::Future)?;
+    let until = until.ok_or_else(|| WireError::invalid("until", "is required"))?.until;
+    let (evidence, reason) = (form.required("evidence")?, form.text("reason"));
+    sent.save(ExtendRetention { evidence, until, reason }).await
+}

@@ -1,0 +1,105 @@
+//! The active legal holds, in the order of their next review.
+
+use askama::Template;
+use axum::{Router, response::Response, routing::get};
+use custos_core::{
+    Role,
+    records::{EvidenceFilter, Hold, ListPage, Record, RecordList, RecordsPolicy, ReleaseHold},
+};
+use custos_ledger::tokens::Permission;
+use futures::future::try_join_all;
+use serde_json::json;
+
+use super::{Visit, case_url, grants, list, submission::Submission};
+use crate::{
+    Console,
+    failure::Failure,
+    page::{Page, render},
+};
+
+const PAGE_ITEMS: u32 = 50;
+/// Room for the signatures of a page of releases.
+const FORM_BYTES_MAX: usize = PAGE_ITEMS as usize * (4 << 10);
+
+pub(crate) fn routes() -> Router<Console> {
+    let signatures = axum::extract::DefaultBodyLimit::max(FORM_BYTES_MAX);
+    Router::new().route("/holds", get(show).post(release).layer(signatures))
+}
+
+#[derive(Template)]
+#[template(path = "holds.html")]
+struct HoldsScreen {
+    page: Page,
+    rows: Vec<HoldRow>,
+    next: Option<String>,
+    may_release_any: bool,
+}
+
+struct HoldRow {
+    hold: Hold,
+    /// The name and the URL of what it covers. `None` if that is classified above the viewer.
+    subject: Option<(String, String)>,
+    may_review: bool,
+    may_release: bool,
+}
+
+async fn show(visit: Visit) -> Result<Response, Failure> {
+    let query = ListPage {
+        after: visit.query.optional("after"),
+        ..list(RecordList::HoldsToReview, PAGE_ITEMS)
+    };
+    let (found, policy) = tokio::try_join!(visit.read(query), visit.console.policy(&visit.actor))?;
+    let rows = found.items.into_iter().filter_map(|it| match it.record {
+        Record::Hold(hold) => Some(row(&visit, &policy, hold)),
+        _ => None,
+    });
+    let rows = try_join_all(rows).await?;
+    let next = found.next.map(|it| visit.query.with("after", &it));
+    let may_release_any = rows.iter().any(|it| it.may_release);
+    Ok(render(&HoldsScreen { page: visit.page, rows, next, may_release_any }))
+}
+
+async fn row(visit: &Visit, policy: &RecordsPolicy, hold: Hold) -> Result<HoldRow, Failure> {
+    let (page, permissions) = (&visit.page, visit.permissions_in(hold.org_unit.clone()).await?);
+    let subject = match (grants::readable(visit, hold.target.evidence).await?, &hold.target) {
+        (Some(it), _) => {
+            Some((grants::name_of(page, &it), format!("/evidence/{}", it.evidence_id)))
+        }
+        (_, EvidenceFilter { case: Some(case), .. }) => Some((case.clone(), case_url(case))),
+        (_, target) if target.is_empty() => None,
+        _ => {
+            let name = page.t("All evidence that matches its conditions", "符合保全条件的全部证据");
+            Some((name.to_owned(), format!("/search?hold={}", hold.id)))
+        }
+    };
+    let may_change = hold.placed.role != Role::Auditor || visit.actor.role == Role::Auditor;
+    let needs_another = policy.dual_approval_reasons.contains(&hold.reason)
+        && hold.release_requested.as_ref().is_some_and(|it| it.actor == visit.actor.name);
+    Ok(HoldRow {
+        subject,
+        may_review: may_change && permissions.has(Permission::ReviewHold),
+        may_release: may_change && permissions.has(Permission::Release) && !needs_another,
+        hold,
+    })
+}
+
+/// Releases the selected holds, or requests that.
+async fn release(sent: Submission) -> Result<Response, Failure> {
+    let (ids, page) = (sent.form.required::<String>("holds")?, &sent.visit.page);
+    let command = |id: &str| ReleaseHold { hold: id.to_owned(), reason: sent.form.text("reason") };
+    let ids = ids.split_whitespace().take(PAGE_ITEMS as usize);
+    let commands = ids.map(|id| (command(id).into(), None)).collect();
+    sent.send(commands, |records| {
+        let is_released = |it: &&Record| matches!(it, Record::Hold(it) if it.released.is_some());
+        let released = records.iter().filter(is_released).count();
+        let waits = page.t(
+            "Releases that must still be confirmed under Approvals: {}.",
+            "{} 项解除申请还须在“审批”中确认。",
+        );
+        let done = page.t("Holds released: {}. ", "已解除 {} 项保全。");
+        let parts = [(done, released), (waits, records.len() - released)].into_iter();
+        let parts = parts.filter(|it| it.1 > 0).map(|it| it.0.replace("{}", &it.1.to_string()));
+        json!({ "message": String::from_iter(parts) })
+    })
+    .await
+}

@@ -1,0 +1,280 @@
+//! The first screen: counts of what the viewer's role must do, each a link to that work.
+
+use std::time::Duration;
+
+use askama::Template;
+use axum::response::{IntoResponse, Redirect, Response};
+use custos_core::{
+    Role, Timestamp,
+    health::Severity,
+    records::{
+        CaseState, ListPage, Record, RecordKind, RecordList, RecordName, SampleItemState,
+        SampleName,
+    },
+    station::StationState,
+    tasks::WorkList,
+};
+use custos_ledger::{finding::FindRecords, tasks::ListTasks, tokens::Permission};
+use futures::future::{join_all, try_join_all};
+
+use super::{Visit, approvals, cluster, expiring, first_steps, grants, list, search};
+use crate::{
+    failure::Failure,
+    page::{Page, render},
+};
+
+/// Lists are counted up to this number, which is shown as `99+`.
+const COUNTED_MAX: u32 = 100;
+/// The samples that the screen of reviews shows first.
+const SAMPLES_MAX: u32 = 12;
+/// A count that takes longer, as when a server does not respond, is shown as unknown.
+const COUNT_WAIT: Duration = Duration::from_secs(5);
+const SOON_SECONDS: u64 = 30 * 86_400;
+
+/// Something that is counted.
+#[derive(Clone, Copy)]
+enum Work {
+    /// The results of a query of the search screen.
+    Evidence(&'static str),
+    Unassigned,
+    OwnCases,
+    OwnGrants,
+    Applications,
+    Approvals,
+    Sampled,
+    Unanswered,
+    Expiring,
+    Stations,
+    Faults,
+    Records(RecordList),
+    Tasks(WorkList),
+}
+
+/// The work, its label, and whether it concerns the viewer.
+type Row = (Work, &'static str, bool);
+
+#[rustfmt::skip]
+fn waiting(page: &Page) -> Vec<Row> {
+    let (triages, reviews) = (page.may(Permission::Triage), page.may(Permission::Review));
+    vec![
+        (Work::Applications, page.t("Applications to decide", "待我审批的调阅申请"), page.may(Permission::Decide)),
+        (Work::Approvals, page.t("Requests to approve", "待我批准的事项"), page.may(Permission::Register) || page.may(Permission::Approve)),
+        (Work::Evidence("mine=1&unassigned=1"), page.t("My evidence without a case", "我的未归入案件的证据"), page.may_upload() && !triages),
+        (Work::Unassigned, page.t("Evidence without a case", "未归入案件的证据"), triages),
+        (Work::Unanswered, page.t("Findings to answer", "待我答复的问题"), page.may(Permission::RunCase)),
+        (Work::Tasks(WorkList::DoubtfulMatches), page.t("Doubtful matches", "待确认的派警匹配"), triages),
+        (Work::Tasks(WorkList::Important), page.t("Marked as important", "待决定是否保全的重点记录"), triages),
+        (Work::Sampled, page.t("Recordings to review", "待审查的抽查录像"), reviews),
+        (Work::Records(RecordList::FindingsOpen), page.t("Open findings", "未办结的问题"), reviews),
+    ]
+}
+
+#[rustfmt::skip]
+fn due(page: &Page) -> Vec<Row> {
+    let keeps = page.may(Permission::ReviewHold);
+    vec![
+        (Work::Records(RecordList::ArchiveDue), page.t("Cases to archive", "待归档的案件"), page.may(Permission::Triage)),
+        (Work::Records(RecordList::HoldsToReview), page.t("Holds to review within 30 days", "30 天内须复核的保全"), keeps),
+        (Work::Expiring, page.t("Evidence that expires within 30 days", "30 天内到期的证据"), keeps),
+        (Work::Records(RecordList::DispositionsPending), page.t("Dispositions under way", "办理中的销毁申请"), keeps),
+    ]
+}
+
+#[rustfmt::skip]
+fn broken(page: &Page) -> Vec<Row> {
+    vec![
+        (Work::Faults, page.t("Faults of the system", "系统故障"), page.looks_after_system()),
+        (Work::Stations, page.t("Stations that need attention", "离线或异常的采集站"), page.looks_after_system()),
+        (Work::Records(RecordList::RecordersSilent), page.t("Recorders without recent uploads", "长期未上传的记录仪"), page.may(Permission::Issue)),
+        (Work::Tasks(WorkList::MediaToCheck), page.t("Media to check or replace", "待检测或更换的介质"), page.may(Permission::Copy)),
+    ]
+}
+
+#[rustfmt::skip]
+fn own(page: &Page) -> Vec<Row> {
+    let records = page.may_upload() && !page.may(Permission::Triage);
+    vec![
+        (Work::Evidence("mine=1&since=today"), page.t("My recordings of today", "我今天的记录"), records),
+        (Work::OwnCases, page.t("My open cases", "我在办的案件"), page.may(Permission::RunCase)),
+        (Work::OwnGrants, page.t("My approved applications", "我已获批准的调阅申请"), page.may(Permission::Apply)),
+    ]
+}
+
+#[derive(Template)]
+#[template(path = "home.html")]
+struct HomeScreen {
+    page: Page,
+    unit: Option<String>,
+    sections: Vec<Section>,
+}
+
+struct Section {
+    title: &'static str,
+    class: &'static str,
+    tiles: Vec<Tile>,
+}
+
+struct Tile {
+    label: &'static str,
+    url: String,
+    /// `None` if it is unknown now.
+    count: Option<u64>,
+}
+
+impl Tile {
+    fn number(&self) -> String {
+        match self.count {
+            Some(count) if count >= u64::from(COUNTED_MAX) => format!("{}+", COUNTED_MAX - 1),
+            Some(count) => count.to_string(),
+            None => "?".to_owned(),
+        }
+    }
+}
+
+pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+    let page = &visit.page;
+    if page.is_for_administrator() && first_steps::are_open(&visit).await? {
+        return Ok(Redirect::to("/first-steps").into_response());
+    }
+    let person =
+        visit.read(RecordName { kind: RecordKind::Person, id: visit.actor.name.clone() }).await;
+    let unit = match Failure::unless_rejected(person)?.flatten().map(|it| it.record) {
+        Some(Record::Person(it)) => Some(it.org_unit),
+        _ => None,
+    };
+    let acts_everywhere = matches!(visit.actor.role, Role::Administrator | Role::Auditor);
+    let counter = Counter { visit: &visit, unit: unit.clone().filter(|_| !acts_everywhere) };
+    let sections = join_all([
+        counter.section(page.t("Waits for you", "等待办理"), "", waiting(page)),
+        counter.section(page.t("Due", "期限提醒"), "", due(page)),
+        counter.section(page.t("Equipment", "设备与系统"), "faults", broken(page)),
+        counter.section(page.t("Yours", "我的工作"), "", own(page)),
+    ])
+    .await;
+    Ok(render(&HomeScreen { page: visit.page, unit, sections }))
+}
+
+/// Counts in the search index or in short lists, so that the amount of evidence does not matter.
+struct Counter<'a> {
+    visit: &'a Visit,
+    /// The viewer acts in this unit and below it.
+    unit: Option<String>,
+}
+
+impl Counter<'_> {
+    async fn section(&self, title: &'static str, class: &'static str, rows: Vec<Row>) -> Section {
+        let mut tiles = Vec::new();
+        for (work, label, is_shown) in rows {
+            if is_shown {
+                tiles.push(self.tile(work, label));
+            }
+        }
+        Section { title, class, tiles: join_all(tiles).await }
+    }
+
+    async fn tile(&self, work: Work, label: &'static str) -> Tile {
+        let count = tokio::time::timeout(COUNT_WAIT, self.count(work)).await;
+        Tile { label, url: self.url(work), count: count.ok().and_then(Result::ok).flatten() }
+    }
+
+    fn in_unit(&self, query: &str) -> String {
+        let mut all = form_urlencoded::Serializer::for_suffix(query.to_owned(), 0);
+        all.extend_pairs(self.unit.iter().map(|it| ("unit", it))).finish()
+    }
+
+    fn url(&self, work: Work) -> String {
+        match work {
+            Work::Evidence(query) => format!("/search?{query}"),
+            Work::Unassigned => format!("/search?{}", self.in_unit("unassigned=1")),
+            Work::OwnCases => "/cases?mine=1&state=open".to_owned(),
+            Work::OwnGrants | Work::Applications => "/grants".to_owned(),
+            Work::Approvals => "/approvals".to_owned(),
+            Work::Sampled | Work::Unanswered => "/reviews".to_owned(),
+            Work::Expiring => "/expiring".to_owned(),
+            Work::Stations => "/stations".to_owned(),
+            Work::Faults => "/cluster".to_owned(),
+            Work::Records(name) => self.in_unit(&format!("/tasks?list={name}")),
+            Work::Tasks(name) => self.in_unit(&format!("/tasks?list={name}")),
+        }
+    }
+
+    async fn count(&self, work: Work) -> Result<Option<u64>, Failure> {
+        let visit @ Visit { console, actor, page, .. } = self.visit;
+        let count = match work {
+            Work::Evidence(query) => return Ok(search::count(visit, query).await),
+            Work::Unassigned => {
+                return Ok(search::count(visit, &self.in_unit("unassigned=1")).await);
+            }
+            Work::Expiring => return expiring::count(visit).await.map(Some),
+            Work::OwnCases => {
+                let query = FindRecords {
+                    mine: true,
+                    case_state: Some(CaseState::Open),
+                    limit: 1,
+                    ..FindRecords::of(RecordKind::Case)
+                };
+                return Ok(Some(console.gateway.find_records(actor, query).await?.total));
+            }
+            Work::OwnGrants => grants::own(visit)
+                .await?
+                .iter()
+                .filter(|it| grants::is_usable(it, page.now))
+                .count(),
+            Work::Applications => grants::to_decide(visit).await?.len(),
+            Work::Approvals => return approvals::count(visit).await.map(Some),
+            Work::Sampled => self.sampled().await?,
+            Work::Unanswered => {
+                // An officer can read only the findings that concern the officer.
+                let org_unit = self.unit.clone().filter(|_| page.may(Permission::Supervise));
+                let open = visit
+                    .read(ListPage { org_unit, ..list(RecordList::FindingsOpen, 1000) })
+                    .await?;
+                open.items.iter().filter(|it| awaits_reply(&it.record, &actor.name)).count()
+            }
+            Work::Stations => {
+                let all = console.gateway.stations(actor).await?;
+                all.iter()
+                    .filter(|it| !matches!(it.state, StationState::Ok | StationState::Inactive))
+                    .count()
+            }
+            Work::Faults => cluster::read(console)
+                .await?
+                .1
+                .iter()
+                .filter(|it| it.0.severity == Severity::Error)
+                .count(),
+            Work::Records(name) => {
+                let found = visit
+                    .read(ListPage { org_unit: self.unit.clone(), ..list(name, COUNTED_MAX) })
+                    .await?;
+                found.items.iter().filter(|it| !can_wait(&it.record, page.now)).count()
+            }
+            Work::Tasks(name) => {
+                let query = ListTasks {
+                    org_unit: self.unit.clone(),
+                    limit: COUNTED_MAX as usize,
+                    ..ListTasks::new(name, page.now)
+                };
+                console.gateway.tasks(actor, query).await?.tasks.len()
+            }
+        };
+        Ok(Some(count as u64))
+    }
+
+    async fn sampled(&self) -> Result<usize, Failure> {
+        let samples = self.visit.read(list(RecordList::SamplesNewest, SAMPLES_MAX)).await?.items;
+        let reports = samples
+            .iter()
+            .map(|it| self.visit.read(SampleName { sample: it.record.id().to_owned() }));
+        Ok(try_join_all(reports).await?.iter().map(|it| it.count(SampleItemState::Waiting)).sum())
+    }
+}
+
+fn awaits_reply(record: &Record, person: &str) -> bool {
+    matches!(record, Record::Finding(it) if it.responsible == person && it.replies.last().is_none_or(|it| it.actor != person))
+}
+
+/// The list of holds has all of them, the most urgent first.
+fn can_wait(record: &Record, now: Timestamp) -> bool {
+    matches!(record, Record::Hold(it) if it.review_at > now.plus_seconds(SOON_SECONDS))
+}

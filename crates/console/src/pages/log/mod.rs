@@ -1,0 +1,237 @@
+//! The custody log by person, item, action and period.
+
+pub(super) mod csv;
+
+use std::collections::{BTreeSet, HashMap};
+
+use askama::Template;
+use axum::response::Response;
+use custos_core::{
+    Calendar, CustodyAction, CustodyEntry, EvidenceId, LogIndex, ParameterKey as Key,
+    records::RecordKind,
+    search::{Search, SearchFilter, SearchResult},
+};
+use custos_ledger::{EntryPage, GetEvidenceSummary, audit::FindEntries, finding::FindRecords};
+use futures::{StreamExt, TryStreamExt, stream};
+
+use super::{Visit, case_url, directory::link, entry::EntryRow};
+use crate::{
+    failure::{Failure, Problem},
+    form::Form,
+    page::{Page, render},
+};
+
+const PAGE_ITEMS: usize = 50;
+/// Most items that are offered for a file name.
+const CHOICES_MAX: usize = 10;
+const LOOKUPS_AT_ONCE: usize = 16;
+/// Short pages of the ledger that are joined, before the viewer is asked whether to go on.
+const READS_MAX: usize = 5;
+
+#[derive(Template)]
+#[template(path = "log.html")]
+struct LogScreen {
+    page: Page,
+    query: Form,
+    problem: Problem,
+    /// The item or record that a link has chosen.
+    subject: Option<String>,
+    /// The items that the typed words can mean, if there are several.
+    choices: Vec<SearchResult>,
+    /// `None` if the filter is not complete.
+    rows: Option<Vec<Row>>,
+    next: Option<String>,
+}
+
+struct Row {
+    entry: CustodyEntry,
+    words: EntryRow,
+    /// What the entry is about, and its page.
+    subject: String,
+    url: Option<String>,
+}
+
+impl Row {
+    fn new(page: &Page, entry: CustodyEntry, files: &HashMap<EvidenceId, String>) -> Self {
+        let parameter = |key| entry.parameters.0.iter().find(|it| it.0 == key).map(|it| &it.1);
+        let (subject, url) = match (entry.evidence_id, &entry.record) {
+            (Some(id), _) => match files.get(&id) {
+                Some(name) => (name.clone(), Some(format!("/evidence/{id}"))),
+                None => (page.t("Evidence", "证据").to_owned(), None),
+            },
+            (_, Some(path)) => (record_name(page, path), path.strip_prefix("case/").map(case_url)),
+            _ => (parameter(Key::Person).map(|it| page.person(it)).unwrap_or_default(), None),
+        };
+        let mut words = EntryRow::new(page, &entry);
+        if entry.action == CustodyAction::DirectoryChanged && parameter(Key::Active).is_some() {
+            words.detail = directory_values(page, &entry);
+        }
+        Self { entry, words, subject, url }
+    }
+
+    /// Returns the address of all entries about the same item or record.
+    fn history(&self) -> Option<String> {
+        let item = self.entry.evidence_id.map(|id| format!("/log?evidence={id}"));
+        item.or_else(|| Some(link("/log", "record", self.entry.record.as_ref()?)))
+    }
+}
+
+fn record_name(page: &Page, path: &str) -> String {
+    let (kind, id) = path.split_once('/').unwrap_or(("", path));
+    match RecordKind::from_name(kind) {
+        Some(RecordKind::Person) => page.person(id),
+        Some(RecordKind::OrgUnit) => page.unit(id),
+        Some(RecordKind::Policy) => page.t("Policy", "管理规则").to_owned(),
+        Some(RecordKind::Key) => page.t("Key or account", "密钥或账号").to_owned(),
+        _ => id.to_owned(),
+    }
+}
+
+/// Says what a change of the directory has set.
+fn directory_values(page: &Page, entry: &CustodyEntry) -> String {
+    let parameters = &entry.parameters.0;
+    let values = parameters.iter().filter_map(|(key, value)| match key {
+        Key::Title => Some(value.clone()),
+        Key::Role | Key::Clearance => Some(page.name(value)),
+        Key::OrgUnit => Some(page.unit(value)),
+        Key::Holder => Some(format!("{} {}", page.t("held by", "持有人"), page.person(value))),
+        Key::Active if value == "false" => Some(page.t("inactive", "停用").to_owned()),
+        _ => None,
+    });
+    let is_in_store = entry.record.as_ref().is_some_and(|it| it.starts_with("recorder/"))
+        && parameters.iter().all(|it| it.0 != Key::Holder);
+    let store = is_in_store.then(|| page.t("in store", "在库").to_owned());
+    Vec::from_iter(values.chain(store)).join(" · ")
+}
+
+/// Returns the names of the items that exist and that the viewer may read.
+async fn file_names(
+    visit: &Visit,
+    ids: BTreeSet<EvidenceId>,
+) -> Result<HashMap<EvidenceId, String>, Failure> {
+    let read =
+        |id| async move { Failure::unless_rejected(visit.read(GetEvidenceSummary(id)).await) };
+    let found: Vec<_> = stream::iter(ids).map(read).buffered(LOOKUPS_AT_ONCE).try_collect().await?;
+    let named = found.into_iter().flatten().flatten().map(|it| {
+        let kind = visit.page.name(it.descriptor.kind);
+        (it.evidence_id, it.descriptor.file_name.unwrap_or(kind))
+    });
+    Ok(named.collect())
+}
+
+async fn rows(visit: &Visit, entries: Vec<CustodyEntry>) -> Result<Vec<Row>, Failure> {
+    let ids = entries.iter().filter_map(|it| it.evidence_id).collect();
+    let files = file_names(visit, ids).await?;
+    Ok(entries.into_iter().map(|it| Row::new(&visit.page, it, &files)).collect())
+}
+
+/// Accepts a name that was typed and not chosen. Stations and services are not in the picker.
+async fn actor(visit: &Visit) -> Result<Option<String>, Failure> {
+    let Some(typed) = visit.query.optional("person") else { return Ok(None) };
+    for kind in [RecordKind::Person, RecordKind::Station] {
+        let exact = FindRecords { ids: vec![typed.clone()], ..FindRecords::of(kind) };
+        if visit.find_page(exact).await?.0.items.iter().any(|it| it.record.id() == typed) {
+            return Ok(Some(typed));
+        }
+    }
+    let similar = FindRecords { text: typed.clone(), ..FindRecords::of(RecordKind::Person) };
+    match &visit.find_page(similar).await?.0.items[..] {
+        [] => Ok(Some(typed)),
+        [only] => Ok(Some(only.record.id().to_owned())),
+        _ => Err(Failure::said(
+            "person",
+            "Several people match. Choose one from the list.",
+            "有多名人员符合，请从列表中选择。",
+        )),
+    }
+}
+
+/// Returns the item of a link, of a typed ID or address, or of words that fit only one. Otherwise
+/// returns those that the words fit.
+async fn item(visit: &Visit) -> Result<(Option<EvidenceId>, Vec<SearchResult>), Failure> {
+    let typed = visit.query.text("item");
+    let pasted = typed.split(['/', '?', '#']).find_map(|it| it.parse().ok());
+    let id = visit.query.parse("evidence")?.or(pasted);
+    if id.is_some() || typed.is_empty() {
+        return Ok((id, Vec::new()));
+    }
+    let text = typed.split_whitespace().map(str::to_owned).collect();
+    let filter = SearchFilter { text, ..SearchFilter::default() };
+    let found = visit.read(Search { filter, limit: CHOICES_MAX, ..Search::default() }).await?;
+    match &found.results[..] {
+        [] => Err(Failure::said(
+            "item",
+            "No evidence has these words. For a destroyed item, enter the ID from its certificate.",
+            "没有找到这样的证据。如已销毁，请输入销毁证明上的证据编号。",
+        )),
+        [only] => Ok((Some(only.evidence.evidence_id), Vec::new())),
+        _ => Ok((None, found.results)),
+    }
+}
+
+async fn calendar(visit: &Visit) -> Result<Calendar, Failure> {
+    let policy = visit.console.policy(&visit.actor).await?;
+    Ok(Calendar { utc_offset_minutes: policy.supervision.utc_offset_minutes })
+}
+
+/// Reads the form. If there are choices, the filter lacks its item.
+async fn filter(visit: &Visit) -> Result<(FindEntries, Vec<SearchResult>), Failure> {
+    visit.console.gateway.check_has_filing().await?;
+    let (calendar, actor, (evidence_id, choices)) =
+        tokio::try_join!(calendar(visit), actor(visit), item(visit))?;
+    let query = &visit.query;
+    let day = |field| {
+        let day = query.optional(field).map(|it| calendar.parse(&it, visit.page.now)).transpose();
+        day.map_err(|_| {
+            Failure::said(field, "Choose a day from 1970 on.", "请选择 1970 年以后的日期。")
+        })
+    };
+    let (since, until) = (day("since")?.map(|it| it.since), day("until")?.map(|it| it.until));
+    if until.is_some() && since >= until {
+        let english = "The last day is before the first. Choose a later one.";
+        return Err(Failure::said("until", english, "结束日期早于开始日期，请重新选择。"));
+    }
+    let record = query.optional("case").map(|it| format!("case/{it}")).or(query.optional("record"));
+    if record.is_some() && (evidence_id.is_some() || !choices.is_empty()) {
+        let english = "Name either an item or a case.";
+        return Err(Failure::said("case", english, "证据和案件只能指定其中一项。"));
+    }
+    let (action, before) = (query.parse("kind")?, query.parse("before")?.map(LogIndex));
+    let limit = PAGE_ITEMS;
+    Ok((FindEntries { actor, evidence_id, record, action, since, until, before, limit }, choices))
+}
+
+async fn entries(visit: &Visit, mut filter: FindEntries) -> Result<EntryPage, Failure> {
+    let mut items = Vec::new();
+    for _ in 0..READS_MAX {
+        let found = visit.read(filter.clone()).await?;
+        items.extend(found.items);
+        (filter.before, filter.limit) = (found.next, PAGE_ITEMS.saturating_sub(items.len()));
+        if filter.before.is_none() || filter.limit == 0 {
+            break;
+        }
+    }
+    Ok(EntryPage { items, next: filter.before })
+}
+
+pub(super) async fn show(visit: Visit) -> Result<Response, Failure> {
+    let mut choices = Vec::new();
+    let mut subject = visit.query.optional("record").map(|it| record_name(&visit.page, &it));
+    let found = async {
+        let wanted;
+        (wanted, choices) = filter(&visit).await?;
+        if let Some(id) = wanted.evidence_id.filter(|_| visit.query.has("evidence")) {
+            let name = file_names(&visit, [id].into()).await?.remove(&id);
+            subject = Some(name.unwrap_or_else(|| visit.page.t("Evidence", "证据").to_owned()));
+        }
+        if !choices.is_empty() {
+            return Ok((None, None));
+        }
+        let found = entries(&visit, wanted).await?;
+        let next = found.next.map(|it| visit.query.with("before", &it.0.to_string()));
+        Ok((Some(rows(&visit, found.items).await?), next))
+    };
+    let (found, problem) = visit.page.attempt(found.await)?;
+    let ((rows, next), Visit { page, query, .. }) = (found.unwrap_or_default(), visit);
+    Ok(render(&LogScreen { page, query, problem, subject, choices, rows, next }))
+}

@@ -1,0 +1,326 @@
+//! Viewing copies, previews and posters, as the scripts of a page ask for them (ADR 57).
+
+use std::time::Duration;
+
+use axum::{
+    Extension, Router,
+    body::Body,
+    extract::{Path, State},
+    http::HeaderMap,
+    response::{IntoResponse, Response},
+    routing::{get, post},
+};
+use bytes::Bytes;
+use custos_core::{
+    Actor, ErrorKind, EvidenceId,
+    derived::{Derivatives, DerivedFile, DerivedKind, JobKind, JobState},
+    media::{FileProperties, Format},
+};
+use custos_gateway::GatewayError;
+use custos_ledger::tokens::{LinkTarget, TokenAccess, TokenKind};
+use custos_wire::WireError;
+use data_encoding::BASE64;
+use futures::stream;
+use serde_json::{Map, Value, json};
+use tokio::time::{Instant, sleep};
+
+use crate::{
+    Console,
+    failure::Failure,
+    form::{self, Form},
+    links::to_json,
+    page::Page,
+    session::Viewer,
+};
+
+/// Other players know no preview. They wait this long for a copy.
+const COPY_WAIT_MAX: Duration = Duration::from_secs(30);
+const COPY_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+pub(crate) fn signed_in_routes() -> Router<Console> {
+    Router::new()
+        .route("/posters", post(posters))
+        .route("/evidence/{id}/viewing-copy", post(prepare))
+}
+
+pub(crate) fn public_routes() -> Router<Console> {
+    Router::new()
+        .route("/links/{secret}/viewing-copy", get(state).post(request))
+        .route("/links/{secret}/preview", get(preview))
+}
+
+/// How far the viewing copy of an original is.
+enum Progress {
+    Unrequested,
+    Queued,
+    Running { percent: u32 },
+    Sealed(Box<DerivedFile>),
+    Failed { code: String },
+}
+
+impl Progress {
+    fn of(derivatives: &Derivatives) -> Self {
+        if let Some(file) = derivatives.file(DerivedKind::ViewingCopy) {
+            return Self::Sealed(Box::new(file.clone()));
+        }
+        let Some(job) = derivatives.job(JobKind::ViewingCopy) else { return Self::Unrequested };
+        match job.state {
+            JobState::Queued if job.code != "no-worker" => Self::Queued,
+            JobState::Running => Self::Running { percent: job.percent },
+            _ => Self::Failed { code: job.code.clone() },
+        }
+    }
+
+    fn of_link(access: &TokenAccess) -> Self {
+        access.derivatives.as_ref().map_or_else(Self::unavailable, Self::of)
+    }
+
+    fn unavailable() -> Self {
+        Self::Failed { code: "unavailable".to_owned() }
+    }
+
+    fn to_json(&self, page: &Page) -> Value {
+        match self {
+            Self::Unrequested => json!({ "state": "unrequested" }),
+            Self::Queued => json!({ "state": "queued" }),
+            Self::Running { percent } => json!({ "state": "running", "percent": percent }),
+            Self::Sealed(file) => describe(file),
+            Self::Failed { code } => {
+                let (english, chinese) = reason(code);
+                json!({ "state": "failed", "code": code, "reason": page.t(english, chinese) })
+            }
+        }
+    }
+}
+
+/// Describes a sealed file to the player.
+pub(crate) fn describe(file: &DerivedFile) -> Value {
+    json!({
+        "state": "sealed",
+        "id": file.id.to_string(),
+        "blake3": file.blake3.to_string(),
+        "facts": file.derivation.facts,
+    })
+}
+
+/// Says why there is no viewing copy, in English and in Chinese.
+fn reason(code: &str) -> (&'static str, &'static str) {
+    match code {
+        "no-worker" | "missing-program" | "unconfined" => (
+            "No server can convert it now. An administrator must start the media worker, which needs ffmpeg.",
+            "目前没有可用的转码服务，请联系管理员安装并启动。",
+        ),
+        "classification" | "turned-off" => (
+            "The policy does not let the server convert evidence of this classification. Two administrators can change that.",
+            "管理规则不允许为该密级的证据生成播放副本，须由两名管理员修改规则。",
+        ),
+        "unavailable" => (
+            "This access does not include a viewing copy. Ask for a new clip, or for the whole recording.",
+            "本次授权不含播放副本，请重新申请片段或完整记录。",
+        ),
+        "no-index" | "unrecoverable" => (
+            "The recording was cut off and has no index. Upload a complete recording of the same recorder with the same settings, and try again.",
+            "录制意外中断，文件缺少索引。请上传同一记录仪以相同设置拍摄的完整录像，然后重试。",
+        ),
+        "unrecognized" => (
+            "The server does not know this format either. It may need the player of its maker.",
+            "服务器也无法识别该格式，可能需要厂商的专用播放器。",
+        ),
+        "damaged" => (
+            "The file was damaged before it was sealed, and cannot be decoded.",
+            "文件在封存前已损坏，无法解码。",
+        ),
+        "no-picture" | "no-sound" => {
+            ("The file has neither picture nor sound.", "文件中没有画面和声音。")
+        }
+        "too-large" => ("Its picture is too large to convert.", "画面尺寸过大，无法转码。"),
+        "too-long" => ("It is too long to convert.", "记录时长过长，无法转码。"),
+        "crashed" => ("The decoder crashed on this file.", "解码程序处理该文件时崩溃。"),
+        "stalled" => {
+            ("The decoder made no progress on this file.", "解码程序处理该文件时停止响应。")
+        }
+        "out-of-memory" => ("Decoding it needs too much memory.", "解码该文件所需内存超出限制。"),
+        "worker-lost" => (
+            "The media worker stopped each time it converted this file.",
+            "转码服务在处理该文件时多次中断。",
+        ),
+        "destroyed" => ("The evidence was destroyed.", "该证据已销毁。"),
+        _ => (
+            "The server could not read the original or store the copy. If that happens again, tell your administrator.",
+            "服务器未能读取原件或保存副本。如再次出现，请报告管理员。",
+        ),
+    }
+}
+
+fn target(access: &TokenAccess) -> Result<&LinkTarget, Failure> {
+    match &access.token.kind {
+        TokenKind::Link(link) => Ok(&link.target),
+        _ => Err(Failure::LinkEnded),
+    }
+}
+
+impl Console {
+    /// Asks for a viewing copy. With the field `retry`, it also repeats a job that has failed.
+    async fn request_copy(
+        &self,
+        actor: &Actor,
+        id: EvidenceId,
+        grant: Option<&str>,
+        form: &Form,
+    ) -> Result<Progress, Failure> {
+        let found =
+            self.gateway.request_job(actor, id, JobKind::ViewingCopy, grant, form.has("retry"));
+        let found = Failure::unless_rejected(found.await.map_err(Failure::from))?;
+        Ok(found.as_ref().map_or_else(Progress::unavailable, Progress::of))
+    }
+
+    /// Returns the access of a link as soon as it has a sealed viewing copy.
+    pub(crate) async fn wait_for_copy(
+        &self,
+        secret: &str,
+        mut access: TokenAccess,
+    ) -> Result<TokenAccess, Failure> {
+        let deadline = Instant::now() + COPY_WAIT_MAX;
+        loop {
+            match Progress::of_link(&access) {
+                Progress::Sealed(_) => return Ok(access),
+                Progress::Failed { code } => {
+                    let (english, chinese) = reason(&code);
+                    return Err(Failure::said("link", english, chinese));
+                }
+                _ if Instant::now() >= deadline => {
+                    let message = "the viewing copy is still being made";
+                    return Err(WireError::new(ErrorKind::Unavailable, message).into());
+                }
+                Progress::Unrequested => {
+                    let (owner, link) = (&access.token.owner, target(&access)?);
+                    let (id, grant) = (link.evidence_id, link.grant.as_deref());
+                    self.gateway.request_job(owner, id, JobKind::ViewingCopy, grant, false).await?;
+                }
+                Progress::Queued | Progress::Running { .. } => {}
+            }
+            sleep(COPY_CHECK_INTERVAL).await;
+            access = self.gateway.token(secret).await?;
+        }
+    }
+
+    /// Returns what the file `id` of a link was made from, unless it is an original.
+    pub(crate) async fn derived_file(
+        &self,
+        access: &TokenAccess,
+        id: EvidenceId,
+    ) -> Result<Option<DerivedFile>, Failure> {
+        let (owner, grant) = (&access.token.owner, target(access)?.grant.as_deref());
+        let derivatives = match &access.derivatives {
+            Some(known) => Some(known.clone()),
+            None => self.gateway.derivatives(owner, &[id], grant).await?.pop(),
+        };
+        Ok(derivatives.and_then(|it| it.files.into_iter().find(|file| file.id == id)))
+    }
+}
+
+/// Asks for a copy if the original certainly will not play. The player then knows of a failure before
+/// it enters a view in the custody log.
+async fn prepare(
+    State(console): State<Console>,
+    Extension(page): Extension<Page>,
+    Extension(Viewer { actor, .. }): Extension<Viewer>,
+    Path(id): Path<String>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    let (id, form): (EvidenceId, _) = (form::parse("evidence", &id)?, Form::decode(&body));
+    let (gateway, grant) = (&console.gateway, form.optional("grant"));
+    let derivatives = gateway.derivatives(&actor, &[id], grant.as_deref()).await?.pop();
+    let needs_copy = match derivatives.filter(|it| it.original == id) {
+        None => false,
+        Some(it) if it.original_needs_grant || form.has("retry") => true,
+        Some(_) => {
+            let file = gateway.inspections(&actor, id).await?.pop().and_then(|it| it.properties);
+            file.is_some_and(|it| is_unplayable(&it, &form))
+        }
+    };
+    let progress = match needs_copy {
+        true => console.request_copy(&actor, id, grant.as_deref(), &form).await?,
+        false => Progress::Unrequested,
+    };
+    Ok(to_json(&progress.to_json(&page)))
+}
+
+/// The form names the codecs that the browser `lacks`.
+fn is_unplayable(file: &FileProperties, form: &Form) -> bool {
+    match file.container {
+        Format::Avi | Format::MpegPs | Format::Dav | Format::Asf => true,
+        Format::Mp4 if file.video_codec.is_none() && file.audio_codec.is_none() => true,
+        _ => form.all("lacks").any(|it| Some(it) == file.video_codec.as_deref()),
+    }
+}
+
+async fn state(
+    State(console): State<Console>,
+    Extension(page): Extension<Page>,
+    Path(secret): Path<String>,
+    headers: HeaderMap,
+) -> Result<Response, Failure> {
+    let access = console.link(&secret, &headers).await?;
+    Ok(to_json(&Progress::of_link(&access).to_json(&page)))
+}
+
+async fn request(
+    State(console): State<Console>,
+    Extension(page): Extension<Page>,
+    Path(secret): Path<String>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    let access = console.link(&secret, &headers).await?;
+    let (owner, grant) = (&access.token.owner, target(&access)?.grant.as_deref());
+    let progress = match &access.derivatives {
+        Some(it) => console.request_copy(owner, it.original, grant, &Form::decode(&body)).await?,
+        None => Progress::unavailable(),
+    };
+    Ok(to_json(&progress.to_json(&page)))
+}
+
+async fn preview(
+    State(console): State<Console>,
+    Path(secret): Path<String>,
+    headers: HeaderMap,
+    query: Form,
+) -> Result<Response, Failure> {
+    let access = console.link(&secret, &headers).await?;
+    let (head, preview) = console.gateway.open_preview(&access, query.required("from")?).await?;
+    // The type comes from a worker, so it must not decide what a browser does with the response.
+    let head = json!({
+        "type": head.media_type,
+        "duration_ms": head.duration_ms,
+        "until_ms": head.until_ms,
+        "is_reconstructed": head.is_reconstructed,
+    });
+    let headers =
+        [("content-type", "video/mp4".to_owned()), ("x-custos-preview", head.to_string())];
+    let state = (preview, console.gateway, secret);
+    let body = stream::try_unfold(state, async |(mut preview, gateway, secret)| {
+        let bytes = preview.next_bytes().await?;
+        gateway.token(&secret).await?;
+        Ok::<_, GatewayError>(bytes.map(|it| (it, (preview, gateway, secret))))
+    });
+    Ok((headers, Body::from_stream(body)).into_response())
+}
+
+/// Returns all posters of a page, because each request is an entry of the custody log.
+async fn posters(
+    State(console): State<Console>,
+    Extension(Viewer { actor, .. }): Extension<Viewer>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    let form = Form::decode(&body);
+    let ids = form.all("evidence").map(|it| form::parse("evidence", it));
+    let ids: Vec<EvidenceId> = ids.collect::<Result<_, _>>()?;
+    let mut posters = Map::new();
+    for (file, jpeg) in
+        console.gateway.read_derived(&actor, &ids, &[DerivedKind::Poster], None).await?
+    {
+        posters.insert(file.original.to_string(), BASE64.encode(&jpeg).into());
+    }
+    Ok(to_json(&posters.into()))
+}

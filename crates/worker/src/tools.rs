@@ -1,0 +1,85 @@
+//! Finds out which jobs this machine can do.
+
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+
+use custos_core::derived::JobKind;
+use custos_decoder::{Confinement, Ffmpeg, Sandbox};
+
+use crate::{Failure, Job, Options, failure::one_line, pictures, transcript, viewing_copy};
+
+/// Does one kind of job, on a thread of its own.
+pub(crate) trait Maker: Send + Sync {
+    fn make(&self, job: &Job) -> Result<(), Failure>;
+}
+
+/// Returns a maker, or says what is missing and what to do about it.
+type Find = fn(&Tools) -> Result<Arc<dyn Maker>, String>;
+
+const KINDS: [(JobKind, Find); 3] = [
+    (JobKind::ViewingCopy, viewing_copy::maker),
+    (JobKind::Pictures, pictures::maker),
+    (JobKind::Transcript, transcript::maker),
+];
+
+/// What all makers need.
+#[derive(Clone)]
+pub(crate) struct Tools {
+    pub(crate) sandbox: Sandbox,
+    pub(crate) ffmpeg: Ffmpeg,
+    pub(crate) models_dir: Option<PathBuf>,
+    pub(crate) engines_dir: Option<PathBuf>,
+    pub(crate) language: Option<String>,
+}
+
+impl Tools {
+    fn find(options: &Options) -> Result<Self, String> {
+        let Options { ffmpeg, models_dir, engines_dir, language, .. } = options.clone();
+        let sandbox = match Sandbox::detect() {
+            Err(_) if options.allow_unconfined => {
+                Sandbox::new(Confinement::None).map_err(|it| it.to_string())
+            }
+            found => found
+                .map_err(|it| format!("{it}; to run decoders anyway, set media.allow_unconfined")),
+        }?;
+        let ffmpeg =
+            Ffmpeg::new(sandbox.clone(), ffmpeg.as_deref()).map_err(|it| it.to_string())?;
+        tracing::info!(ffmpeg = ffmpeg.version(), confinement = %sandbox.confinement(), "decoder found");
+        Ok(Self { sandbox, ffmpeg, models_dir, engines_dir, language })
+    }
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Abilities {
+    tools: Option<Tools>,
+    pub(crate) makers: BTreeMap<JobKind, Arc<dyn Maker>>,
+    pub(crate) problems: Vec<String>,
+}
+
+impl Abilities {
+    /// Looks for all that is still missing, so that an installation needs no restart. Blocks.
+    pub(crate) fn complete(mut self, options: &Options) -> Self {
+        let known = std::mem::take(&mut self.problems);
+        match self.tools.take().map_or_else(|| Tools::find(options), Ok) {
+            Ok(tools) => self.add_makers(tools),
+            Err(problem) => self.problems.push(one_line(&problem)),
+        }
+        for problem in self.problems.iter().filter(|it| !known.contains(it)) {
+            tracing::warn!(problem, "the media worker lacks something");
+        }
+        self
+    }
+
+    fn add_makers(&mut self, tools: Tools) {
+        for (kind, find) in KINDS {
+            match self.makers.remove(&kind).map_or_else(|| find(&tools), Ok) {
+                Ok(maker) => drop(self.makers.insert(kind, maker)),
+                Err(problem) => self.problems.push(one_line(&problem)),
+            }
+        }
+        if matches!(tools.sandbox.confinement(), Confinement::None) {
+            self.problems
+                .push("decoders run unconfined, as media.allow_unconfined permits".to_owned());
+        }
+        self.tools = Some(tools);
+    }
+}

@@ -1,0 +1,38 @@
+//! What the media worker parses outside the sandbox: an MP4 without its index, the healthy file
+//! that lends its settings, and the output of ffmpeg.
+
+use std::sync::Arc;
+
+use custos_decoder::{Control, Piece, Splitter, rebuild_index};
+
+use crate::read;
+
+/// The input is both files, because the recovery ignores the index of the damaged one.
+pub(crate) fn recovery(input: &[u8]) -> bool {
+    let file = Arc::new(input.to_vec());
+    let Ok(indexed) = rebuild_index(file.clone(), &*file, &Control::default()) else {
+        return false;
+    };
+    let bytes = indexed.read_at(0, indexed.size() as usize).expect("it has its size");
+    let (content, index) = bytes.split_at(input.len());
+    assert_eq!(content[16..], input[16..]);
+    assert_eq!(index[..8], [(index.len() as u32).to_be_bytes(), *b"moov"].concat());
+    true
+}
+
+pub(crate) fn recovery_seeds() -> Vec<Vec<u8>> {
+    let names = ["files/clip.mp4", "cameras/android_end_time_2.mp4", "cameras/hev1.mp4"];
+    names.map(|it| read(&format!("crates/media/tests/{it}"))).to_vec()
+}
+
+pub(crate) fn pieces(input: &[u8]) -> bool {
+    let mut splitter = Splitter::default();
+    let pieces: Vec<_> =
+        input.chunks(99).map_while(|it| splitter.push(it).ok()).flatten().collect();
+    assert!(input.starts_with(&pieces.iter().map(Piece::bytes).collect::<Vec<_>>().concat()));
+    pieces.len() > 1
+}
+
+pub(crate) fn pieces_seeds() -> Vec<Vec<u8>> {
+    vec![read("crates/media/tests/files/fragments.mp4")]
+}
