@@ -183,7 +183,9 @@ await step('a session needs its key, and its forms need its token', async () => 
   await other.getByRole('button', { name: 'li.na' }).click();
   await other.getByRole('button', { name: 'Sign out everywhere' }).click();
   await problem(page, 'ended');
-  await Promise.all([page, other, thief].map((it) => it.close()));
+  // A page that is closed while it navigates can stay open for ever.
+  await other.locator('body:not([data-csrf])').waitFor();
+  await Promise.all([page, other, thief].map((it) => it.context().close()));
 });
 
 await step('a flipped byte stops the player before it is shown', async () => {

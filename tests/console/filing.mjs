@@ -35,7 +35,7 @@ await step('the custodian chooses the case and decides on the hold', async () =>
   await page.locator('#details').getByRole('link', { name: '2026-0418' }).waitFor();
   await page.getByRole('button', { name: 'No hold needed' }).click();
   await submit(page, { Reason: 'Pressed by mistake' }, 'Confirm');
-  await page.getByRole('cell', { name: 'Decided against a hold' }).waitFor();
+  await page.locator('#log summary', { hasText: 'Decided against a hold' }).waitFor();
   await page.locator('#filing').waitFor({ state: 'hidden' });
   await page.close();
 });

@@ -176,9 +176,18 @@ export function shownFrame(page, number = 0) {
     const context = Object.assign(document.createElement('canvas'), { width, height }).getContext('2d');
     context.drawImage(video, 0, 0);
     const [{ data }, sums] = [context.getImageData(0, 0, width, height), Array(64 * 48).fill(0)];
+    // A pixel can lie across the edge of two cells. Each gets the share that the pixel covers of it.
+    const shares = (pixels, cells) => Array.from({ length: pixels }, (_, at) => {
+      const [from, to] = [at * cells / pixels, (at + 1) * cells / pixels];
+      const [cell, edge] = [Math.floor(from), Math.floor(from) + 1];
+      return to > edge ? [[cell, edge - from], [edge, to - edge]] : [[cell, to - from]];
+    });
+    const [rows, columns] = [shares(height, 48), shares(width, 64)];
     for (let at = 0; at < width * height; at++) {
-      const cell = Math.floor(Math.floor(at / width) * 48 / height) * 64 + Math.floor(at % width * 64 / width);
-      sums[cell] += (0.299 * data[4 * at] + 0.587 * data[4 * at + 1] + 0.114 * data[4 * at + 2]) * sums.length / (width * height);
+      const grey = 0.299 * data[4 * at] + 0.587 * data[4 * at + 1] + 0.114 * data[4 * at + 2];
+      for (const [row, high] of rows[Math.floor(at / width)]) {
+        for (const [column, wide] of columns[at % width]) sums[row * 64 + column] += grey * high * wide;
+      }
     }
     return sums;
   }, number);

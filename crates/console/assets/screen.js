@@ -120,7 +120,7 @@ export class Screen {
     this.video.load();
   }
 
-  // Remembers  // Remembers what the browser has received. With a worker, it has received nothing unverified.
+  // Remembers what the browser has received. With a worker, it has received nothing unverified.
   noteReceived() {
     const { buffered } = this.video;
     const parts = Array.from({ length: buffered.length }, (_, at) =>

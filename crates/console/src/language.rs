@@ -38,7 +38,7 @@ impl Language {
             Some(chinese) => chinese.to_owned(),
             None if name == "audio-visual" => "Video and audio".to_owned(),
             None => {
-                let (first, rest) = name.split_at_checked(1).unwrap_or_default();
+                let (first, rest) = name.split_at_checked(1).unwrap_or(("", name));
                 first.to_uppercase() + &rest.replace('-', " ")
             }
         }

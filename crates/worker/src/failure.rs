@@ -1,8 +1,10 @@
 use std::io;
 
 use custos_core::derived::TEXT_BYTES_MAX;
-use custos_decoder::DecodeError;
+use custos_decoder::{DecodeError, Reason};
 use custos_wire::WireError;
+
+pub(crate) const MISSING_MODEL: &str = "missing-model";
 
 /// Why a job did not finish. The ledger stores it, so it must not quote the content.
 #[derive(Debug)]
@@ -20,6 +22,12 @@ impl Failure {
 
     pub(crate) fn transient(code: &str, detail: impl ToString) -> Self {
         Self { is_permanent: false, ..Self::permanent(code, detail) }
+    }
+
+    /// Returns whether the machine is the cause, so that other jobs would fail too.
+    pub(crate) fn lacks_tool(&self) -> bool {
+        [MISSING_MODEL, Reason::MissingProgram.code(), Reason::Unconfined.code()]
+            .contains(&&*self.code)
     }
 }
 

@@ -19,6 +19,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(400);
 const FAILURE_PAUSE: Duration = Duration::from_secs(3);
 /// Missing programs and models are looked for this often.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
+/// No job is claimed during a search, and trying a broken model takes seconds. So the pause after a
+/// search is at least this many times as long as the search.
+const SEARCH_PAUSE_FACTOR: u32 = 5;
 /// Longest time between two reports of a job's progress.
 const RENEW_INTERVAL_MAX: Duration = Duration::from_secs(3);
 /// Viewing copies that are made, or wait with a preview. Each other kind has room for one requested job.
@@ -30,10 +33,11 @@ pub async fn run(options: Options, gateways: Gateways) {
     let (mut tasks, mut running, mut logged) = (JoinSet::new(), HashMap::new(), None);
     loop {
         if search_at <= Instant::now() {
-            let options = options.clone();
+            let (options, started) = (options.clone(), Instant::now());
             abilities =
                 spawn_blocking(move || abilities.complete(&options)).await.unwrap_or_default();
-            search_at = Instant::now() + SEARCH_INTERVAL;
+            search_at =
+                Instant::now() + SEARCH_INTERVAL.max(SEARCH_PAUSE_FACTOR * started.elapsed());
         }
         let slots: Vec<_> = running.values().copied().collect();
         let claimed = claim(&options, &gateways, &abilities, &slots).await;
@@ -54,7 +58,12 @@ pub async fn run(options: Options, gateways: Gateways) {
         tokio::select! {
             biased;
             Some(ended) = tasks.join_next_with_id() => {
-                running.remove(&ended.map_or_else(|error| error.id(), |(id, ())| id));
+                let (id, lacks_tool) = ended.unwrap_or_else(|error| (error.id(), false));
+                running.remove(&id);
+                // Otherwise each item in the queue would use up its attempts.
+                if lacks_tool {
+                    (abilities, search_at) = (Abilities::default(), Instant::now());
+                }
             }
             () = sleep(pause) => {}
         }
@@ -99,8 +108,9 @@ impl Drop for CancelOnDrop {
     }
 }
 
-/// Runs a job to its end, and reports that. Stops it when its assignment ends.
-async fn supervise(job: Job, maker: Arc<dyn Maker>) {
+/// Runs a job to its end, and reports that. Stops it when its assignment ends. Returns whether it has
+/// failed for lack of a program or model.
+async fn supervise(job: Job, maker: Arc<dyn Maker>) -> bool {
     let (kind, evidence, _cancel) = (job.kind, job.original(), CancelOnDrop(job.control().clone()));
     let mut work = spawn_blocking({
         let job = job.clone();
@@ -121,9 +131,11 @@ async fn supervise(job: Job, maker: Arc<dyn Maker>) {
         Err(_) => JobState::Queued,
     };
     info!(%evidence, %kind, %state, reason = result.as_ref().err().map(|it| &it.detail), "job ended");
+    let lacks_tool = result.as_ref().is_err_and(Failure::lacks_tool);
     if let Err(error) = job.report(state, result.err()).await {
         warn!(%evidence, %kind, %error, "cannot report the end of a job");
     }
+    lacks_tool
 }
 
 /// Returns why the lease cannot be renewed any more.

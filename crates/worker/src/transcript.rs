@@ -15,7 +15,7 @@ use self::{
     engine::{Engine, Models},
     utterances::{SAMPLES_PER_MS, Utterance, Window},
 };
-use crate::{Failure, Job, Maker, Tools};
+use crate::{Failure, Job, Maker, Tools, failure::MISSING_MODEL};
 
 /// Utterances for one run of the speech model, which takes seconds to load.
 const BATCH_UTTERANCES: usize = 32;
@@ -35,7 +35,7 @@ impl Maker for Transcriber {
             return Ok(());
         }
         let engine = &self.engine;
-        let installed = || engine.models().map_err(|it| Failure::transient("missing-model", it));
+        let installed = || engine.models().map_err(|it| Failure::transient(MISSING_MODEL, it));
         let (models, recording) = (installed()?, job.open(&self.ffmpeg)?);
         let mut listener = Listener {
             engine,
@@ -54,7 +54,7 @@ impl Maker for Transcriber {
         let lines = heard.and_then(|()| Ok(decoded?)).and_then(|()| listener.finish());
         // The custody log must name the model of every line.
         if installed()? != models {
-            return Err(Failure::transient("missing-model", "the model was replaced meanwhile"));
+            return Err(Failure::transient(MISSING_MODEL, "the model was replaced meanwhile"));
         }
         let transcript = Transcript::new(models.speech.manifest.name.clone(), lines?);
         let tool = format!("{}, {}", engine.version(), self.ffmpeg.version());

@@ -3,7 +3,7 @@
 use std::fs;
 
 use custos_tests::{
-    Agency, Cli, ClusterStatus, DevCluster, DevOptions, JOB_LIMIT, Scratch, text, tool_dir,
+    Agency, Cli, ClusterStatus, DevCluster, DevOptions, JOB_LIMIT, Scratch, remove_disk, text, tool_dir,
     unplayable_video, wait_until,
 };
 
@@ -34,15 +34,17 @@ fn i3_i9_derived_files_are_repaired_and_destroyed_like_evidence_but_are_in_no_li
     agency.confirm_clock();
     agency.approved_disposition(&[&short, &long, &broken]);
     cluster.restart_ahead(380);
+    // On a busy machine, a job that nobody waits for can take long.
+    custodian.run_json(&["derived", "make", &long, "pictures"]);
     cluster.daemon.restart_with_media();
     custodian.wait_for_job(&short, "pictures", &["done"]);
     let derived = custodian.derive(&short, "viewing-copy");
     let contents = Vec::from_iter(derived.iter().map(|it| custodian.content(it)));
     let [poster, sprite, copy] = &contents[..] else { panic!("{derived:?}") };
     assert_eq!([&poster[..2], &sprite[..2], &copy[4..8]], [&b"\xff\xd8"[..], b"\xff\xd8", b"ftyp"]);
-    custodian.expect_same(&files[0], &short);
+    developer.expect_same(&files[0], &short);
     administrator.expect_rejected(
-        &["get", &derived[2], "-o", &scratch.path().join("x").to_string_lossy()],
+        &["get", &derived[2], "--scope=view", "-o", &scratch.path().join("x").to_string_lossy()],
         "R23",
         "role",
     );
@@ -67,14 +69,17 @@ fn i3_i9_derived_files_are_repaired_and_destroyed_like_evidence_but_are_in_no_li
     developer.run(["verify", &package, "--keys", &keys]).expect_exit(0);
 
     custodian.wait_for_job(&long, "pictures", &["done"]);
-    let (before, spare) = (status(developer), scratch.folder("spare").display().to_string());
-    developer.run_json(&["disk", "add", "--node", "dev", &spare, "--create"]);
-    let lost = &before.disks().next().expect("a disk").disk_id;
-    developer.run_json(&["disk", "decommission", lost, "--reason", "broken"]);
+    // Three originals, the pictures of two, and one copy have three shards each.
+    wait_until("all shards to be reported", JOB_LIMIT, || status(developer).shards() == 8 * 3);
+    let lost = cluster.disk_dir(0);
+    cluster.daemon.terminate();
+    remove_disk(&lost);
+    cluster.daemon.restart();
+    wait_until("the loss", JOB_LIMIT, || status(developer).shards() == 8 * 2);
+    developer.run_json(&["disk", "add", "--node", "dev", &lost.to_string_lossy(), "--create"]);
     wait_until("the repair", JOB_LIMIT, || {
         let now = status(developer);
-        let shards = now.disks().filter(|it| it.disk_id != *lost).map(|it| it.shards());
-        now.fully_redundant && shards.sum::<u64>() >= before.shards()
+        now.fully_redundant && now.shards() == 8 * 3
     });
 
     custodian.run_json(&["derived", "make", &long, "viewing-copy"]);

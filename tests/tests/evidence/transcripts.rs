@@ -9,7 +9,7 @@ use std::{
 };
 
 use custos_tests::{
-    Agency, Cli, DevCluster, DevOptions, Scratch, number, text, tool_dir, wait_until,
+    Agency, Cli, DevCluster, DevOptions, Scratch, number, put_args, text, tool_dir, wait_until,
 };
 use serde_json::Value;
 
@@ -20,11 +20,11 @@ const READING: &str =
 const LIMIT: Duration = Duration::from_secs(600);
 
 /// Makes a sound file from a filter graph of ffmpeg, and uploads it.
-fn upload(agency: &Agency, scratch: &Scratch, name: &str, graph: &str) -> String {
+fn upload(person: &Cli, scratch: &Scratch, name: &str, graph: &str) -> String {
     let (file, mut ffmpeg) = (scratch.path().join(name), Command::new("ffmpeg"));
     ffmpeg.args(["-nostdin", "-v", "error", "-filter_complex", graph]).arg(&file);
     assert!(ffmpeg.status().expect("ffmpeg starts").success());
-    agency.put_into_case(&file, "C-1")
+    person.run(put_args(&file, &[])).receipt().evidence_id
 }
 
 fn transcript(cli: &Cli, id: &str) -> Vec<Value> {
@@ -98,7 +98,6 @@ fn recordings_wait_while_the_engine_is_broken_or_the_model_is_gone() {
     install(Path::new("/bin/false"), "sherpa-onnx-offline");
     let cluster = start(&scratch, &whisper, &engines);
     let agency = Agency::register(&cluster, &scratch);
-    agency.create_case("C-1");
     let expect_waiting = |id: &str, problem: &str| {
         wait_until(problem, LIMIT, || {
             let job = agency.custodian.wait_for_job(id, "transcript", &["queued", "failed"]);
@@ -107,14 +106,19 @@ fn recordings_wait_while_the_engine_is_broken_or_the_model_is_gone() {
         });
     };
 
-    let first = upload(&agency, &scratch, "first.wav", &format!("amovie={READING}-0880.wav"));
+    let first =
+        upload(&agency.officer, &scratch, "first.wav", &format!("amovie={READING}-0880.wav"));
     expect_waiting(&first, "sherpa-onnx-offline does not run");
     install(&installed.join("sherpa-onnx-offline"), "repaired");
     fs::rename(engines.join("repaired"), engines.join("sherpa-onnx-offline")).expect("renamed");
     agency.custodian.derive(&first, "transcript");
+    wait_until("the officer to find her own words", LIMIT, || {
+        find(&agency.officer, &["young man"]) == [&*first]
+    });
 
     fs::remove_dir_all(scratch.path().join("models")).expect("removed");
-    let second = upload(&agency, &scratch, "second.wav", &format!("amovie={READING}-0930.wav"));
+    let second =
+        upload(&agency.officer, &scratch, "second.wav", &format!("amovie={READING}-0930.wav"));
     agency.custodian.run_json(&["derived", "make", &second, "transcript"]);
     expect_waiting(&second, "no speech model");
 }
@@ -127,9 +131,8 @@ fn r15_r19_spoken_words_are_found_by_those_who_may_watch_until_their_item_is_des
     let mut cluster = start(&scratch, &whisper, &engines);
     let data = cluster.options.data_dir.clone();
     let agency = Agency::register(&cluster, &scratch);
-    agency.create_case("C-1");
     let Agency { custodian, officer, administrator, head, .. } = &agency;
-    let upload = |name, graph: &str| upload(&agency, &scratch, name, graph);
+    let upload = |name, graph: &str| upload(custodian, &scratch, name, graph);
     let wait_for = |phrase: &str, id: &str| {
         wait_until(phrase, LIMIT, || find(custodian, &["--spoken", phrase]) == [id])
     };

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use custos_core::{
-    Actor, EvidenceId,
+    Actor, EvidenceId, Role,
     limits::PAGE_ITEMS_MAX,
     records::{Grant, GrantState, ListPage, Record, RecordList},
     search::{AMONG_MAX, RefinedSearch, SearchResult, SortKey},
@@ -64,7 +64,8 @@ impl Gateway {
             std::mem::replace(&mut query.search.limit, PAGE_ITEMS_MAX).clamp(1, TRANSCRIPTS_MAX);
         // This also rejects a caller who may read nothing, whether or not the words are spoken.
         let grants = self.watching_grants(reader).await?;
-        if grants.is_empty() && !Permission::View.is_held_by(reader.role) {
+        let watches_own = matches!(reader.role, Role::Officer | Role::Auxiliary);
+        if grants.is_empty() && !watches_own && !Permission::View.is_held_by(reader.role) {
             return Ok(SpokenPage::default());
         }
         let Candidates { mut items, is_incomplete } = self.candidates(phrases.clone()).await?;

@@ -228,9 +228,9 @@ fn i3_evidence_that_is_being_destroyed_replaces_no_upload_and_leaves_the_index()
     agency.executed(&ids);
     assert_eq!(upload(&mut agency, &station(), 9, photo("C-1"), Some(Recorder)), Merged::No);
     let indexed = |agency: &Agency| agency.kv.keys().filter(|key| key[0] == 0x28).count();
-    assert_eq!(indexed(&agency), 2);
+    assert_eq!(indexed(&agency), 4, "footage from a station has two keys");
     agency.done(&Actor::system(), disposal("D1", ids[0]));
-    assert_eq!(indexed(&agency), 1);
+    assert_eq!(indexed(&agency), 2);
 }
 
 #[test]

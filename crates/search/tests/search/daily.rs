@@ -174,8 +174,7 @@ fn r10_what_expires_follows_a_policy_that_is_newer_than_the_index() {
         world.update(commit);
         check(&world);
     }
-    let kinds = RecordsPolicy::kinds(9000, 9000);
-    world.must(UpdatePolicy { policy: RecordsPolicy { kinds, ..RecordsPolicy::standard() } });
+    world.change_policy(|it| it.kinds = RecordsPolicy::kinds(9000, 9000));
     assert_eq!(end(&world), minute(0).plus_days(9000));
     check(&world);
 }

@@ -119,7 +119,7 @@ impl World {
         }
     }
 
-    fn change_policy(&mut self, change: impl FnOnce(&mut RecordsPolicy)) {
+    pub(crate) fn change_policy(&mut self, change: impl FnOnce(&mut RecordsPolicy)) {
         let mut policy = RecordsPolicy::standard();
         change(&mut policy);
         let command = Command::Records {

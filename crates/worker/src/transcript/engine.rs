@@ -36,11 +36,11 @@ pub(super) struct Engine {
     /// Without one, the model chooses for each utterance.
     language: Option<String>,
     folder: ModelFolder,
-    verified: Mutex<Option<Model>>,
+    verified: Mutex<Option<Models>>,
 }
 
 /// The models that are installed at one time.
-#[derive(PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(super) struct Models {
     pub(super) speech: Model,
     detector: PathBuf,
@@ -66,26 +66,35 @@ impl Engine {
         let sha256 = sha256(&dir.join(RECOGNIZER)).map_err(|it| it.to_string())?;
         let (sandbox, verified) = (tools.sandbox.clone(), Mutex::default());
         let engine = Self { sandbox, dir, sha256, language, folder, verified };
-        // An engine that cannot run here must not fail the jobs of all recordings.
-        let tried = engine.detect(&engine.models()?, &[], &Control::interactive());
-        tried
-            .map_err(|it| format!("{} does not run: {it}", engine.dir.join(DETECTOR).display()))?;
+        engine.models()?;
         Ok(engine)
     }
 
-    /// Returns the current models. A new speech model is first compared with its checksums.
+    /// Returns the current models. New ones are first compared with their checksums, and tried.
     pub(super) fn models(&self) -> Result<Models, String> {
         let speech = speech_model(&self.folder)?;
         let imported = self.folder.model(Purpose::SpeechDetector).map_err(|it| it.to_string())?;
         let detector = imported.as_ref().map_or(&self.dir, |it| &it.dir).join(DETECTOR_MODEL);
         let detector_sha256 =
             sha256(&detector).map_err(|_| not_installed("speech detector", &detector))?;
+        let models = Models { speech, detector, detector_sha256 };
         let mut verified = self.verified.lock().unwrap_or_else(PoisonError::into_inner);
-        if verified.as_ref() != Some(&speech) {
-            speech.verify().map_err(|it| it.to_string())?;
-            *verified = Some(speech.clone());
+        if verified.as_ref() != Some(&models) {
+            models.speech.verify().map_err(|it| it.to_string())?;
+            self.try_out(&models)?;
+            *verified = Some(models.clone());
         }
-        Ok(Models { speech, detector, detector_sha256 })
+        Ok(models)
+    }
+
+    /// An engine or model that cannot run here must not fail the jobs of all recordings.
+    fn try_out(&self, models: &Models) -> Result<(), String> {
+        let failed =
+            |name, error| format!("{} does not run: {error}", self.dir.join(name).display());
+        let silence = Utterance { speech: 0..0, start: 0, samples: Vec::new() };
+        self.detect(models, &[], &Control::interactive()).map_err(|it| failed(DETECTOR, it))?;
+        let heard = self.recognize(models, &[silence], &Control::interactive());
+        heard.map(drop).map_err(|it| failed(RECOGNIZER, it))
     }
 
     /// The program does not tell its version.

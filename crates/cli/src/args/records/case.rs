@@ -120,7 +120,7 @@ pub(crate) enum CaseCommand {
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// Classify a case; a lower classification needs a second person
+    /// Classify a case; a lower classification needs a unit head to repeat the command
     #[command(after_help = HELP)]
     Classify {
         /// Case ID

@@ -46,7 +46,7 @@ pub(crate) enum EvidenceCommand {
         #[arg(long, value_name = "TEXT")]
         reason: Option<String>,
     },
-    /// Classify evidence; a lower classification needs a second person
+    /// Classify evidence; a lower classification needs a unit head to repeat the command
     #[command(after_help = EVIDENCE_HELP)]
     Classify {
         /// Evidence ID

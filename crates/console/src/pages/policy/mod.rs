@@ -163,13 +163,18 @@ pub(super) async fn preview(sent: Submission) -> Result<Response, Failure> {
         Err(it) => return Ok(to_json(&json!({ "problem": explain(page, &it), "path": it.field }))),
     };
     let [new, old] = [values, current.values].map(|it| with_names(page, it));
-    let lines = Wording(page.language).changes(new, old);
+    let mut lines = Wording(page.language).changes(new, old);
     if lines.is_empty() {
         return Err(Failure::said(
             "",
             "You have not changed anything yet.",
             "您还没有作任何修改。",
         ));
+    }
+    // Names must be escaped for HTML, although they are sent in JSON.
+    let names = sent.visit.console.names(page).await?;
+    for text in lines.iter_mut().flat_map(|it| it.before.iter_mut().chain([&mut it.text])) {
+        *text = names.fill(text);
     }
     Ok(to_json(&json!({ "html": html(&Changes { page, lines }) })))
 }
