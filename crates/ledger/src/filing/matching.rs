@@ -145,10 +145,10 @@ fn matching_rules(
     near: &[(Span, String)],
 ) -> Vec<DispatchRule> {
     let mut ids = by_time(state.span(), near);
-    if let Some(recording) = record.descriptor.recording.as_ref().filter(|_| ids.is_empty()) {
-        ids.extend(
-            near.iter().map(|it| &it.1).filter(|it| filing::has_recording(kv, it, recording)),
-        );
+    let overlaps = near.iter().any(|it| it.0.overlaps(state.span()));
+    if let Some(recording) = record.descriptor.recording.as_ref().filter(|_| !overlaps) {
+        let others = near.iter().map(|it| &it.1).filter(|it| !ids.contains(it));
+        ids.extend(Vec::from_iter(others.filter(|it| filing::has_recording(kv, it, recording))));
     }
     ids.into_iter().filter_map(|it| filing::rule(kv, it)).collect()
 }

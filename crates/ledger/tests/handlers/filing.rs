@@ -225,6 +225,15 @@ fn r4_a_list_has_the_same_effect_whenever_it_arrives() {
 }
 
 #[test]
+fn r5_a_recording_that_runs_on_towards_the_next_dispatch_waits_for_a_person() {
+    let segment = |from, until| Descriptor { recording: Some("R".to_owned()), ..clip(from, until) };
+    let mut agency = evening(2);
+    sign(&mut agency, &[line(60, 70, "A"), line(74, 90, "B")]);
+    let ids = [segment(68, 71), segment(71, 72)].map(|it| dock(&mut agency, it));
+    assert_eq!(ids.map(|it| place(&agency, it)), ["A", "ambiguous"]);
+}
+
+#[test]
 fn i4_the_log_names_the_holder_and_the_rule_and_destruction_removes_the_rest() {
     let mut agency = evening(2);
     for _ in 0..2 {
