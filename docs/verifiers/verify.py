@@ -1098,10 +1098,13 @@ def main():
         for title, sentences in ("Proven", report.proven), ("NOT proven", report.unproven):
             lines += ["", f"{title}:", *(f"  - {sentence}" for sentence in sentences)]
         sys.stdout.reconfigure(errors="backslashreplace")
-        for line in [json.dumps(result)] if options.json else lines:
-            print(escape(line), flush=True)
-        for line in (report.trust if options.json else []) + [f"WARNING: {warning}" for warning in report.warnings]:
-            print(escape(line), file=sys.stderr if options.json else sys.stdout, flush=True)
+        try:
+            for line in [json.dumps(result)] if options.json else lines:
+                print(escape(line), flush=True)
+            for line in (report.trust if options.json else []) + [f"WARNING: {warning}" for warning in report.warnings]:
+                print(escape(line), file=sys.stderr if options.json else sys.stdout, flush=True)
+        except BrokenPipeError:  # The reader, such as `head`, wants no more lines.
+            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 0
     except Undecided as error:
         print(escape(f"UNDECIDED: {error}. This is no sign of forgery, but the time is not proven. Everything else "

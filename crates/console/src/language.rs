@@ -112,6 +112,7 @@ const CHINESE: &str = "
 
     viewing-copy=播放副本 poster=缩略图 sprite=进度条预览图 pictures=缩略图 transcript=语音转写 correction=转写更正
 
+    to-ordinary=降为普通 to-privacy=降为个人隐私 to-trade-secret=降为商业秘密
     no-location=无地点 no-officers=无执法人员 no-copy=无副本 check-failed=介质检测不合格 check-due=检测到期
     ambiguous=匹配多个案件 not-permitted=签署人无权归案 rule-withdrawn=规则已撤回
 ";

@@ -84,6 +84,7 @@ impl Gateway {
             let mut task = Task::new(RecordKind::Case.name(), &case.id);
             (task.case, task.org_unit) = (Some(case.id), Some(case.org_unit));
             (task.person, task.time) = (Some(request.actor), Some(request.at));
+            task.causes.push(format!("to-{}", case.requested_classification?));
             task.detail = case.title.unwrap_or_default();
             Some(task)
         });

@@ -50,6 +50,9 @@ fn r19_r23_records_are_visible_within_the_agency_and_clearance(agency: &Agency, 
     let classify = ["evidence", "classify", &id, "--to", "privacy", "--reason", "a child is seen"];
     agency.head.expect_rejected(&classify, "R19", "classification");
     developer.run_json(&classify);
+    let shown = String::from_utf8(developer.run(["show", &id]).stdout).expect("UTF-8");
+    let is_current = |line: &str| line.split_whitespace().eq(["classification", "privacy"]);
+    assert!(shown.lines().any(is_current), "{shown}");
     agency.officer.expect_rejected(&["show", &id], "R19", "clearance");
     assert_eq!(agency.officer.list_ids(), [""; 0]);
     assert_eq!(developer.list_ids(), [id]);

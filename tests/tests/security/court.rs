@@ -178,11 +178,12 @@ fn i7_r21_all_verifiers_reject_the_package_of_a_case_from_which_an_item_was_remo
         let args = ["--json", package, "--keys", &keys];
         let first = custodian.run([&["verify"], &args[..]].concat());
         let mut second = Command::new(python.join("python"));
-        let second = second
-            .arg(in_repository("docs/verifiers/verify.py"))
-            .args(args)
-            .output()
-            .expect("starts");
+        second.arg(in_repository("docs/verifiers/verify.py")).args(args);
+        let (reader, closed_pipe) = std::io::pipe().expect("a pipe");
+        drop(reader);
+        let unread = second.stdout(closed_pipe).output().expect("starts");
+        let second = second.stdout(std::process::Stdio::piped()).output().expect("starts");
+        assert_eq!(unread.status, second.status, "a closed pipe changes no verdict");
         let verdicts = (first.exit_code, second.status.code(), text(&pages[at], "state"));
         let Some(fault) = fault else {
             assert_eq!(verdicts, (Some(0), Some(0), "valid"), "{package}: {second:?} {pages}");

@@ -1,10 +1,12 @@
+use std::fmt::Display;
+
 use custos_core::{
     CustodyAction, Descriptor, EvidenceId, EvidenceKind, EvidenceSummary, SignatureCheck,
     continuity::{Finding, Length},
     details::DescriptorDetails,
     filing::{FilingReport, Unattributed},
     media::{FileProperties, Inspection, TimeSource},
-    records::Classification,
+    records::{Classification, Record},
     search::SearchFilter,
     text,
 };
@@ -214,6 +216,14 @@ fn media(media: &FileProperties) -> String {
     joined(lines.into_iter().flatten(), "\n")
 }
 
+/// Returns the current value, and what the uploader has stated if that differs.
+fn with_claim<T: Display + PartialEq>(current: Option<T>, stated: Option<T>) -> String {
+    match stated.filter(|it| current.as_ref() != Some(it)) {
+        Some(stated) => format!("{} (uploaded with {stated})", current.or_dash()),
+        None => current.or_dash(),
+    }
+}
+
 fn fields(evidence: &EvidenceSummary, report: Option<&FilingReport>) -> Fields {
     let descriptor = evidence.current_descriptor();
     let recording = match (&descriptor.recording, descriptor.sequence) {
@@ -223,14 +233,18 @@ fn fields(evidence: &EvidenceSummary, report: Option<&FilingReport>) -> Fields {
     let notice = descriptor.notice_at_ms.map(text::grouped);
     let later = if evidence.is_notice_marked_later() { ", marked later" } else { "" };
     let notice = notice.map(|ms| format!("{ms} ms after the start of the capture{later}"));
+    let (case, stage, classification) = match evidence.metadata.as_ref().map(|it| &it.record) {
+        Some(Record::Evidence(it)) => (&it.case, it.stage, Some(it.classification)),
+        _ => (&descriptor.case, descriptor.stage, descriptor.classification),
+    };
     let mut fields = vec![
         ("evidence", evidence.evidence_id.to_string()),
         ("kind", descriptor.kind.to_string()),
         ("size", text::exact_size(evidence.size)),
         ("blake3", evidence.blake3.to_string()),
         ("sha256", evidence.sha256.to_string()),
-        ("case", descriptor.case.or_dash()),
-        ("stage", descriptor.stage.or_dash()),
+        ("case", with_claim(case.as_ref(), descriptor.case.as_ref())),
+        ("stage", with_claim(stage, descriptor.stage)),
         ("captured at", descriptor.captured_at.or_dash()),
         ("captured until", descriptor.captured_until.or_dash()),
         ("recording", recording),
@@ -243,7 +257,10 @@ fn fields(evidence: &EvidenceSummary, report: Option<&FilingReport>) -> Fields {
         ("source", descriptor.source.or_dash()),
         (
             "classification",
-            descriptor.classification.unwrap_or(Classification::Ordinary).to_string(),
+            with_claim(
+                classification.or(Some(Classification::Ordinary)),
+                descriptor.classification,
+            ),
         ),
         ("notice given", notice.or_dash()),
         ("clocks", clocks(descriptor)),

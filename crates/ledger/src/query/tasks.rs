@@ -157,8 +157,9 @@ fn undescribed(kv: &impl KvRead, record: &EvidenceRecord) -> Option<Task> {
 }
 
 fn to_declassify(kv: &impl KvRead, record: &EvidenceRecord) -> Option<Task> {
-    let request = metadata_of(kv, record).classification_request?;
-    let mut task = of_evidence(kv, record);
+    let metadata = metadata_of(kv, record);
+    let (request, mut task) = (metadata.classification_request?, of_evidence(kv, record));
+    task.causes.push(format!("to-{}", metadata.requested_classification?));
     (task.person, task.time) = (Some(request.actor), Some(request.at));
     Some(task)
 }

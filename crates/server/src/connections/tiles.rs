@@ -54,6 +54,9 @@ async fn resource(
             let headers = [(header::CONTENT_TYPE, media_type), (header::CACHE_CONTROL, cache)];
             (headers, body).into_response()
         }
+        Ok(None) if path == "cosigned-checkpoint" => {
+            (StatusCode::NOT_FOUND, "no witness has cosigned a checkpoint yet\n").into_response()
+        }
         Ok(None) => (StatusCode::NOT_FOUND, "the log has no such resource\n").into_response(),
         // The error can name machines of the cluster.
         Err(error) => {

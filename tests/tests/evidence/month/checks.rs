@@ -206,6 +206,8 @@ fn lower_classification(month: &Month, id: &str) {
     run(&month.agency.developer, "person set wu.gang --clearance privacy");
     classify(&month.agency.developer, "privacy");
     classify(&month.agency.developer, "ordinary");
+    let task = run(&month.agency.head, "tasks --list evidence-to-declassify");
+    assert_eq!((text(&task, "id"), task["causes"][0].as_str()), (id, Some("to-ordinary")));
     if month.has_faults {
         let (evidence, reason) = (id.parse().expect("an ID"), "seen".to_owned());
         let command =

@@ -110,15 +110,18 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
 }
 
 fn task_row(list: WorkList, task: &Task) -> Row {
-    vec![
+    let mut row = vec![
         left(task.kind.to_uppercase(), &task.id),
         left("UNIT", task.org_unit.as_ref().or_dash()),
-        left("CASE", task.case.as_ref().or_dash()),
+    ];
+    row.extend((task.kind != "case").then(|| left("CASE", task.case.as_ref().or_dash())));
+    row.extend([
         left("PERSON", task.person.as_ref().or_dash()),
         left(list.time_title()[0].to_uppercase(), task.time.or_dash()),
         left("CAUSE", table::joined(&task.causes, ", ")),
         left("DETAIL", &task.detail),
-    ]
+    ]);
+    row
 }
 
 /// The other lists need neither the index nor the permission to read statistics.
