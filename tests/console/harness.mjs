@@ -135,7 +135,7 @@ export async function signIn(browser, person, options, base = origin) {
   const page = await newPage(browser, options);
   await page.goto((await custos(person, 'login')).url.replace(origin, base));
   await page.locator('body[data-csrf]').waitFor();
-  await page.goto(`${base}/search`);
+  await page.goto(new URL('/search', page.url()).href);
   return page;
 }
 
@@ -169,8 +169,8 @@ export async function seek(page, position) {
 }
 
 // Both functions return a picture as 64 by 48 shades of grey.
-export function shownFrame(page, number = 0) {
-  return page.evaluate((number) => {
+export function shownFrame(page, number = 0, weights = [0.299, 0.587, 0.114]) {
+  return page.evaluate(([number, [red, green, blue]]) => {
     const video = document.querySelectorAll('video')[number];
     const { videoWidth: width, videoHeight: height } = video;
     const context = Object.assign(document.createElement('canvas'), { width, height }).getContext('2d');
@@ -184,13 +184,13 @@ export function shownFrame(page, number = 0) {
     });
     const [rows, columns] = [shares(height, 48), shares(width, 64)];
     for (let at = 0; at < width * height; at++) {
-      const grey = 0.299 * data[4 * at] + 0.587 * data[4 * at + 1] + 0.114 * data[4 * at + 2];
+      const grey = red * data[4 * at] + green * data[4 * at + 1] + blue * data[4 * at + 2];
       for (const [row, high] of rows[Math.floor(at / width)]) {
         for (const [column, wide] of columns[at % width]) sums[row * 64 + column] += grey * high * wide;
       }
     }
     return sums;
-  }, number);
+  }, [number, weights]);
 }
 
 export async function decodedFrames(file, ...options) {

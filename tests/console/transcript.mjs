@@ -37,8 +37,9 @@ const search = (text) => until(`${text} is found`, async () => {
 
 /** @param {string} name */
 async function check(name) {
+  // These two have no name in the directory.
   const own = await page.locator('#transcript, #spoken').textContent();
-  assert.deepEqual((await foreignTexts(page)).filter((it) => own.includes(it) && !it.includes('li.na')), []);
+  assert.deepEqual((await foreignTexts(page)).filter((it) => own.includes(it) && !/li\.na|wu\.gang/.test(it)), []);
   if (isLong || screenshots) await inspect(page, `zh-${name}`);
 }
 

@@ -37,8 +37,8 @@ for (const [language, texts] of Object.entries({
 }).slice(isLong || screenshots ? 0 : 1)) {
   await page.context().addCookies([{ name: 'custos-language', value: language, url: origin }]);
   /** @param {keyof typeof texts} name */
-  const expectText = async (name) => {
-    await page.getByText(texts[name]).waitFor();
+  const expectText = async (name, scope = page) => {
+    await scope.getByText(texts[name]).waitFor();
     if (screenshots) await page.screenshot({ path: `${screenshots}/typing-${name}-${language}.png`, caret: 'initial' });
   };
 
@@ -70,7 +70,7 @@ for (const [language, texts] of Object.entries({
       const form = page.locator('form[data-action=note]');
       await form.locator('[name=text]').fill('记'.repeat(length));
       await form.evaluate((/** @type {HTMLFormElement} */ it) => it.requestSubmit());
-      await expectText('long');
+      await expectText('long', form);
       assert.equal((await form.locator('[name=text]').inputValue()).length, length);
     }
   });

@@ -12,6 +12,9 @@ import { FORMATS, H264, record } from './recordings.mjs';
 
 /** @typedef {any} Page a page of Playwright */
 
+// The files of cameras name no colour space, and Chromium guesses BT.601 or BT.709.
+const BT_709 = [0.2126, 0.7152, 0.0722];
+
 process.env.CUSTOS_MEDIA = 'on';
 await startServer();
 const [browser] = await Promise.all([launch(), registerAgency()]);
@@ -32,8 +35,11 @@ const shows = (page, source) => page.locator(`.screen[data-state=ready][data-sou
  */
 async function expectNear(page, frames, expected, tolerance) {
   let shown = -1;
-  await until(`frame ${expected} is shown`, async () => Math.abs((shown = matchingFrame(await shownFrame(page), frames)) - expected) <= tolerance)
-    .catch((error) => assert.fail(`${error.message}; it shows ${shown}`));
+  await until(`frame ${expected} is shown`, async () => {
+    shown = matchingFrame(await shownFrame(page), frames);
+    if (shown < 0) shown = matchingFrame(await shownFrame(page, 0, BT_709), frames);
+    return Math.abs(shown - expected) <= tolerance;
+  }).catch((error) => assert.fail(`${error.message}; it shows ${shown}`));
 }
 
 /** @type {(page: Page, seconds: number) => Promise<void>} */

@@ -3,8 +3,8 @@
 use std::fs;
 
 use custos_tests::{
-    Agency, Cli, ClusterStatus, DevCluster, DevOptions, JOB_LIMIT, Scratch, remove_disk, text, tool_dir,
-    unplayable_video, wait_until,
+    Agency, Cli, ClusterStatus, DevCluster, DevOptions, JOB_LIMIT, Scratch, remove_disk, text,
+    tool_dir, unplayable_video, wait_until,
 };
 
 fn status(cli: &Cli) -> ClusterStatus {
