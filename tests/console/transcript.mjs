@@ -59,7 +59,9 @@ if (isLong) {
 
 await step('a search opens the video where the words are spoken', async () => {
   await custos('li.na', words(`derived make ${item} transcript --wait`));
+  await custos('li.na', words(`derived make ${item} pictures --wait`));
   await search('had he married');
+  await page.locator('#spoken canvas.poster').waitFor();
   await check('spoken-words');
   await page.locator('#spoken .said').click();
   await page.locator('#purpose input').fill('案件办理');
@@ -97,6 +99,8 @@ await step('the notice is proposed, and marked only when a person confirms it', 
   await click('确认告知');
   assert.match(await marked.innerText(), /^0:05/);
   assert.equal(await panel.locator('.proposal').count(), 0);
+  await page.locator('#findings').getByText('未标记告知时间').waitFor({ state: 'detached' });
+  assert.equal((await custos('li.na', 'transcript', 'show', item)).proposed_notice, false);
 });
 
 await step('simplified characters find traditional ones, but not for somebody who may not watch', async () => {

@@ -138,6 +138,10 @@ await step('the timeline shows pictures, and a page of posters is one entry and 
   assert.equal(await page.locator('[data-day$="10 March 2026"]').count(), 1);
   assert.deepEqual((await own()).slice(before).map((it) => it.action === 'viewed'), [false]);
   if (isLong) await inspect(page, 'posters');
+  const size = page.viewportSize();
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.locator('tr:has(canvas.poster) [type=checkbox]').first().check();
+  await page.setViewportSize(size);
 });
 
 if (isLong) {
@@ -172,11 +176,15 @@ if (isLong) {
 
     await record('healthy.mp4', `${H264} -bf 0`);
     fs.writeFileSync('cut.mp4', fs.readFileSync('healthy.mp4').subarray(0, 200_000));
-    await watch(page, await upload('cut.mp4', words('--recorder BWC-2')), 'stopped');
+    const cut = await upload('cut.mp4', words('--recorder BWC-2'));
+    const makePoster = () => custos('li.na', words(`derived make ${cut} pictures --wait`));
+    await assert.rejects(makePoster());
+    await watch(page, cut, 'stopped');
     assert.match(await page.innerText('[data-reason]'), /complete recording of the same recorder/);
     await upload('healthy.mp4', words('--recorder BWC-2'));
     await page.getByRole('button', { name: 'Try again' }).click();
     await shows(page, 'copy');
+    await makePoster();
   });
 
   await step('with view_copies_only, no way to view gives the original', async () => {

@@ -1,4 +1,4 @@
-// Gives each table row that leads to evidence its poster, and marks where a new day begins.
+// Gives each table row or spoken result that leads to evidence its poster, and marks where a new day begins.
 
 import { post } from './session.js';
 
@@ -60,7 +60,7 @@ function markDays(table) {
 }
 
 function show() {
-  const links = [...document.querySelectorAll('a')].filter((it) => it.matches('main td.main > a:first-of-type') && evidenceOf(it));
+  const links = [...document.querySelectorAll('a')].filter((it) => it.matches(':is(main td.main, #spoken .grow) > a:first-of-type') && evidenceOf(it));
   if (links.length === 0) return;
   document.body.classList.toggle('has-posters', sessionStorage.getItem('has-posters') !== null);
   for (const table of new Set(links.map((it) => it.closest('table')))) if (table) markDays(table);

@@ -171,6 +171,12 @@ impl Console {
         let found =
             self.gateway.request_job(actor, id, JobKind::ViewingCopy, grant, form.has("retry"));
         let found = Failure::unless_rejected(found.await.map_err(Failure::from))?;
+        // These jobs have lacked the same healthy file as the copy.
+        for job in found.iter().flat_map(|it| &it.jobs).filter(|_| form.has("retry")) {
+            if job.state == JobState::Failed && matches!(&*job.code, "no-index" | "unrecoverable") {
+                self.gateway.request_job(actor, id, job.kind, grant, true).await?;
+            }
+        }
         Ok(found.as_ref().map_or_else(Progress::unavailable, Progress::of))
     }
 

@@ -57,7 +57,9 @@ impl EntryRow {
 /// Names the decisions that share a more general action.
 fn decision(page: &Page, command: &str) -> Option<&'static str> {
     Some(match command {
-        "claim_job" | "add_sibling" => page.t("Read to derive files", "为生成派生文件读取原件"),
+        "claim_job" => page.t("Read to derive files", "为生成派生文件读取原件"),
+        "add_sibling" => page
+            .t("Read to recover another file of its recorder", "为修复同一记录仪的其他文件而读取"),
         "seal_derived_file" => page.t("Derived file sealed", "封存派生文件"),
         "abort_derived_file" => page.t("Derived file discarded", "放弃派生文件"),
         "read_derived_files" => page.t("Posters or transcript shown", "查看缩略图或语音转写"),

@@ -77,6 +77,9 @@ impl Panel {
             (_, "too-long") => {
                 ("This recording is too long to be transcribed.", "此记录过长，无法转写。")
             }
+            (_, "too-large") => {
+                ("The picture of this file is too large to open.", "画面尺寸过大，无法打开此文件。")
+            }
             (_, "classification") => (
                 "The policy allows no transcripts for this classification.",
                 "管理规则不允许转写此密级的记录。",

@@ -24,7 +24,12 @@ impl TranscriptService for Api {
         let GetTranscriptRequest { evidence, grant } = request.into_inner();
         let id = parse("evidence", evidence)?;
         let transcript = self.gateway.transcript(&reader, id, grant.as_deref()).await?;
-        Ok(Response::new(GetTranscriptResponse { transcript: Some(message(transcript)) }))
+        let (mut transcript, item) =
+            (message(transcript), self.gateway.evidence(&reader, id).await);
+        if item.is_ok_and(|it| it.current_descriptor().notice_at_ms.is_some()) {
+            transcript.proposed_notice_at_ms = None;
+        }
+        Ok(Response::new(GetTranscriptResponse { transcript: Some(transcript) }))
     }
 
     async fn correct_transcript(
