@@ -7,7 +7,7 @@ import { Screen } from './screen.js';
 import { text } from './session.js';
 import { startSprites } from './sprite.js';
 import { saveStill } from './still.js';
-import { formatPosition, localTime, parsePosition } from './times.js';
+import { formatPosition, localTime, otherZone, parsePosition } from './times.js';
 import { drawTrack } from './track.js';
 
 const TICK_MS = 50;
@@ -314,7 +314,8 @@ class Player {
 
     if (this.announced !== this.moment) this.root.dispatchEvent(new CustomEvent('moment', { detail: this.announced = this.moment }));
 
-    const now = localTime(new Date(Date.now() + CLOCK_OFFSET_MS));
+    const date = new Date(Date.now() + CLOCK_OFFSET_MS);
+    const now = localTime(date) + otherZone(date);
     const notes = [...document.querySelectorAll('[data-seek]')];
     for (const screen of this.screens) {
       const { offset, start } = screen;

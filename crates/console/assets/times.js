@@ -30,7 +30,7 @@ export function parsePosition(text) {
  * Names the zone of the viewer, unless it is that of the agency.
  * @param {Date} date
  */
-function otherZone(date) {
+export function otherZone(date) {
   const minutes = -date.getTimezoneOffset();
   if (minutes === Number(document.body.dataset.utcOffset ?? minutes)) return '';
   return ` UTC${minutes < 0 ? '-' : '+'}${pad(Math.floor(Math.abs(minutes) / 60))}:${pad(Math.abs(minutes) % 60)}`;

@@ -58,8 +58,8 @@ const EXPLANATIONS: &[(Option<Code>, &str, &str, &str)] = &[
         "文件名过长或含有不允许的字符，请重命名后再上传。"),
     // Accounts.
     (Some(Code::SignatureInvalid), "password",
-        "The user name, password or code is wrong. Each code works once, so wait for the next one.",
-        "用户名、密码或动态口令不正确。每个动态口令只能使用一次，请等待下一个。"),
+        "The user name, password or code is wrong. Each code works once, so wait for the next one. If you have just enrolled, an administrator may still have to approve you.",
+        "用户名、密码或动态口令不正确。每个动态口令只能使用一次，请等待下一个。如果您刚接受邀请，可能还须等待管理员批准。"),
     (Some(Code::SignatureInvalid), "passkey",
         "This passkey is not accepted. Choose another, or ask an administrator for a new invitation.",
         "此通行密钥无效。请换一个，或向管理员索取新的邀请。"),

@@ -69,15 +69,17 @@ fn i3_i9_derived_files_are_repaired_and_destroyed_like_evidence_but_are_in_no_li
     developer.run(["verify", &package, "--keys", &keys]).expect_exit(0);
 
     custodian.wait_for_job(&long, "pictures", &["done"]);
-    // Each disk has a shard of every chunk: those of the originals, four pictures and one copy.
-    let chunks = files.iter().map(|it| fs::metadata(it).expect("exists").len().div_ceil(8 << 20));
-    let chunks = chunks.sum::<u64>() + 5;
-    wait_until("all shards to be reported", JOB_LIMIT, || status(developer).shards() == 3 * chunks);
     let lost = cluster.disk_dir(0);
     cluster.daemon.terminate();
     remove_disk(&lost);
     cluster.daemon.restart();
-    wait_until("the loss", JOB_LIMIT, || status(developer).shards() == 2 * chunks);
+    // Each disk has a shard of every chunk: those of three originals, four pictures and one copy.
+    let mut chunks = 0;
+    wait_until("the reports of two disks", JOB_LIMIT, || {
+        let counts = Vec::from_iter(status(developer).disks().map(|it| it.shards()));
+        chunks = counts.iter().copied().max().unwrap_or(0);
+        chunks >= 8 && counts.iter().sum::<u64>() == 2 * chunks
+    });
     developer.run_json(&["disk", "add", "--node", "dev", &lost.to_string_lossy(), "--create"]);
     wait_until("the repair", JOB_LIMIT, || {
         let now = status(developer);

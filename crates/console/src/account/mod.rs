@@ -93,9 +93,9 @@ async fn open_invitation(console: &Console, form: &Form) -> Result<Invited, Fail
     let invited = console.gateway.invitation(&form.text("secret")).await?;
     Some(invited).filter(|it| it.is_open).ok_or(Failure::said(
         "secret",
-        "This invitation was used, has expired or was cancelled. If it was not you who used it, tell an \
-         administrator, and ask for a new one.",
-        "此邀请已被使用、已过期或已被取消。如果不是您本人使用的，请告知管理员并索取新的邀请。",
+        "This invitation was used, has expired or was cancelled. Check that the link is complete. If it \
+         is, and you have not used it, tell an administrator, and ask for a new one.",
+        "此邀请已被使用、已过期或已被取消。请先核对链接是否完整。如果链接完整且不是您本人使用的，请告知管理员并索取新的邀请。",
     ))
 }
 
