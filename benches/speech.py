@@ -13,12 +13,15 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
 import wave
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 PROGRAMS = Path(os.environ["CUSTOS_BIN_DIR"]).resolve()
 PAUSE_SECONDS = 2
+START_SECONDS_MAX = 300
 
 
 def references(listing: Path) -> Iterator[tuple[Path, str]]:
@@ -63,11 +66,16 @@ def seconds_of_children(pid: int) -> float:
 
 
 def measure(folder: Path, server: int, listing: Path) -> None:
-    def custos(*arguments: str) -> list[dict[str, str]]:
-        command = [f"{PROGRAMS}/custos", "--config=data/client.toml", "--json", *arguments]
+    def custos(*arguments: str) -> list[dict[str, Any]]:
+        command = [f"{PROGRAMS}/custos", "--config=data/client.toml", "--json", "--quiet", *arguments]
         output = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, check=True).stdout
         return [json.loads(line) for line in output.splitlines()]
 
+    deadline = time.monotonic() + START_SECONDS_MAX
+    while all(it["problems"] for it in custos("cluster", "status")[0]["media"]["workers"]):
+        if time.monotonic() > deadline:
+            sys.exit(f"the worker cannot transcribe: {custos('cluster', 'status')[0]['media']}")
+        time.sleep(1)
     known = list(references(listing))
     seconds = join([clip for clip, _ in known], folder / "speech.wav")
     before = seconds_of_children(server)

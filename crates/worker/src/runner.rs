@@ -19,8 +19,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(400);
 const FAILURE_PAUSE: Duration = Duration::from_secs(3);
 /// Missing programs and models are looked for this often.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
-/// No job is claimed during a search, and trying a broken model takes seconds. So the pause after a
-/// search is at least this many times as long as the search.
+/// Trying a broken model takes seconds, so the pause after a search is at least this many times as
+/// long as the search.
 const SEARCH_PAUSE_FACTOR: u32 = 5;
 /// Longest time between two reports of a job's progress.
 const RENEW_INTERVAL_MAX: Duration = Duration::from_secs(3);
@@ -31,13 +31,20 @@ const VIEWING_COPIES_MAX: usize = 16;
 pub async fn run(options: Options, gateways: Gateways) {
     let (mut abilities, mut search_at) = (Abilities::default(), Instant::now());
     let (mut tasks, mut running, mut logged) = (JoinSet::new(), HashMap::new(), None);
+    let mut search = None;
     loop {
-        if search_at <= Instant::now() {
-            let (options, started) = (options.clone(), Instant::now());
-            abilities =
-                spawn_blocking(move || abilities.complete(&options)).await.unwrap_or_default();
-            search_at =
-                Instant::now() + SEARCH_INTERVAL.max(SEARCH_PAUSE_FACTOR * started.elapsed());
+        if search.is_none() && search_at <= Instant::now() {
+            let (known, options) = (abilities.clone(), options.clone());
+            search = Some((Instant::now(), spawn_blocking(move || known.complete(&options))));
+        }
+        // Checking a large model takes a while, and other jobs go on meanwhile.
+        let has_nothing = abilities.makers.is_empty();
+        if let Some((started, found)) = search.take_if(|it| has_nothing || it.1.is_finished()) {
+            abilities = found.await.unwrap_or_default();
+            if !abilities.is_unfinished {
+                let pause = SEARCH_INTERVAL.max(SEARCH_PAUSE_FACTOR * started.elapsed());
+                search_at = Instant::now() + pause;
+            }
         }
         let slots: Vec<_> = running.values().copied().collect();
         let claimed = claim(&options, &gateways, &abilities, &slots).await;
@@ -62,7 +69,7 @@ pub async fn run(options: Options, gateways: Gateways) {
                 running.remove(&id);
                 // Otherwise each item in the queue would use up its attempts.
                 if lacks_tool {
-                    (abilities, search_at) = (Abilities::default(), Instant::now());
+                    (abilities, search, search_at) = (Abilities::default(), None, Instant::now());
                 }
             }
             () = sleep(pause) => {}
@@ -91,6 +98,8 @@ async fn claim(
         request.requested.extend((requested < requested_max).then(|| kind.to_proto()));
         request.background.extend((background + requested < options.jobs).then(|| kind.to_proto()));
     }
+    // Its jobs count as waiting, and not as lacking a worker.
+    request.kinds.extend(abilities.is_unfinished.then(|| JobKind::Transcript.to_proto()));
     let call = |mut client: Client, request| async move { client.claim_job(request).await };
     let Some(assigned) = gateways.clone().retry(FAILURE_PAUSE, request, call).await?.job else {
         return Ok(None);

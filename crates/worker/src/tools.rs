@@ -53,24 +53,34 @@ pub(crate) struct Abilities {
     tools: Option<Tools>,
     pub(crate) makers: BTreeMap<JobKind, Arc<dyn Maker>>,
     pub(crate) problems: Vec<String>,
+    /// The speech model was left for the next search, so that the other jobs can start at once.
+    pub(crate) is_unfinished: bool,
 }
 
 impl Abilities {
     /// Looks for all that is still missing, so that an installation needs no restart. Blocks.
     pub(crate) fn complete(mut self, options: &Options) -> Self {
-        let known = std::mem::take(&mut self.problems);
+        let (known, is_first) = (std::mem::take(&mut self.problems), self.tools.is_none());
+        self.is_unfinished = false;
         match self.tools.take().map_or_else(|| Tools::find(options), Ok) {
-            Ok(tools) => self.add_makers(tools),
+            Ok(tools) => {
+                self.is_unfinished = is_first;
+                self.add_makers(tools);
+            }
             Err(problem) => self.problems.push(one_line(&problem)),
         }
         for problem in self.problems.iter().filter(|it| !known.contains(it)) {
             tracing::warn!(problem, "the media worker lacks something");
         }
+        if self.is_unfinished {
+            self.problems.push("the worker is checking its speech model".to_owned());
+        }
         self
     }
 
     fn add_makers(&mut self, tools: Tools) {
-        for (kind, find) in KINDS {
+        let is_due = |kind| !self.is_unfinished || kind != JobKind::Transcript;
+        for (kind, find) in KINDS.into_iter().filter(|it| is_due(it.0)) {
             match self.makers.remove(&kind).map_or_else(|| find(&tools), Ok) {
                 Ok(maker) => drop(self.makers.insert(kind, maker)),
                 Err(problem) => self.problems.push(one_line(&problem)),
