@@ -138,32 +138,4 @@ pub const CATALOGUE: &[KnownModel] = &[
             },
         ],
     },
-    KnownModel {
-        name: "whisper-large-v3-turbo",
-        purpose: Purpose::Speech,
-        repository: "openai/whisper-large-v3-turbo",
-        commit: "41f01f3fe87f28c78e2fbf8b568835947dd65ed9",
-        files: &[
-            KnownFile {
-                name: "config.json",
-                bytes: 1_256,
-                sha256: "c5b526b3e3cd64cd8940dabb45e8ba726629e22d8ed389c29b552f9140daf04a",
-            },
-            KnownFile {
-                name: "generation_config.json",
-                bytes: 3_772,
-                sha256: "cce11bfe3aaa6ae9e072ea2637caaec8795e68d9b67e655a5af16ee509681a4c",
-            },
-            KnownFile {
-                name: "vocab.json",
-                bytes: 1_036_558,
-                sha256: "e2aa043ef015641d363d8288e7c241c85e36a5c761fb303598e0710233344387",
-            },
-            KnownFile {
-                name: "model.safetensors",
-                bytes: 1_617_824_864,
-                sha256: "542566a422ae4f3fd23f1ba11add198fca01bbf82e66e6a2857b3f608b1eb9d1",
-            },
-        ],
-    },
 ];

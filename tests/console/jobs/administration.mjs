@@ -164,7 +164,7 @@ extra('import-as-custodian', (office) => office.aside(async () => {
   await confirm(page, 'stopped');
   assert.match(await page.innerText('#preview'), /无变化 1.*周强 → 孙丽/s, 'what changed after the preview is shown again');
   await confirm(page, 'done');
-  for (const [title, parties, verdict] of [['占道', '甲;乙', /新增 1/], ['占道经营', '甲', /修改 1/]]) {
+  for (const [title, parties, verdict] of [['占道', '甲=当事人;乙=证人', /新增 1/], ['占道经营', '甲=当事人', /修改 1/]]) {
     assert.match(await preview(page, 'cases', [`导入801号,处罚,一中队,${title},,110421;110422,${parties},李娜,`]), RegExp(verdict));
     await confirm(page, 'done');
   }

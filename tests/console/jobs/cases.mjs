@@ -188,7 +188,7 @@ bug(7, async (office) => {
 });
 
 bug(8, async (office) => {
-  await office.send('custodian', '/recorders', { id: 'BWC-00808', org_unit: UNIT, issued_to: 'zhao.min' });
+  await office.send('custodian', '/recorders', { step: 'add', id: 'BWC-00808', org_unit: UNIT, issued_to: 'zhao.min' });
   const { secret } = await office.send('admin', '/stations/invite', { id: 'dock-8', org_unit: UNIT, secret: randomBytes(24).toString('hex') });
   await office.approve();
   await run(custosProgram, words(secret).slice(1), '--dir', 'dock-8');

@@ -158,6 +158,6 @@ extra('each kind of error is in Chinese, and keeps what was typed', async (offic
   // The custody log also explains a rejection.
   await assert.rejects(office.send('auxiliary', 'hold', { evidence, reason: 'complaint' }), /请/);
   const custodian = await office.as('custodian', `/evidence/${evidence}`);
-  await custodian.locator('#log').getByRole('row', { name: /拒绝.*周强/ }).waitFor();
+  await custodian.locator('#log tr', { hasText: /拒绝.*周强/s }).waitFor();
   await office.read(custodian, 'a rejection');
 });

@@ -261,6 +261,10 @@ fn is_about_dialog(failure: &Failure) -> bool {
 
 /// Returns a rejection. A fault of the cluster or a wrong signature fails the batch, which can be repeated.
 fn of_item(failure: Failure) -> Result<Failure, Failure> {
+    // A value can be wrong for only some items, such as a missing reason for those in another case.
+    if is_about_dialog(&failure) {
+        return Ok(failure);
+    }
     Failure::unless_rejected::<()>(Err(failure.clone())).map(|_| failure)
 }
 

@@ -25,6 +25,7 @@ const REASONS: &[(&str, &str)] = &[
     ("formula", "内容来自公式{}，请改为直接填写。"),
     ("spreadsheet", "内容可能已被表格软件改动{}，请将该列设为文本格式后重新填写。"),
     ("is already on line", "与前面的行重复，请删除一行。"),
+    ("is not name=role", "缺少身份{}，请写成“王大伟=当事人”，多人之间用分号隔开。"),
     ("is not one of", "无法识别此值{}，请按上方的说明填写。"),
     ("is empty", "不能为空，请填写。"),
     ("control character", "不能含有换行或控制字符，请删除。"),
