@@ -38,8 +38,8 @@ export async function custosAll(person, ...args) {
 
 export const custos = async (...args) => (await custosAll(...args))[0];
 
-export async function until(what, condition) {
-  const deadline = Date.now() + WAIT_MS;
+export async function until(what, condition, limitMs = WAIT_MS) {
+  const deadline = Date.now() + limitMs;
   for (;;) {
     const result = await condition();
     if (result) return result;

@@ -240,7 +240,11 @@ fn command(
             due,
         }
         .into(),
-        "reply" => ReplyToFinding { finding: form.text("finding"), text: form.text("text") }.into(),
+        "reply" => {
+            // The ledger keeps a reply as one line.
+            let text = Vec::from_iter(form.text("text").split_whitespace()).join(" ");
+            ReplyToFinding { finding: form.text("finding"), text }.into()
+        }
         "close-finding" => CloseFinding { finding: form.text("finding"), reason }.into(),
         "deny" => DenyGrant { grant, reason }.into(),
         "revoke" => RevokeGrant { grant, reason }.into(),

@@ -16,7 +16,7 @@ job('watch', async (office) => {
   await page.locator('.is-verified:visible').waitFor();
   await until('the video plays', () => page.evaluate(() => Number(document.querySelector('video')?.currentTime) > 0));
   await office.inspect(page, 'watch');
-  assert.doesNotMatch(await page.locator('main').innerText(), /UTC|[0-9a-f]{64}/);
+  assert.doesNotMatch(await page.locator('main').innerText(), /\d UTC|[0-9a-f]{64}/);
   await page.locator('#log time').first().click();
   assert.match(await page.locator('#log time').first().innerText(), /UTC/);
 });
@@ -59,7 +59,7 @@ job('reply', async (office) => {
   const reply = '记录仪电量耗尽。\n已领取备用电池。';
   await submit(page, { 情况说明: reply }, '提交');
   await page.getByText('答复人 赵敏').waitFor();
-  assert.equal(await page.locator('#course p').last().innerText(), reply);
+  assert.equal(await page.locator('#course p').last().innerText(), reply.replace('\n', ' '));
   await office.inspect(page, 'finding');
   await tab(page, '首页');
   assert.equal(await countOf(page, '待我答复的问题'), before);

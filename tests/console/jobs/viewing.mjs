@@ -46,7 +46,7 @@ for (const [name, file, options] of [
     await expectFrame(page, await decodedFrames(file), 25);
     await office.inspect(page, name);
     await click(page, '分享片段');
-    await page.getByLabel('接收人').fill('魏明');
+    await page.getByRole('textbox', { name: '接收人' }).fill('魏明');
     await page.locator('#share-dialog [name=purpose]').fill('听证');
     await page.locator('#share-dialog').getByText('片段将从播放副本中截取').waitFor();
     await click(page.locator('#share-dialog'), '提交审批');
@@ -56,8 +56,8 @@ for (const [name, file, options] of [
 
 bug(5, withWorker('off', async (office) => {
   const evidence = await record(office, '旧设备.avi', '-c:v mpeg4 -c:a pcm_alaw', '北门早市');
-  // A worker of an earlier step counts as alive for a while.
-  await until('no worker is left', async () => (await office.send('reviewer', `/evidence/${evidence}/viewing-copy`, {})).state === 'failed');
+  // A worker of an earlier step counts as alive for three minutes.
+  await until('no worker is left', async () => (await office.send('reviewer', `/evidence/${evidence}/viewing-copy`, {})).state === 'failed', 240_000);
   const page = await office.as('reviewer', `/review/${evidence}`);
   await click(page, '查阅');
   await page.getByText('此浏览器无法显示该格式').waitFor();

@@ -58,8 +58,11 @@ impl Recording {
     pub fn copy(&self, method: Method, control: &Control, sink: Sink<Piece>) -> Result<String> {
         match (method, &self.probe.video) {
             (Method::Repackage, Some(video)) => {
+                // For AVI, ffmpeg would show each frame at the time of the next one. Only frames
+                // that are not reordered are kept from it.
+                let times = if self.probe.format == "avi" { " -bsf:v setts=pts=DTS" } else { "" };
                 let output = format!(
-                    "-map 0:{} -c:v copy -tag:v avc1 {}",
+                    "-map 0:{} -c:v copy -tag:v avc1{times} {}",
                     video.index,
                     self.sound_options(0.0)
                 );
