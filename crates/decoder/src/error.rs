@@ -54,6 +54,12 @@ pub enum Reason {
     TooLong,
     /// The time is not in the recording.
     OutOfRange,
+    /// A mask would hide nothing.
+    MaskOutside,
+    /// A label cannot be drawn.
+    MissingFont,
+    /// The masks for all faces would exceed the limits of a redaction.
+    TooManyFaces,
     /// The decoder has crashed.
     Crashed,
     /// The decoder has made no progress, or has used up its processor time.
@@ -85,6 +91,9 @@ impl Reason {
             Self::TooLarge => "too-large",
             Self::TooLong => "too-long",
             Self::OutOfRange => "out-of-range",
+            Self::MaskOutside => "mask-outside",
+            Self::MissingFont => "missing-font",
+            Self::TooManyFaces => "too-many-faces",
             Self::Crashed => "crashed",
             Self::Stalled => "stalled",
             Self::OutOfMemory => "out-of-memory",

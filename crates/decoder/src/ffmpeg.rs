@@ -1,9 +1,11 @@
 //! Opens recordings with ffmpeg, and runs it on them.
 
 pub(crate) mod copies;
+pub(crate) mod encoding;
 pub(crate) mod pictures;
 pub(crate) mod pieces;
 pub(crate) mod probe;
+pub(crate) mod raw;
 mod timeline;
 
 use std::{
@@ -22,7 +24,7 @@ use crate::{
 };
 
 const DEFAULT_DURATION_MAX: Duration = Duration::from_hours(8);
-const SIDE_PIXELS_MAX: u32 = 8192;
+pub(crate) const SIDE_PIXELS_MAX: u32 = 8192;
 /// Playlists and scripts, which name other files, are left out.
 const FORMATS: &str = "mov,matroska,avi,mpeg,mpegts,dhav,asf,flv,ogg,mxf,ivf,ifv,dv,rm,mjpeg,h264,hevc,\
     m4v,mpegvideo,wav,w64,amr,mp3,aac,ac3,flac,aiff,caf,au,dss,gif,apng,jpeg_pipe,png_pipe,webp_pipe,\

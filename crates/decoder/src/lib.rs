@@ -9,22 +9,30 @@
 //! Start with [`Sandbox`], then [`Ffmpeg`] and [`Recording`].
 
 mod error;
+mod exif;
 mod ffmpeg;
+mod matroska;
 mod mp4;
 mod recovery;
+mod running;
 mod sandbox;
 mod source;
 
 pub use crate::{
     error::{DecodeError, Reason},
+    exif::orientation,
     ffmpeg::{
         Ffmpeg, Recording,
         copies::{Method, PIECE_DURATION, Sink},
+        encoding::Feed,
         pictures::{Poster, Sprite},
         pieces::{Piece, Splitter},
         probe::{Audio, Probe, Video},
+        raw::{Frame, Frames, Photo},
     },
+    matroska::{FrameFormat, FrameReader, SoundFormat},
     recovery::rebuild_index,
+    running::Running,
     sandbox::{
         Confinement, Finished, Sandbox,
         program::{Control, Limits, Program},

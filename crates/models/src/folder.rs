@@ -12,7 +12,7 @@ use std::{
 use custos_fsutil::DirectoryLock;
 
 use crate::{
-    CATALOGUE, Format, Manifest, Model, Purpose, Result, invalid,
+    CATALOGUE, FACE_DETECTOR_FILE, FaceModel, Format, Manifest, Model, Purpose, Result, invalid,
     manifest::{MANIFEST, NAME_CHARS_MAX, sha256},
     onnx, unwritable, whisper,
 };
@@ -64,11 +64,15 @@ impl ModelFolder {
     }
 
     /// Installs the models of a folder in place of those with the same purposes. The folder has the
-    /// files of a model's maker, or is a copy of the models of another machine.
+    /// files of a model's maker, or is a copy of the models of another machine. A face detector can also
+    /// be a single file.
     ///
     /// # Errors
     /// It has no valid model, or one cannot be written. The earlier model then stays.
     pub fn import(&self, source: &Path, _: &DirectoryLock) -> Result<Vec<Model>> {
+        if source.is_file() {
+            return Ok(vec![self.install_face_detector(source)?]);
+        }
         fs::read_dir(source).map_err(|it| invalid(source, it))?;
         let mut installed = Vec::new();
         for dir in Purpose::ALL.iter().map(|it| source.join(it.name())).chain([source.to_owned()]) {
@@ -81,6 +85,7 @@ impl ModelFolder {
         if !installed.is_empty() {
             return Ok(installed);
         }
+        let faces = face_detector_in(source)?;
         let weights = source.join(whisper::WEIGHTS);
         if weights.exists() {
             let manifest = describe(Format::Whisper, &weights)?;
@@ -92,12 +97,23 @@ impl ModelFolder {
             let manifest = describe(Format::Silero, &detector)?;
             installed.push(self.install(manifest, |to| copy(Format::Silero, source, to))?);
         }
+        // If it is all that the folder has, the error says what is wrong with it.
+        if let Some(file) = faces.filter(|it| installed.is_empty() || FaceModel::read(it).is_ok()) {
+            installed.push(self.install_face_detector(&file)?);
+        }
         if installed.is_empty() {
             let reason = "has no model; expected the folder that `custos model fetch` has filled, \
-                a Whisper model with model.safetensors, or silero_vad.onnx";
+                a Whisper model with model.safetensors, silero_vad.onnx, or YuNet or CenterFace as ONNX";
             return Err(invalid(source, reason));
         }
         Ok(installed)
+    }
+
+    fn install_face_detector(&self, file: &Path) -> Result<Model> {
+        let manifest = describe(FaceModel::read(file)?.format, file)?;
+        self.install(manifest, |to| {
+            fs::copy(file, to.join(FACE_DETECTOR_FILE)).map(drop).map_err(unwritable(to))
+        })
     }
 
     /// A worker never sees a part of a model, because its folder is renamed when it is complete.
@@ -120,6 +136,18 @@ impl ModelFolder {
         remove_leftovers();
         written.map(|()| Model { dir, manifest })
     }
+}
+
+/// Returns the face detector of a folder, or else any of its ONNX files.
+fn face_detector_in(dir: &Path) -> Result<Option<PathBuf>> {
+    let files = fs::read_dir(dir).map_err(|it| invalid(dir, it))?.flatten().map(|it| it.path());
+    let (mut detectors, others): (Vec<_>, Vec<_>) = files
+        .filter(|it| it.extension().is_some_and(|it| it.eq_ignore_ascii_case("onnx")))
+        .partition(|it| FaceModel::read(it).is_ok());
+    if detectors.len() > 1 {
+        return Err(invalid(dir, "has several face detectors; import the file of one"));
+    }
+    Ok(detectors.pop().or(others.into_iter().min()))
 }
 
 fn publish(manifest: &Manifest, new: &Path, dir: &Path, old: &Path) -> io::Result<()> {
@@ -157,8 +185,10 @@ fn describe(format: Format, weights: &Path) -> Result<Manifest> {
     let known = CATALOGUE.iter().find(|it| it.files.iter().any(|it| it.sha256 == source_sha256));
     let name = known.map(|it| it.name.to_owned()).unwrap_or_else(|| {
         let folder = weights.parent().and_then(|it| it.canonicalize().ok()).unwrap_or_default();
+        let is_single_file = format.purpose() == Purpose::FaceDetector;
+        let name = if is_single_file { weights.file_stem() } else { folder.file_name() };
         // Other weights must not pass for a known model because of the name of their folder.
-        let name = format!("imported/{}", folder.file_name().unwrap_or_default().display());
+        let name = format!("imported/{}", name.unwrap_or_default().display());
         name.chars().filter(|it| !it.is_control()).take(NAME_CHARS_MAX).collect()
     });
     Ok(Manifest { name, format, source_sha256, files: BTreeMap::new() })

@@ -4,6 +4,7 @@
 //! Must not know networks, or how a model is run. Start at [`ModelFolder`].
 
 mod catalogue;
+mod faces;
 mod folder;
 mod manifest;
 mod onnx;
@@ -17,6 +18,7 @@ use std::{
 };
 
 pub use catalogue::{CATALOGUE, DEFAULT_MODELS, HUB, KnownFile, KnownModel};
+pub use faces::{FACE_DETECTOR_FILE, FaceModel};
 pub use folder::{DEFAULT_FOLDER, FOLDER_VARIABLE, ModelFolder};
 pub use manifest::{Format, Manifest, Model, Purpose, sha256};
 

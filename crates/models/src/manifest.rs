@@ -11,7 +11,7 @@ use aws_lc_rs::digest::{Context, SHA256};
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 
-use crate::{ModelError, Result, invalid, read_json};
+use crate::{FACE_DETECTOR_FILE, ModelError, Result, invalid, read_json};
 
 pub(crate) const MANIFEST: &str = "model.json";
 pub(crate) const NAME_CHARS_MAX: usize = 64;
@@ -24,11 +24,13 @@ pub enum Purpose {
     Speech,
     /// Finds the parts of a recording in which somebody speaks.
     SpeechDetector,
+    /// Finds where faces are in a picture.
+    FaceDetector,
 }
 
 impl Purpose {
     /// All purposes.
-    pub const ALL: &[Self] = &[Self::Speech, Self::SpeechDetector];
+    pub const ALL: &[Self] = &[Self::Speech, Self::SpeechDetector, Self::FaceDetector];
 
     /// Returns its name in commands, which is also that of its folder.
     #[must_use]
@@ -36,6 +38,7 @@ impl Purpose {
         match self {
             Self::Speech => "speech",
             Self::SpeechDetector => "speech-detector",
+            Self::FaceDetector => "face-detector",
         }
     }
 }
@@ -48,6 +51,10 @@ pub enum Format {
     Whisper,
     /// Silero VAD.
     Silero,
+    /// CenterFace.
+    Centerface,
+    /// YuNet, from its version of 2023 on.
+    Yunet,
 }
 
 impl Format {
@@ -57,6 +64,7 @@ impl Format {
         match self {
             Self::Whisper => Purpose::Speech,
             Self::Silero => Purpose::SpeechDetector,
+            Self::Centerface | Self::Yunet => Purpose::FaceDetector,
         }
     }
 
@@ -64,6 +72,7 @@ impl Format {
         match self {
             Self::Whisper => &["encoder.onnx", "decoder.onnx", "tokens.txt"],
             Self::Silero => &["silero_vad.onnx"],
+            Self::Centerface | Self::Yunet => &[FACE_DETECTOR_FILE],
         }
     }
 }
@@ -71,7 +80,7 @@ impl Format {
 /// The content of `model.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// That of the catalogue, or else that of the imported folder.
+    /// That of the catalogue, or else that of the imported folder or file.
     pub name: String,
     /// Its architecture.
     pub format: Format,

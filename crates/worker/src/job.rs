@@ -12,6 +12,7 @@ use std::{
 use custos_core::{
     EvidenceId,
     derived::{Derivation, DerivedKind, JobKind, JobState},
+    redaction::Plan,
 };
 use custos_decoder::{Control, Ffmpeg, Reason, Recording, Source};
 use custos_wire::{
@@ -40,6 +41,7 @@ pub(crate) struct Job {
     original: EvidenceId,
     source: AssignedSource,
     stored: Vec<String>,
+    plan: Arc<[u8]>,
     percent: Arc<AtomicU32>,
     control: Control,
     gateways: Gateways,
@@ -70,12 +72,13 @@ impl Job {
         gateways: Gateways,
         lease: Duration,
     ) -> Result<Self, WireError> {
-        let AssignedJob { assignment, kind, original, is_requested, stored } = job;
+        let AssignedJob { assignment, kind, original, is_requested, stored, plan } = job;
         let source = original.unwrap_or_default();
         Ok(Self {
             kind: parse_field("kind", Some(kind))?,
             original: parse_field("original", Some(source.evidence.clone()))?,
             control: if is_requested { Control::interactive() } else { Control::background() },
+            plan: plan.into(),
             percent: Arc::default(),
             runtime: Handle::current(),
             is_requested,
@@ -111,6 +114,11 @@ impl Job {
     /// Returns whether an earlier attempt has stored such a file.
     pub(crate) fn has(&self, kind: DerivedKind) -> bool {
         self.stored.iter().any(|it| it == kind.name())
+    }
+
+    /// Returns the time range and the masks of a redaction.
+    pub(crate) fn plan(&self) -> Result<Plan, Failure> {
+        Plan::from_json(&self.plan).map_err(|it| Failure::permanent(Reason::System.code(), it))
     }
 
     pub(crate) fn set_percent(&self, percent: u32) {

@@ -1,4 +1,4 @@
-//! The role `media`: makes viewing copies, pictures and transcripts (ADR 54).
+//! The role `media`: makes viewing copies, pictures, transcripts and redacted copies (ADR 54).
 //!
 //! Owns what is done for each kind of job. It only calls gateways, and keeps no state that a crash
 //! could lose. Must not know keys, shards or the ledger.
@@ -11,6 +11,8 @@ mod job;
 mod output;
 mod pictures;
 mod preview;
+mod proposals;
+mod redacted_copy;
 mod runner;
 mod tools;
 mod transcript;
@@ -39,7 +41,7 @@ pub struct Options {
     pub allow_unconfined: bool,
     /// `None` searches the path.
     pub ffmpeg: Option<PathBuf>,
-    /// The folder of the speech models.
+    /// The folder of the models.
     pub models_dir: Option<PathBuf>,
     /// The folder of the programs that run them.
     pub engines_dir: Option<PathBuf>,

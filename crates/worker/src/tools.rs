@@ -1,11 +1,21 @@
 //! Finds out which jobs this machine can do.
 
-use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    env,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 use custos_core::derived::JobKind;
 use custos_decoder::{Confinement, Ffmpeg, Sandbox};
 
-use crate::{Failure, Job, Options, failure::one_line, pictures, transcript, viewing_copy};
+use crate::{
+    Failure, Job, Options, failure::one_line, pictures, proposals, redacted_copy, transcript,
+    viewing_copy,
+};
+
+const DEFAULT_ENGINES_DIR: &str = "/usr/lib/custos/engines";
 
 /// Does one kind of job, on a thread of its own.
 pub(crate) trait Maker: Send + Sync {
@@ -15,10 +25,12 @@ pub(crate) trait Maker: Send + Sync {
 /// Returns a maker, or says what is missing and what to do about it.
 type Find = fn(&Tools) -> Result<Arc<dyn Maker>, String>;
 
-const KINDS: [(JobKind, Find); 3] = [
+const KINDS: [(JobKind, Find); 5] = [
     (JobKind::ViewingCopy, viewing_copy::maker),
     (JobKind::Pictures, pictures::maker),
     (JobKind::Transcript, transcript::maker),
+    (JobKind::Detection, proposals::maker),
+    (JobKind::Redaction, redacted_copy::maker),
 ];
 
 /// What all makers need.
@@ -27,7 +39,7 @@ pub(crate) struct Tools {
     pub(crate) sandbox: Sandbox,
     pub(crate) ffmpeg: Ffmpeg,
     pub(crate) models_dir: Option<PathBuf>,
-    pub(crate) engines_dir: Option<PathBuf>,
+    pub(crate) engines_dir: PathBuf,
     pub(crate) language: Option<String>,
 }
 
@@ -44,8 +56,20 @@ impl Tools {
         let ffmpeg =
             Ffmpeg::new(sandbox.clone(), ffmpeg.as_deref()).map_err(|it| it.to_string())?;
         tracing::info!(ffmpeg = ffmpeg.version(), confinement = %sandbox.confinement(), "decoder found");
+        let dir = engines_dir.or(env::var_os("CUSTOS_ENGINES_DIR").map(Into::into));
+        let dir = dir.unwrap_or_else(|| DEFAULT_ENGINES_DIR.into());
+        let engines_dir = std::path::absolute(&dir).unwrap_or(dir);
         Ok(Self { sandbox, ffmpeg, models_dir, engines_dir, language })
     }
+}
+
+/// Names the software of a file whose content Custos has computed itself.
+pub(crate) fn custos_and(ffmpeg: &Ffmpeg) -> String {
+    format!("custos {}, {}", env!("CARGO_PKG_VERSION"), ffmpeg.version())
+}
+
+pub(crate) fn not_installed(what: &str, path: &Path) -> String {
+    format!("the {what} {} is missing: install the package custos-engines", path.display())
 }
 
 #[derive(Clone, Default)]

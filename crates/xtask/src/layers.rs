@@ -19,7 +19,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-transcript",
         "custos-wire",
     ],
-    &["custos-ledger"],
+    &["custos-ledger", "custos-redactor"],
     &["custos-ports", "custos-transport"],
     &[
         "custos-raftstore",

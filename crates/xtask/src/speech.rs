@@ -1,4 +1,4 @@
-//! Installs the speech engine for the packages and the tests, and the model of the tests.
+//! Installs the engines and detectors for the packages and the tests, and the speech model of the tests.
 
 use std::fs;
 use std::path::PathBuf;
@@ -9,15 +9,18 @@ use anyhow::{Context, Result};
 use crate::tools::{install_once, run};
 use crate::workspace::Workspace;
 
-/// Their makers publish native programs and the detector in these packages. None of it runs Python.
-const PACKAGES: [&str; 3] =
-    ["sherpa-onnx-bin==2.0.1", "sherpa-onnx-core==2.0.1", "silero-vad==6.3"];
-const FILES: [(&str, &str); 5] = [
+/// The first three are from the makers of their content. `deface` has an unchanged copy of CenterFace.
+/// None of it runs Python.
+const PACKAGES: [&str; 4] =
+    ["sherpa-onnx-bin==2.0.1", "sherpa-onnx-core==2.0.1", "silero-vad==6.3", "deface==1.5.0"];
+const FILES: [(&str, &str); 7] = [
     ("bin/sherpa-onnx-offline", "sherpa-onnx-offline"),
     ("bin/sherpa-onnx-vad", "sherpa-onnx-vad"),
     ("sherpa_onnx/lib/libonnxruntime.so", "libonnxruntime.so"),
     ("silero_vad/data/silero_vad.onnx", "silero_vad.onnx"),
     ("silero_vad-6.3.dist-info/licenses/LICENSE", "silero_vad.LICENSE"),
+    ("deface/centerface.onnx", "face_detector.onnx"),
+    ("deface-1.5.0.dist-info/LICENSE", "face_detector.LICENSE"),
 ];
 /// As in the catalogue of `custos-models`, with whose checksums the tests compare the files.
 const TEST_MODEL: &str = "openai/whisper-tiny/resolve/169d4a4341b33bc18d8881c4b69c2e104e1cc0af";

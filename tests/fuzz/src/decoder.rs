@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use custos_decoder::{Control, Piece, Splitter, rebuild_index};
+use custos_decoder::{Control, FrameReader, Piece, Splitter, rebuild_index};
 
 use crate::read;
 
@@ -35,4 +35,29 @@ pub(crate) fn pieces(input: &[u8]) -> bool {
 
 pub(crate) fn pieces_seeds() -> Vec<Vec<u8>> {
     vec![read("crates/media/tests/files/fragments.mp4")]
+}
+
+pub(crate) fn raw_frames(input: &[u8]) -> bool {
+    let (mut reader, mut bytes) = (FrameReader::new(input.to_vec().into()), 0);
+    while let Ok(Some((_, pixels))) = reader.read() {
+        bytes += pixels.len();
+    }
+    assert!(bytes <= input.len());
+    bytes > 0
+}
+
+/// A width and a height of 2, a time, and one frame.
+pub(crate) fn raw_frames_seeds() -> Vec<Vec<u8>> {
+    vec![b"\xe0\x86\xb0\x81\x02\xba\x81\x02\xe7\x81\x28\xa3\x8a\x81\0\0\x80YYYYUV".to_vec()]
+}
+
+pub(crate) fn orientation(input: &[u8]) -> bool {
+    custos_decoder::orientation(input).is_some()
+}
+
+pub(crate) fn orientation_seeds() -> Vec<Vec<u8>> {
+    let tiff = b"II*\0\x08\0\0\0\x01\0\x12\x01\x03\0\x01\0\0\0\x06\0\0\0\0\0\0\0";
+    let starts: [&[u8]; 2] =
+        [b"\xff\xd8\xff\xe1\0\x22Exif\0\0", b"\x89PNG\r\n\x1a\n\0\0\0\x1aeXIf"];
+    starts.map(|it| [it, tiff].concat()).into()
 }

@@ -72,6 +72,8 @@ targets! {
     media::kind, media::kind_seeds;
     decoder::recovery, decoder::recovery_seeds;
     decoder::pieces, decoder::pieces_seeds;
+    decoder::raw_frames, decoder::raw_frames_seeds;
+    decoder::orientation, decoder::orientation_seeds;
     files::policy, files::policy_seeds;
     files::import, files::import_seeds;
     files::archive, files::archive_seeds;

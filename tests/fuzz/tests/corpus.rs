@@ -88,6 +88,8 @@ tests!(
     kind,
     recovery,
     pieces,
+    raw_frames,
+    orientation,
     policy,
     import,
     archive,

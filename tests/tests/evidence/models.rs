@@ -80,7 +80,17 @@ fn a_model_is_fetched_by_its_checksum_and_carried_to_a_machine_without_internet(
         fs::write(format!("{wrong}/{file}"), "<html>Please sign in</html>").expect("written");
         model(&site, &["import", &wrong]).expect_exit(invalid).expect_message(&[file, cause]);
     }
+    let (faces, detector) = (scratch.folder("faces"), engines.join("face_detector.onnx"));
+    let import = |path: &std::path::Path| model(&site, &["import", &path.display().to_string()]);
+    fs::write(faces.join("a.onnx"), &fs::read(&detector).expect("read")[..9999]).expect("written");
+    import(&faces).expect_exit(invalid).expect_message(&["a.onnx", "cut off"]);
+    import(&engines.join("silero_vad.onnx")).expect_exit(invalid).expect_message(&["YuNet"]);
+    for name in ["a.onnx", "b.onnx"] {
+        fs::copy(&detector, faces.join(name)).expect("copied");
+    }
+    import(&faces).expect_exit(invalid).expect_message(&["several face detectors"]);
+    assert_eq!(import(&faces.join("b.onnx")).expect_exit(0).json()["name"], "imported/b");
     fs::write(format!("{stick}/speech/encoder.onnx"), "").expect("written");
     model(&site, &["import", &stick]).expect_exit(damaged).expect_message(&["encoder.onnx"]);
-    assert_eq!(model(&site, &["ls"]).expect_exit(0).json_lines().len(), 2, "both models stay");
+    assert_eq!(model(&site, &["ls"]).expect_exit(0).json_lines().len(), 3, "all models stay");
 }

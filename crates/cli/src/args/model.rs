@@ -8,6 +8,7 @@ Examples:
   custos model fetch
   custos model fetch whisper-base --dir /media/stick/models
   custos model import /media/stick/models
+  custos model import yunet_n_dynamic.onnx
 
 Run these on each machine of a media worker. They need no server. A model replaces the one with
 the same purpose, and the worker uses it from its next job on.
@@ -37,9 +38,10 @@ pub(crate) enum ModelCommand {
         #[arg(default_value = custos_models::HUB)]
         hub: String,
     },
-    /// Install models from a folder, on a machine without internet
+    /// Install models from a folder or file, on a machine without internet
     Import {
-        /// A folder that `fetch` has filled, or one with the files of Whisper or Silero VAD
+        /// A folder that `fetch` has filled, one with the files of Whisper or Silero VAD, or the ONNX file
+        /// of the face detector YuNet or CenterFace
         folder: PathBuf,
     },
     /// List the installed models, and verify their checksums

@@ -18,7 +18,7 @@ pub const PIECE_DURATION: Duration = Duration::from_secs(2);
 
 /// `frag_discont` keeps the time of the first fragment. Where key frames are rare, the limits bound
 /// the memory, and keep a `moof` below the 32 KiB that ffmpeg can write to a pipe.
-const CONTAINER: &str = "-map_metadata -1 -map_chapters -1 -avoid_negative_ts disabled \
+pub(super) const CONTAINER: &str = "-map_metadata -1 -map_chapters -1 -avoid_negative_ts disabled \
     -movflags frag_keyframe+empty_moov+default_base_moof+frag_discont+negative_cts_offsets \
     -min_frag_duration 900000 -frag_duration 15000000 -frag_size 16M -f mp4";
 /// Square pixels, and at most 1280 by 720 of them, lying or upright.
@@ -26,9 +26,9 @@ const SCALING: &str = "scale=w='2*ceil(iw*sar*min(1,960/sqrt(iw*sar*ih))/2-0.01)
 /// The best preset at which one core transcodes 1080p H.265 about as fast as it plays.
 const ENCODER: &str =
     "-c:v libx264 -preset superfast -crf 25 -pix_fmt yuv420p -bf 0 -sc_threshold 0 -a53cc 0";
-const SAMPLES_PER_SECOND: u32 = 48_000;
+pub(super) const SAMPLES_PER_SECOND: u32 = 48_000;
 /// The encoder puts this many samples before the sound. Leaving out as many keeps it in step.
-const AAC_DELAY_SAMPLES: u32 = 1024;
+pub(super) const AAC_DELAY_SAMPLES: u32 = 1024;
 
 /// Takes output. While it blocks, the decoder waits. An error ends the run.
 pub type Sink<'a, T> = &'a mut dyn FnMut(T) -> io::Result<()>;
@@ -136,17 +136,22 @@ impl Recording {
 
     /// The output begins `lead` seconds after the time of the seek.
     fn picture_options(&self, video: &Video, lead: f64) -> String {
-        let Video { index, average_rate, output_rate, .. } = video;
-        // A rebuilt index has the frames in the order of decoding. The decoder sorts them.
-        let time = match self.probe.is_reconstructed {
-            true => format!("STARTPTS+N/{average_rate:.6}/TB"),
-            false => "PTS".into(),
-        };
+        let Video { index, output_rate, .. } = video;
+        let time = self.frame_time(video);
         let key_distance = u64::from(*output_rate) * PIECE_DURATION.as_secs();
         format!(
             "-map 0:{index} -vf settb=AVTB,setpts={time}-{lead:.3}/TB,\
              fps={output_rate}:start_time=0:eof_action=pass,{SCALING} {ENCODER} -g {key_distance}"
         )
+    }
+
+    /// Returns the expression for the time of a frame.
+    pub(super) fn frame_time(&self, video: &Video) -> String {
+        // A rebuilt index has the frames in the order of decoding. The decoder sorts them.
+        match self.probe.is_reconstructed {
+            true => format!("STARTPTS+N/{:.6}/TB", video.average_rate),
+            false => "PTS".into(),
+        }
     }
 
     fn sound_options(&self, lead: f64) -> String {

@@ -93,7 +93,7 @@ impl Recording {
         Ok(Sprite { jpeg, settings, interval, tiles, columns: COLUMNS, tile_width, tile_height })
     }
 
-    fn video(&self) -> Result<&Video> {
+    pub(super) fn video(&self) -> Result<&Video> {
         self.probe
             .video
             .as_ref()

@@ -12,7 +12,7 @@ use crate::{
 const QUESTION: &str = "-of compact -read_intervals %+#60 -show_entries \
     format=format_name,start_time,duration:packet=stream_index,pts_time,flags:\
     stream=index,codec_type,codec_name,profile,width,height,pix_fmt,has_b_frames,\
-    avg_frame_rate,r_frame_rate,channels:stream_disposition=attached_pic";
+    avg_frame_rate,r_frame_rate,channels,sample_rate:stream_disposition=attached_pic";
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 const NAME_BYTES_MAX: usize = 32;
 const PACKET_SECONDS_MAX: f64 = 5.0;
@@ -31,6 +31,8 @@ pub struct Probe {
     pub video: Option<Video>,
     /// The first track with sound that can be decoded.
     pub audio: Option<Audio>,
+    /// The number of tracks of all kinds.
+    pub tracks: usize,
     /// Whether the index was rebuilt, so that all times are estimates.
     pub is_reconstructed: bool,
     /// The file's own clock at its start.
@@ -63,6 +65,7 @@ pub struct Audio {
     pub codec: String,
     pub(super) index: u32,
     pub(super) channels: u32,
+    pub(super) rate: u32,
     /// If not, its samples are counted from the start.
     pub(super) has_times: bool,
 }
@@ -78,7 +81,8 @@ impl Probe {
         matches!(&*self.format, "mov" | "matroska" | "avi" | "asf" | "flv" | "mxf" | "wav")
     }
 
-    pub(super) fn is_photo(&self) -> bool {
+    /// Whether it is one still picture.
+    pub fn is_photo(&self) -> bool {
         self.format.ends_with("_pipe")
     }
 }
@@ -167,6 +171,7 @@ fn parse(answer: &str) -> Result<Probe> {
         format: format.name("format_name"),
         duration: Duration::from_secs_f64(format.seconds("duration").unwrap_or(0.0).max(0.0)),
         start_seconds: format.seconds("start_time").unwrap_or(0.0),
+        tracks: section(answer, "stream").count(),
         ..Probe::default()
     };
     probe.audio = tracks("audio").find_map(|it| audio(it, answer, &probe));
@@ -185,7 +190,8 @@ fn audio(track: Line, answer: &str, file: &Probe) -> Option<Audio> {
     // AVI has no times. ffmpeg computes them from a header that is often wrong for ADPCM.
     let second = packets(answer, index).nth(1).and_then(|it| it.seconds("pts_time"));
     let has_times = file.format != "avi" || second.is_none_or(|it| it < PACKET_SECONDS_MAX);
-    Some(Audio { codec: codec(track)?, index, channels, has_times })
+    let rate = track.number("sample_rate").unwrap_or(0);
+    Some(Audio { codec: codec(track)?, index, channels, rate, has_times })
 }
 
 fn video(track: Line, answer: &str, file: &Probe) -> Result<Video> {

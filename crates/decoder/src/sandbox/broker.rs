@@ -8,7 +8,10 @@ use std::{
     ffi::OsStr,
     fs::File,
     io::{self, ErrorKind, PipeWriter, Read, Write},
-    os::unix::{ffi::OsStrExt, net::UnixStream},
+    os::{
+        fd::OwnedFd,
+        unix::{ffi::OsStrExt, net::UnixStream},
+    },
     path::{Path, PathBuf},
 };
 
@@ -100,6 +103,9 @@ impl<'a> Broker<'a> {
         if let Some((_, content)) = self.program.inputs.iter().find(|(name, _)| is_at(name)) {
             let file = system::sealed_file(content, content.len() as u64)?;
             return Ok((0, system::reopen(&file, File::options().read(true))?));
+        }
+        if let Some((_, pipe)) = self.program.pipes.iter().find(|(name, _)| is_at(name)) {
+            return Ok((0, OwnedFd::from(pipe.try_clone()?).into()));
         }
         if let Some(index) = self.program.sources.iter().position(|(name, _)| is_at(name)) {
             let file = system::sealed_file(&[], self.readers[index].size)?;

@@ -3,6 +3,7 @@
 use std::{
     env,
     ffi::{OsStr, OsString},
+    io::PipeReader,
     num::NonZero,
     path::{Path, PathBuf},
     sync::{
@@ -106,6 +107,7 @@ pub struct Program {
     pub(super) limits: Limits,
     pub(super) readable: Vec<PathBuf>,
     pub(super) inputs: Vec<(String, Vec<u8>)>,
+    pub(super) pipes: Vec<(String, PipeReader)>,
     pub(super) outputs: Vec<String>,
     pub(super) sources: Vec<(String, Arc<dyn Source>)>,
 }
@@ -152,6 +154,12 @@ impl Program {
     /// Lets it read a file in memory.
     pub fn input(mut self, name: impl AsRef<str>, content: Vec<u8>) -> Self {
         self.inputs.push((name.as_ref().into(), content));
+        self
+    }
+
+    /// Lets it read what the caller writes meanwhile. Waiting for that counts as being idle.
+    pub fn pipe(mut self, name: impl AsRef<str>, pipe: PipeReader) -> Self {
+        self.pipes.push((name.as_ref().into(), pipe));
         self
     }
 

@@ -1,7 +1,6 @@
 //! Runs the two programs of sherpa-onnx in the sandbox. Their input and output stay in memory.
 
 use std::{
-    env,
     ops::Range,
     path::{Path, PathBuf},
     sync::{Mutex, PoisonError},
@@ -15,9 +14,8 @@ use super::{
     utterances::{SECOND, Utterance},
     words::Recognized,
 };
-use crate::Tools;
+use crate::{Tools, tools::not_installed};
 
-const DEFAULT_ENGINES_DIR: &str = "/usr/lib/custos/engines";
 const DETECTOR: &str = "sherpa-onnx-vad";
 const RECOGNIZER: &str = "sherpa-onnx-offline";
 const DETECTOR_MODEL: &str = "silero_vad.onnx";
@@ -54,9 +52,7 @@ impl Engine {
         if let Some(other) = language.as_deref().filter(|it| !LANGUAGES.contains(it)) {
             return Err(format!("media.language is {other:?}; must be zh, en or auto"));
         }
-        let dir = tools.engines_dir.clone().or(env::var_os("CUSTOS_ENGINES_DIR").map(Into::into));
-        let dir = dir.unwrap_or_else(|| DEFAULT_ENGINES_DIR.into());
-        let dir = std::path::absolute(&dir).unwrap_or(dir);
+        let dir = tools.engines_dir.clone();
         let folder = ModelFolder::new(tools.models_dir.clone());
         if let Some(name) = [RECOGNIZER, DETECTOR].iter().find(|it| !dir.join(it).is_file()) {
             let also = speech_model(&folder).err().map(|it| format!("; {it}")).unwrap_or_default();
@@ -174,10 +170,6 @@ fn speech_model(folder: &ModelFolder) -> Result<Model, String> {
         let dir = folder.path().display();
         format!("no speech model is in {dir}: run `custos model fetch` or `custos model import`")
     })
-}
-
-fn not_installed(what: &str, path: &Path) -> String {
-    format!("the {what} {} is missing: install the package custos-engines", path.display())
 }
 
 fn reading(program: Program, option: &str, file: &Path) -> Program {
