@@ -13,12 +13,12 @@ from array import array
 from collections import namedtuple
 from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta
-from functools import lru_cache, reduce
+from functools import lru_cache, partial, reduce
 from hashlib import sha256, sha512
 from itertools import chain, zip_longest
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Callable, Iterator, Optional
+from typing import Any, Callable, Iterator, Optional
 
 try:
     from blake3 import blake3 as native_blake3
@@ -34,6 +34,12 @@ INVENTORY, EVIDENCE, EXCLUDED_COUNT, MISSING = 52, 20, 26, 77  # the action of a
 ABSENT = {"withheld": "This is NOT the whole case. Items outside the exporter's clearance or grant",
           "reassigned": "Items that were moved from this case to another one",
           "destroyed": "Items of this case that were destroyed, or are being destroyed"}
+RELATED = 21  # the action of a release, and its parameters:
+COMMAND, TITLE, PERSON, PROFILE, BYTES, NAME, SOURCE, RECIPIENT, TAG = 1, 31, 32, 40, 42, 46, 58, 70, 74
+MASK_TITLES = {"face": "Face", "area": "Part of the picture", "picture": "Whole picture", "mute": "Sound",
+               "privacy": "Privacy of another person", "minor": "Protection of a minor",
+               "witness": "Protection of a witness or informant", "trade-secret": "Trade secret",
+               "state-secret": "State secret", "enforcement": "Confidential enforcement work"}
 LEDGER_KEY, WITNESS_KEY = 1, 4  # key types
 
 class Invalid(Exception):
@@ -444,6 +450,11 @@ def parameters(entry, key):
     messages = map(Message, entry.body.repeated(3, bytes) if entry.body else [])
     return [message.get(2, bytes) for message in messages if message.get(1, int) == key]
 
+def texts(entry: Entry, key: int, start: str = "") -> list[str]:
+    """Returns what follows `start` in the values of a parameter."""
+    decoded = (value.decode(errors="replace") for value in parameters(entry, key))
+    return [text[len(start):] for text in decoded if text.startswith(start)]
+
 def check_seal(seal, read_back, content, entries, withheld):
     sealed = seal.leaf.child(7)
     require(sha256(b"\7" + b"".join(content)).digest() == sealed.get(2, bytes),
@@ -798,6 +809,24 @@ def describe(item, seal, content_salt):
     except Invalid as error:
         yield f"  further details cannot be decoded: {error}"
 
+def show_span(span: dict[str, Any]) -> str:
+    times = span["start_ms"], span["end_ms"]
+    shown = ("the end" if ms is None else f"{ms // 60000}:{ms // 1000 % 60:02}.{ms % 1000:03}" for ms in times)
+    return "all of it" if times == (0, None) else " to ".join(shown)
+
+def describe_redacted_copy(copy: dict[str, Any]) -> Iterator[str]:
+    yield from ("", f"Redacted copy {copy['id']} ({copy['redaction']})")
+    yield from (f"  {name}: {copy[name]}" for name in ("path", "size", "sha256"))
+    yield from (f"  {name.replace('_', ' ')} of the original: {value}" for name, value in copy["original"].items())
+    yield f"  copied part of the original: {show_span(copy)}"
+    yield f"  redacted by: {', '.join(map(repr, copy['editors']))}"
+    yield from (f"  {name.replace('_', ' ')}: {copy[name]!r}"
+                for name in ("released_by", "recipient", "label", "software", "settings") if copy[name])
+    yield "  withheld (what; time in the copy; why):" if copy["withheld"] else "  Nothing in it is masked or muted."
+    for mask in copy["withheld"]:
+        what, why = (MASK_TITLES.get(mask[key], mask[key]) for key in ("kind", "reason"))
+        yield f"    {what}; {show_span(mask)}; {why}"
+
 # Packages and receipts.
 BAGIT = b"BagIt-Version: 1.0\nTag-File-Character-Encoding: UTF-8\n"
 FOR_PEOPLE = ("bag-info.txt", "README.txt", "cover.html", "certification.html")
@@ -806,6 +835,8 @@ FIXED_FILES = ("bagit.txt", MANIFEST, TAG_MANIFEST, "data/checkpoint.txt", "data
 ITEM_FILE = re.compile(r"data/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/"
                        r"(?:(content|clip)\.[a-z0-9]{1,8}|clip-layout\.txt|clip-proof\.bin|history\.txt|"
                        r"notes/(?:0|[1-9][0-9]{0,18})\.txt)")
+RELEASE, MASKS = "data/release.txt", "data/masks.json"
+REDACTED_FILE = re.compile(r"data/(?:release\.txt|masks\.json|(redacted-copy)\.[a-z0-9]{1,8})")
 EARLIER_FILE = re.compile(r"data/earlier/([1-9][0-9]{0,18})\.(?:checkpoint|consistency|tsr)")
 ADDED_FILE = re.compile(r"\.DS_Store|__MACOSX|Thumbs\.db|desktop\.ini|\.directory|\._.*", re.IGNORECASE)
 COMPRESSED = (b"PK\x03\x04", b"\x1f\x8b", b"7z\xbc\xaf", b"Rar!", b"\xfd7zX", b"\x28\xb5\x2f\xfd")
@@ -833,7 +864,7 @@ class Bag:
                         pending.append((prefix, child.name + "/"))
                         continue
                     require(child.is_file(follow_symlinks=False), f"{name} is not a regular file")
-                    require(name in FIXED_FILES or ITEM_FILE.fullmatch(name) or EARLIER_FILE.fullmatch(name),
+                    require(name in FIXED_FILES or any(it.fullmatch(name) for it in (ITEM_FILE, EARLIER_FILE, REDACTED_FILE)),
                             f"{name} does not belong in a package")
                     self.unread.add(name)
         payload = {name for name in self.unread if name.startswith("data/")}
@@ -936,10 +967,7 @@ def check_item(bag, evidence, content_names, checkpoint, report):
 
 def check_inventory(entry: Entry, report: SimpleNamespace) -> None:
     """Checks that the package has each item that the inventory of its case lists."""
-    def values(key: int, start: str = "") -> list[str]:
-        texts = (value.decode(errors="replace") for value in parameters(entry, key))
-        return [text[len(start):] for text in texts if text.startswith(start)]
-
+    values = partial(texts, entry)
     kind, _, case = entry.body.get(2, bytes).decode(errors="replace").partition("/")
     require(kind == "case", "it names no case")
     included, (last, time) = values(EVIDENCE), max(report.copies.values())
@@ -955,6 +983,87 @@ def check_inventory(entry: Entry, report: SimpleNamespace) -> None:
     report.details[:0] = lines
     report.proven.append(f"The numbers of the case cover all evidence that it had up to entry {last}, at {time}. "
                          "No item was removed from the package.")
+
+def check_items(bag: Bag, checkpoint: Checkpoint, report: SimpleNamespace) -> None:
+    contents: dict[str, list[str]] = {}
+    for match in filter(None, map(ITEM_FILE.fullmatch, bag.unread)):
+        contents.setdefault(match[1], []).extend([match[0]] if match[2] else [])
+    require(1 <= len(contents) <= 1000, "data: a package must have 1 to 1,000 evidence items")
+    report.proven += ["Each content file has the sealed bytes, and each clip has a part of them after its header.",
+                      "Each history is unchanged and whole up to its copy."]
+    for evidence in sorted(contents):
+        check_item(bag, evidence, contents[evidence], checkpoint, report)
+    if report.inventory:
+        with within(f"entry {report.inventory.index}, the inventory of the case"):
+            check_inventory(report.inventory, report)
+    report.unproven += ["Anything after the copy entry that ends each history.",
+                        "That all that was recorded was uploaded and filed under this case." if report.case else
+                        "That the package has all evidence of a case. Whole items can have been removed."]
+
+def parse_masks(data: bytes) -> dict[str, Any]:
+    """Returns the copied part of the original, the label, and the masks with their times in the copy."""
+    fault = "not a list of masks"
+
+    def span(it: Any) -> tuple[int, Optional[int]]:
+        require(isinstance(it, dict), fault)
+        start, end = it.get("start_ms"), it.get("end_ms")
+        require(all(type(ms) is int and 0 <= ms < 1 << 53 for ms in (start, 0 if end is None else end)), fault)
+        return start, end
+
+    plan, withheld = json.loads(data.decode()), []
+    (first, last), masks, label = span(plan), plan.get("masks"), plan.get("label")
+    require(isinstance(masks, list) and len(masks) <= 2000 and (label is None or isinstance(label, str)), fault)
+    for mask in masks:
+        start, end = span(mask)
+        require(isinstance(mask.get("kind"), str) and isinstance(mask.get("reason"), str), fault)
+        end = None if end is None or (last is not None and end >= last) else max(end - first, 0)
+        withheld.append({"kind": mask["kind"], "reason": mask["reason"], "start_ms": max(start - first, 0), "end_ms": end})
+    return {"start_ms": first, "end_ms": last, "label": label, "withheld": withheld}
+
+def check_redacted_copy(bag: Bag, checkpoint: Checkpoint, report: SimpleNamespace) -> None:
+    """Checks that the log has released this copy with these masks, for the sealed original."""
+    def single(key: int, start: str = "") -> str:
+        found = texts(release, key, start)
+        require(len(found) == 1, f"the release does not have exactly one parameter {key} {start}")
+        return found[0]
+
+    paths = (match[0] for match in map(REDACTED_FILE.fullmatch, bag.unread) if match and match[1])
+    path = min(paths, default="data/redacted-copy.*")
+    with bag.open(RELEASE, 3 * MAX_LINE) as file:
+        lines = list(file.lines())
+        require(len(lines) == 4 and lines[0] == "custos release v1", "does not have exactly a seal and a release")
+        content, (seal, release) = parse_content(lines[1]), (check_entry(line, checkpoint) for line in lines[2:])
+        require(seal.action == SEALED and seal.evidence, "the first entry does not seal evidence")
+        original = check_seal(seal, None, content, 1, 1)
+        require(release.body, "the private part of the release is withheld")
+        require(release.action == RELATED and texts(release, COMMAND)[:1] == ["release_redaction"],
+                "the second entry is not the release of a redacted copy")
+        require(release.evidence == seal.evidence and release.index > seal.index
+                and single(SOURCE, "blake3:") == original["blake3"], "it releases a copy of another original")
+        require(texts(release, PERSON), "the release names no editor")
+        name, role = (release.body.child(1).get(number, bytes).decode(errors="replace") for number in (1, 2))
+        masks_hash, copy = single(TAG, "masks:"), {
+            "id": single(EVIDENCE), "path": path, "size": parse_number(single(BYTES)),
+            "blake3": single(TAG, "blake3:"), "sha256": single(TAG, "sha256:"),
+            "original": {key: original[key] for key in ("evidence_id", "size", "blake3", "sha256", "seal_index")},
+            "redaction": single(TITLE), "release_index": release.index, "released_by": f"{name} ({role})",
+            "editors": texts(release, PERSON), "recipient": next(iter(texts(release, RECIPIENT)), None),
+            "software": single(NAME), "settings": next(iter(texts(release, PROFILE)), None)}
+    with bag.open(path) as file:
+        require(file.size == copy["size"] and blake3_digest(file).hex() == copy["blake3"]
+                and file.digest().hex() == copy["sha256"], "is not the copy that was released")
+    with bag.open(MASKS, 4 * MIB) as file:
+        data = file.read(file.size)
+        require(file.digest().hex() == masks_hash, "has other masks or reasons than were released")
+        report.redacted_copy = copy | parse_masks(data)
+    report.details += describe_redacted_copy(report.redacted_copy)
+    report.warnings.append("This is a REDACTED COPY, not the original.")
+    report.proven += [f"The file and its masks were released in entry {release.index}, at {show_entry_time(release)}.",
+                      "That entry names these people, this software, and the original that was sealed in entry "
+                      f"{seal.index}, at {show_entry_time(seal, content[0])}."]
+    report.unproven += ["That the copy differs from the original only inside the masks. Whoever has the original can "
+                        "check that with `custos redaction compare`.", "That the reasons justify the masks.",
+                        "The description and the history of the original, or what happened after the release."]
 
 def check_earlier(bag, checkpoint, witnesses, authorities, report):
     """Checks the earlier checkpoints, and that the witnesses and time-stamps cover all items."""
@@ -979,16 +1088,20 @@ def check_earlier(bag, checkpoint, witnesses, authorities, report):
                     except Undecided as error:
                         report.undecided.append(f"data/earlier/{size}.tsr: {error}")
     sources = [(f"the witness {key.name}", times) for key, times in cosigned.items()]
+    events = [(item["evidence_id"], "sealed", item["seal_index"]) for item in report.items]
+    if copy := report.redacted_copy:
+        events = [("the redacted copy", "released", copy["release_index"]),
+                  ("its original", "sealed", copy["original"]["seal_index"])]
     for source, times in sources + ([] if authorities is None else [("a time-stamp authority", stamped)]):
-        for item in report.items:
-            evidence, covering = item["evidence_id"], [seconds for seconds, size in times if size > item["seal_index"]]
+        for evidence, event, index in events:
+            covering = [seconds for seconds, size in times if size > index]
             require(covering, escape(f"data/earlier: no checkpoint that {source} has signed covers {evidence}"))
-            report.proven.append(f"By {show_time(1000 * min(covering))}, {evidence} was sealed, according to {source}.")
+            report.proven.append(f"By {show_time(1000 * min(covering))}, {evidence} was {event}, according to {source}.")
     if stamped and authorities is None:
         report.unproven.append(f"The times in {len(stamped)} time-stamp(s): without --tsa-ca they are unchecked.")
 
 def check_package(path, trusted, witnesses, authorities, report):
-    bag, contents = Bag(path), {}
+    bag = Bag(path)
     for name in ("bagit.txt", *FOR_PEOPLE):
         with bag.open(name) as file:
             require(name in FOR_PEOPLE or file.read(KIB) == BAGIT, "not the declaration of a BagIt 1.0 bag")
@@ -996,22 +1109,11 @@ def check_package(path, trusted, witnesses, authorities, report):
         trusted = follow_key_sets(trusted, split_notes(file.lines()), report)
     with bag.open("data/checkpoint.txt", MAX_NOTE) as file:
         checkpoint = accept_checkpoint(parse_note(list(file.lines())), trusted, report)
-    for match in filter(None, map(ITEM_FILE.fullmatch, bag.unread)):
-        contents.setdefault(match[1], []).extend([match[0]] if match[2] else [])
-    require(1 <= len(contents) <= 1000, "data: a package must have 1 to 1,000 evidence items")
-    report.proven += ["Each content file has the sealed bytes, and each clip has a part of them after its header.",
-                      "Each history is unchanged and whole up to its copy."]
-    for evidence in sorted(contents):
-        check_item(bag, evidence, contents[evidence], checkpoint, report)
-    if report.inventory:
-        with within(f"entry {report.inventory.index}, the inventory of the case"):
-            check_inventory(report.inventory, report)
+    (check_redacted_copy if RELEASE in bag.unread else check_items)(bag, checkpoint, report)
     check_earlier(bag, checkpoint, witnesses, authorities, report)
-    require(not bag.unread, f"{min(bag.unread, default='')}: it belongs to no clip and no entry with a private part")
-    report.unproven += ["Anything after the copy entry that ends each history.",
-                        "That all that was recorded was uploaded and filed under this case." if report.case else
-                        "That the package has all evidence of a case. Whole items can have been removed.",
-                        f"The cover sheet and the like ({', '.join(FOR_PEOPLE)}), and file extensions."]
+    require(not bag.unread, f"{min(bag.unread, default='')}: it " + ("does not belong to a redacted copy"
+            if report.redacted_copy else "belongs to no clip and no entry with a private part"))
+    report.unproven += [f"The cover sheet and the like ({', '.join(FOR_PEOPLE)}), and file extensions."]
     return checkpoint
 
 def check_receipt(path, trusted, witnesses, authorities, report):
@@ -1049,7 +1151,7 @@ def check_receipt(path, trusted, witnesses, authorities, report):
 
 def examine(path, keys_text, witnesses, tsa_ca):
     report = SimpleNamespace(trust=[], items=[], details=[], proven=[], unproven=[], warnings=[], undecided=[],
-                             inventory=None, copies={}, case=None)
+                             inventory=None, copies={}, case=None, redacted_copy=None)
     authorities = None
     with within("key file"):
         data = as_written(keys_text.encode() if isinstance(keys_text, str) else keys_text)
@@ -1074,7 +1176,8 @@ def examine(path, keys_text, witnesses, tsa_ca):
     report.unproven += ["That the content shows the truth, or what happened to it before it was sealed.",
                         "That the claims of the uploader are true, or that the clock of the ledger was right.",
                         "That the keys were still in use and secret when they signed. Use a recent key file."]
-    return {"origin": checkpoint.origin, "size": checkpoint.size, "items": report.items, "case": report.case}, report
+    return {"origin": checkpoint.origin, "size": checkpoint.size, "items": report.items, "case": report.case,
+            "redacted_copy": report.redacted_copy}, report
 
 def verify(path, keys_text, witnesses=(), tsa_ca=None):
     """Returns what --json prints, or raises Invalid. `keys_text` is the text of the key file, `tsa_ca` a path."""
@@ -1093,7 +1196,8 @@ def main():
         with within(options.keys), open_file(options.keys, MAX_NOTE) as file:
             keys_text = file.read(file.size)
         result, report = examine(options.path, keys_text, options.witness, options.tsa_ca)
-        lines = [f"VERIFIED: log {result['origin']}, checkpoint of {result['size']} entries", *report.trust]
+        kind = " as a redacted copy" if report.redacted_copy else ""
+        lines = [f"VERIFIED{kind}: log {result['origin']}, checkpoint of {result['size']} entries", *report.trust]
         lines += report.details
         for title, sentences in ("Proven", report.proven), ("NOT proven", report.unproven):
             lines += ["", f"{title}:", *(f"  - {sentence}" for sentence in sentences)]

@@ -17,7 +17,7 @@ use custos_exchange::{
 };
 use custos_ledger::{
     preview::{Preview, PreviewImport},
-    proofs::{EndorsementProof, Endorsements},
+    proofs::{EndorsementProof, Endorsements, FoundRelease, GetRelease, Release},
 };
 use custos_wire::{ProtoField, PublicCommand, statement, v1};
 use futures::{
@@ -128,6 +128,14 @@ impl package::Source for Remote<'_> {
             Ok(Some((page.text, Some(page.next_page_token).filter(|it| !it.is_empty()))))
         });
         pages.boxed()
+    }
+
+    async fn release(&self, query: GetRelease) -> Result<Option<Release>> {
+        let request: v1::GetReleaseRequest = query.to_proto();
+        match self.0.call(request).await {
+            Err(error) if error.needs_upgrade() => Ok(None),
+            result => Ok(FoundRelease::from_proto(result?)?.release),
+        }
     }
 
     async fn doubtful_times(&self) -> Result<DoubtfulTimes> {

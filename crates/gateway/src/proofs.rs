@@ -5,7 +5,10 @@ use custos_core::{
 };
 use custos_ledger::{
     maintenance::PROTOCOL_2,
-    proofs::{GetEndorsements, GetReceipt, GetSignedCheckpoint, ListTileItems, SignedCheckpoint},
+    proofs::{
+        GetEndorsements, GetReceipt, GetRelease, GetSignedCheckpoint, ListTileItems, Release,
+        SignedCheckpoint,
+    },
 };
 use custos_verify::{
     note::{self, Note},
@@ -67,6 +70,26 @@ impl Gateway {
         }
         let reason = "has servers that are not upgraded";
         Err(Rejection::new(RejectionCode::InvalidState, Rule::I6, "cluster", reason).into())
+    }
+
+    /// Returns the proof of a redacted copy, or `None` for any other ID.
+    ///
+    /// # Errors
+    /// The copy is not released, or the reader has not copied it in that entry.
+    pub async fn release_proof(
+        &self,
+        reader: &Actor,
+        query: GetRelease,
+    ) -> Result<Option<Release>, GatewayError> {
+        if self.protocol().await? < PROTOCOL_2 {
+            return Ok(None);
+        }
+        let found = match query.log_index {
+            Some(_) => self.read_as(reader, query).await?,
+            // A person without access must fail at the copy, where the custody log records the attempt.
+            None => self.read(query).await?,
+        };
+        Ok(found.release)
     }
 
     pub(crate) async fn signed_receipt(

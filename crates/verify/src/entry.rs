@@ -29,6 +29,7 @@ pub mod action {
     pub const ASSIGNED: u64 = 18;
     pub const NOTED: u64 = 19;
     pub const UPDATED: u64 = 20;
+    pub const RELATED: u64 = 21;
     pub const CLASSIFIED: u64 = 22;
     pub const RETENTION_EXTENDED: u64 = 23;
     pub const HOLD_PLACED: u64 = 25;

@@ -6,7 +6,7 @@
 //! 1. [`note`] and [`key_set`]: why a checkpoint is trusted.
 //! 2. [`merkle`] and [`entry`]: why an entry belongs to that checkpoint.
 //! 3. [`receipt`], then [`package`] and `history.rs` with [`clip`]: why content and history belong to entries.
-//! 4. [`inventory`]: why no item of a case is missing.
+//! 4. [`inventory`]: why no item of a case is missing. [`redacted`]: why a redacted copy belongs to its original.
 //! 5. [`time_stamp`]: why a checkpoint existed at a certain time.
 //! 6. [`report`]: what is told to the user.
 //!
@@ -27,6 +27,7 @@ pub mod note;
 pub mod package;
 mod protobuf;
 pub mod receipt;
+pub mod redacted;
 pub mod report;
 pub mod text;
 pub mod tiles;

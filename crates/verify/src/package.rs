@@ -10,11 +10,12 @@ use crate::{
     clip, ensure,
     entry::Entry,
     history,
-    inventory::Collector,
+    inventory::{Collector, Inventory},
     key_set::{KeySet, Trust},
     merkle,
     note::{Checkpoint, KeyType, NOTE_BYTES_MAX, Note, VerifierKey},
     receipt,
+    redacted::{self, Event},
     report::{Item, Report, Stamp, Verified},
     text,
     time_stamp::{Authorities, NotVerified, TIME_STAMP_BYTES_MAX, TimeStamp},
@@ -36,9 +37,9 @@ const KEY_SETS_BYTES_MAX: usize = 4 << 20;
 pub struct Trusted {
     /// The content of the key file.
     pub keys: KeySet,
-    /// Each of these witnesses must have seen the seal of each item.
+    /// Each of these witnesses must have seen the seal of each item, or the release of a redacted copy.
     pub witnesses: Vec<VerifierKey>,
-    /// If present, one of them must have time-stamped the seal of each item.
+    /// If present, one of them must have time-stamped the same entries.
     pub authorities: Option<Authorities>,
 }
 
@@ -60,17 +61,20 @@ pub fn verify(
 ///
 /// # Errors
 /// The first fault. [`NotVerified::Undecided`] means that a time-stamp cannot be checked, and that
-/// everything else verifies.
+/// everything else verifies. A redacted copy is no evidence, so only [`inspect`] accepts its package.
 pub fn examine(
     files: &dyn Files,
     trusted: &Trusted,
     progress: &mut dyn FnMut(u64),
     visit: &mut dyn FnMut(&str, &Entry),
 ) -> std::result::Result<Report, NotVerified> {
-    inspect(files, trusted, progress, visit).map(|it| it.report)
+    let Verified { report, redacted_copy, .. } = inspect(files, trusted, progress, visit)?;
+    ensure(redacted_copy.is_none(), "has a redacted copy, and no evidence")?;
+    Ok(report)
 }
 
-/// Works as [`examine`] does, and also returns what the package proves about a case.
+/// Works as [`examine`] does, and also returns what the package proves about a case or a
+/// redacted copy.
 ///
 /// # Errors
 /// Those of [`examine`].
@@ -86,33 +90,58 @@ pub fn inspect(
     let note = bag.read_text(CHECKPOINT, NOTE_BYTES_MAX)?;
     let (checkpoint, signatures) = within(CHECKPOINT, || trust.accept(&note))?;
 
-    let (mut items, mut inventory) = (Vec::new(), Collector::default());
-    let visit = &mut |id: &str, entry: &Entry| inventory.add(id, entry).map(|()| visit(id, entry));
-    for (id, path) in content_files(&bag)? {
-        let (mut item, layout) = history::verify(&mut bag, &id, &checkpoint, visit)?;
-        let found = bag.take(&path)?;
-        match path.starts_with(&format!("data/{id}/clip.")) {
-            true => item.clip = Some(clip::verify(&mut bag, &path, &item, layout.as_deref())?),
-            false => within(&path, || receipt::check_hashes(&item, &found))?,
-        }
-        items.push(item);
-    }
-    let case = inventory.finish(&items)?;
+    let ((mut items, case), mut redacted_copy) = match bag.unused.contains_key(redacted::RELEASE) {
+        true => ((Vec::new(), None), Some(redacted::verify(&mut bag, &checkpoint, visit)?)),
+        false => (check_items(&mut bag, &checkpoint, visit)?, None),
+    };
     let mut undecided = None;
     for size in earlier_sizes(&bag)? {
-        undecided = undecided.or(check_earlier(&mut bag, size, &checkpoint, trusted, &mut items)?);
+        let earlier = check_earlier(&mut bag, size, &checkpoint, trusted)?;
+        for item in &mut items {
+            earlier.confirm(item.seal_index, &mut item.time_stamp, &mut item.witnesses);
+        }
+        for event in redacted_copy.iter_mut().flat_map(|it| [&mut it.seal, &mut it.release]) {
+            earlier.confirm(event.index, &mut event.time_stamp, &mut event.witnesses);
+        }
+        undecided = undecided.or(earlier.undecided);
     }
     if let Some(path) = bag.unused.keys().next() {
         return Err(Invalid(format!("{path}: does not belong to a package")).into());
     }
     for item in &items {
-        within(format_args!("evidence {}", item.evidence_id), || check_required(item, trusted))?;
+        within(format_args!("evidence {}", item.evidence_id), || {
+            check_required("seal", item.time_stamp, &item.witnesses, trusted)
+        })?;
+    }
+    if let Some(Event { time_stamp, witnesses, .. }) = redacted_copy.as_ref().map(|it| &it.release)
+    {
+        within("the redacted copy", || check_required("release", *time_stamp, witnesses, trusted))?;
     }
     if let Some(reason) = undecided {
         return Err(NotVerified::Undecided(reason));
     }
     let report = Report { checkpoint, signatures, trust, package: Some(bag.manifest), items };
-    Ok(Verified { report, case })
+    Ok(Verified { report, case, redacted_copy })
+}
+
+fn check_items(
+    bag: &mut Bag<'_>,
+    checkpoint: &Checkpoint,
+    visit: &mut dyn FnMut(&str, &Entry),
+) -> Result<(Vec<Item>, Option<Inventory>)> {
+    let (mut items, mut inventory) = (Vec::new(), Collector::default());
+    let visit = &mut |id: &str, entry: &Entry| inventory.add(id, entry).map(|()| visit(id, entry));
+    for (id, path) in content_files(bag)? {
+        let (mut item, layout) = history::verify(bag, &id, checkpoint, visit)?;
+        let found = bag.take(&path)?;
+        match path.starts_with(&format!("data/{id}/clip.")) {
+            true => item.clip = Some(clip::verify(bag, &path, &item, layout.as_deref())?),
+            false => within(&path, || receipt::check_hashes(&item, &found))?,
+        }
+        items.push(item);
+    }
+    let case = inventory.finish(&items)?;
+    Ok((items, case))
 }
 
 /// Returns whether a content file can have this extension.
@@ -146,15 +175,33 @@ fn earlier_sizes(bag: &Bag<'_>) -> Result<BTreeSet<u64>> {
     Ok(sizes)
 }
 
-/// Verifies an earlier checkpoint, and notes its time-stamp and witnesses in the items that it
-/// covers. If its time-stamp cannot be checked, returns the reason.
+/// An earlier checkpoint that the log continues.
+struct Earlier {
+    size: u64,
+    stamp: Option<Stamp>,
+    /// Why its time-stamp cannot be checked.
+    undecided: Option<String>,
+    /// The trusted ones that have signed it.
+    witnesses: Vec<VerifierKey>,
+}
+
+impl Earlier {
+    /// Adds its time-stamp and its witnesses to those of an entry, if it covers that.
+    fn confirm(&self, index: u64, stamp: &mut Option<Stamp>, seen: &mut Vec<(VerifierKey, u64)>) {
+        if index < self.size {
+            *stamp = stamp.take().into_iter().chain(self.stamp).min_by_key(|it| it.time_ms);
+            seen.retain(|(key, _)| !self.witnesses.contains(key));
+            seen.extend(self.witnesses.iter().map(|key| (key.clone(), self.size)));
+        }
+    }
+}
+
 fn check_earlier(
     bag: &mut Bag<'_>,
     size: u64,
     current: &Checkpoint,
     trusted: &Trusted,
-    items: &mut [Item],
-) -> Result<Option<String>> {
+) -> Result<Earlier> {
     let [note_path, proof_path, stamp_path] =
         ["checkpoint", "consistency", "tsr"].map(|it| format!("data/earlier/{size}.{it}"));
     let file = bag.read_text(&note_path, NOTE_BYTES_MAX)?;
@@ -189,22 +236,22 @@ fn check_earlier(
             && key.key_type == KeyType::Witness
             && note.is_signed_by(key)
     };
-    let witnesses: Vec<_> = trusted.witnesses.iter().filter(has_signed).collect();
-    for item in items.iter_mut().filter(|item| item.seal_index < size) {
-        item.time_stamp = item.time_stamp.into_iter().chain(stamp).min_by_key(|it| it.time_ms);
-        item.witnesses.retain(|(key, _)| !witnesses.contains(&key));
-        item.witnesses.extend(witnesses.iter().map(|key| ((*key).clone(), size)));
-    }
-    Ok(undecided)
+    let witnesses = trusted.witnesses.iter().filter(has_signed).cloned().collect();
+    Ok(Earlier { size, stamp, undecided, witnesses })
 }
 
-fn check_required(item: &Item, trusted: &Trusted) -> Result<()> {
+fn check_required(
+    entry: &str,
+    stamp: Option<Stamp>,
+    seen: &[(VerifierKey, u64)],
+    trusted: &Trusted,
+) -> Result<()> {
     for witness in &trusted.witnesses {
         ensure(
-            item.witnesses.iter().any(|(key, _)| key == witness),
-            format_args!("witness {} has signed no checkpoint with its seal", witness.name),
+            seen.iter().any(|(key, _)| key == witness),
+            format_args!("witness {} has signed no checkpoint with its {entry}", witness.name),
         )?;
     }
-    let is_stamped = trusted.authorities.is_none() || item.time_stamp.is_some();
-    ensure(is_stamped, "no checkpoint with its seal has a time-stamp")
+    let is_stamped = trusted.authorities.is_none() || stamp.is_some();
+    ensure(is_stamped, format_args!("no checkpoint with its {entry} has a time-stamp"))
 }

@@ -11,11 +11,15 @@ use crate::{
     key_set::Trust,
     merkle::Hash,
     note::{Checkpoint, VerifierKey},
+    redacted::RedactedCopy,
     text::format_time,
 };
 
 /// A time-stamp that is this much earlier than the seal shows a wrong clock: one hour.
 const CLOCK_TOLERANCE_MS: i64 = 3_600_000;
+const FILES_FOR_PEOPLE: &str = "The cover sheet, the certification and the other files for people. \
+                                Compare them with this result.";
+const NO_WITNESS: &str = "That the agency shows the same log to everybody: no witness was checked.";
 
 /// A receipt or package that verifies.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,7 +36,7 @@ pub struct Report {
     pub items: Vec<Item>,
 }
 
-/// A [`Report`], and what its package proves about a case.
+/// A [`Report`], and what its package proves about a case or a redacted copy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Verified {
@@ -40,6 +44,8 @@ pub struct Verified {
     pub report: Report,
     /// `None` unless it is the package of a case.
     pub case: Option<Inventory>,
+    /// `None` unless it is the package of a redacted copy, which has no items.
+    pub redacted_copy: Option<RedactedCopy>,
 }
 
 impl Deref for Verified {
@@ -52,7 +58,7 @@ impl Deref for Verified {
 
 impl From<Report> for Verified {
     fn from(report: Report) -> Self {
-        Self { report, case: None }
+        Self { report, case: None, redacted_copy: None }
     }
 }
 
@@ -60,6 +66,17 @@ impl Verified {
     /// Returns what is not proven about any item, or about the case.
     #[must_use]
     pub fn not_proven(&self) -> Vec<String> {
+        if let Some(copy) = &self.redacted_copy {
+            let general = [
+                "That the original is true, or that the reasons justify the masks.",
+                "The description and the history of the original, or what happened after the release.",
+                FILES_FOR_PEOPLE,
+            ];
+            let unseen = copy.release.witnesses.is_empty().then_some(NO_WITNESS);
+            let mut lines = self.report.limits_of_keys();
+            lines.extend(general.into_iter().chain(unseen).map(str::to_owned));
+            return lines;
+        }
         match self.case {
             None => self.report.not_proven(),
             Some(_) => self.report.limits(
@@ -325,7 +342,7 @@ impl Report {
         )
     }
 
-    fn limits(&self, completeness: &str) -> Vec<String> {
+    fn limits_of_keys(&self) -> Vec<String> {
         let mut lines = Vec::new();
         if self.trust.relies_on_one_key {
             lines.push(
@@ -342,19 +359,22 @@ impl Report {
                 format_time(restored.time_ms.cast_signed())
             ));
         }
+        lines
+    }
+
+    fn limits(&self, completeness: &str) -> Vec<String> {
+        let mut lines = self.limits_of_keys();
         let general: &[&str] = match self.items.iter().any(|item| item.history.is_some()) {
             true => &[
                 "That the content and its description are true, or unchanged before the upload.",
                 completeness,
-                "The cover sheet, the certification and the other files for people. Compare them \
-                 with this result.",
+                FILES_FOR_PEOPLE,
             ],
             false => &["That the shards are still on the disks today."],
         };
         lines.extend(general.iter().map(|it| (*it).to_owned()));
         if self.items.iter().any(|item| item.witnesses.is_empty()) {
-            let line = "That the agency shows the same log to everybody: no witness was checked.";
-            lines.push(line.to_owned());
+            lines.push(NO_WITNESS.to_owned());
         }
         lines
     }

@@ -8,6 +8,7 @@ const EXPORT_HELP: &str = "\
 Examples:
   custos export 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --grant G1 -o for-court
   custos export --case C-2026-17 --grant G2 -o C-2026-17.tar
+  custos export --grant G3 -o redacted-copy
 
 Writes a BagIt directory, or one archive if the name ends with .tar: the sealed bytes, their
 complete custody history with proofs, notes, time-stamps, a cover sheet and a draft of the
@@ -21,6 +22,9 @@ Register the medium with `custos package register`.
 With --case, the package proves that it lists all evidence of the case. It counts what is
 withheld (outside your clearance or the grant), reassigned or destroyed, and its cover sheet
 shows gaps and open findings. All copies are checked before the first one is recorded.
+
+A released redacted copy has a package of its own, with its masks and the proof of its
+release. Of the original, that has only the size, the hashes and the proof of the seal.
 
 JSON: as for `custos verify`.";
 
@@ -36,7 +40,10 @@ the package. The exit code is 0 if the package verifies, and 5 if it does not. I
 JSON: origin, size, signatures, keys_sha256, proven, not_proven, items (evidence_id, size,
 blake3, sha256, seal_index, sealed_at, entries, withheld, time_stamp, durable_shards,
 read_back_chunks, clip, cautions, proven, not_proven), case (null, or id, index, last_index,
-included; withheld, reassigned and destroyed, each with count and named).";
+included; withheld, reassigned and destroyed, each with count and named), redacted_copy
+(null, or id, path, size, blake3, sha256, original, redaction, release_index, released_at,
+time_stamp, released_by, editors, recipient, software, settings, start_ms, end_ms, label,
+withheld, proven, not_proven). The package of a redacted copy has no items.";
 
 const RECEIPT_HELP: &str = "\
 Examples:
@@ -116,11 +123,22 @@ pub(crate) struct KeysArgs {
     pub(crate) keys: PathBuf,
 }
 
+/// Those who must confirm a package.
+#[derive(Debug, Args)]
+pub(crate) struct OutsiderArgs {
+    /// Require that this witness has seen each seal or release; can be repeated
+    #[arg(long = "witness", value_name = "KEY", value_parser = witness_key)]
+    pub(crate) witnesses: Vec<VerifierKey>,
+    /// Require a time-stamp of an authority with one of these root certificates (PEM)
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tsa_ca: Option<PathBuf>,
+}
+
 #[derive(Debug, Args)]
 #[command(after_help = EXPORT_HELP)]
 pub(crate) struct ExportArgs {
-    /// Evidence IDs
-    #[arg(value_name = "ID", required_unless_present = "case")]
+    /// Evidence IDs, or the ID of a redacted copy [default: what the grant names]
+    #[arg(value_name = "ID", required_unless_present_any = ["case", "grant"])]
     pub(crate) evidence: Vec<EvidenceId>,
     /// All evidence of this case that you may copy, with the proof that the list is complete
     #[arg(long, value_name = "ID")]
@@ -144,12 +162,8 @@ pub(crate) struct VerifyArgs {
     pub(crate) package: PathBuf,
     #[command(flatten)]
     pub(crate) keys: KeysArgs,
-    /// Require that this witness has seen each seal; can be repeated
-    #[arg(long = "witness", value_name = "KEY", value_parser = witness_key)]
-    pub(crate) witnesses: Vec<VerifierKey>,
-    /// Require a time-stamp of an authority with one of these root certificates (PEM)
-    #[arg(long, value_name = "FILE")]
-    pub(crate) tsa_ca: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) outsiders: OutsiderArgs,
     /// Also list the entries of each history
     #[arg(long)]
     pub(crate) history: bool,

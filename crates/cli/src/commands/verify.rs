@@ -24,9 +24,9 @@ use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use super::Session;
+use super::{Session, redacted_report};
 use crate::{
-    args::{KeysArgs, ReceiptCommand, VerifyArgs},
+    args::{KeysArgs, OutsiderArgs, ReceiptCommand, VerifyArgs},
     error::{CliError, Result},
     input_file,
     output::Console,
@@ -46,18 +46,23 @@ pub(super) fn keys(KeysArgs { keys: path }: &KeysArgs) -> Result<KeySet> {
     })
 }
 
-fn open(path: &Path) -> Result<File> {
+pub(super) fn open(path: &Path) -> Result<File> {
     Ok(File::open(path).map_err(|source| ClientError::File { path: path.to_owned(), source })?)
 }
 
-pub(super) async fn package(args: VerifyArgs, console: &Console) -> Result<()> {
-    let authorities = args.tsa_ca.map(|path| {
+/// Reads the files that the user trusts.
+pub(super) fn trusted(key_file: &KeysArgs, outsiders: &OutsiderArgs) -> Result<Trusted> {
+    let authorities = outsiders.tsa_ca.clone().map(|path| {
         let pem = input_file::read_tidy(&path, CERTIFICATES_BYTES_MAX)?;
         let parsed = Authorities::parse(pem.as_bytes());
         parsed.map_err(|error| CliError::InputFile { path, reason: error.to_string() })
     });
-    let (keys, authorities) = (keys(&args.keys)?, authorities.transpose()?);
-    let trusted = Trusted { keys, witnesses: args.witnesses, authorities };
+    let (keys, authorities) = (keys(key_file)?, authorities.transpose()?);
+    Ok(Trusted { keys, witnesses: outsiders.witnesses.clone(), authorities })
+}
+
+pub(super) async fn package(args: VerifyArgs, console: &Console) -> Result<()> {
+    let trusted = trusted(&args.keys, &args.outsiders)?;
     let report = check(&args.package, trusted, console, |id, entry| match args.history {
         true => print_entry(console, id, entry),
         false => Ok(()),
@@ -280,10 +285,13 @@ pub(super) fn print(console: &Console, path: &Path, report: &Verified) -> Result
         "proven": report.proven(),
         "not_proven": report.not_proven(),
         "case": report.case.as_ref().map(case_object),
+        "redacted_copy": report.redacted_copy.as_ref().map(redacted_report::object),
         "items": report.items.iter().map(item_object).collect::<Vec<_>>(),
     });
-    let mut lines = vec![format!("{} verifies.", path.display()), report.proven()];
+    let kind = if report.redacted_copy.is_some() { " as a redacted copy" } else { "" };
+    let mut lines = vec![format!("{} verifies{kind}.", path.display()), report.proven()];
     lines.extend(report.case.iter().flat_map(case_lines));
+    lines.extend(report.redacted_copy.iter().flat_map(redacted_report::lines));
     lines.extend(report.items.iter().flat_map(item_lines));
     lines.extend([String::new(), "Not proven:".to_owned()]);
     lines.extend(report.not_proven().iter().map(|line| format!("  - {line}")));

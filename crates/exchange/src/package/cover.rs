@@ -14,7 +14,10 @@ use custos_verify::{
 };
 use data_encoding::HEXLOWER;
 
-use super::case_sheet::{CaseSheet, CaseStatus};
+use super::{
+    case_sheet::{CaseSheet, CaseStatus},
+    redacted_cover,
+};
 use crate::printable;
 
 /// Most entries of one history on the cover sheet.
@@ -211,11 +214,14 @@ struct Certification<'a> {
 
 /// Returns names and contents of the files. `payload` is the bytes and the number of the others.
 pub(super) fn files(
-    Verified { report, case, .. }: &Verified,
+    Verified { report, case, redacted_copy, .. }: &Verified,
     histories: &Histories,
     status: &CaseStatus,
     (bytes, count): (u64, u64),
 ) -> [(&'static str, String); 4] {
+    if let Some(copy) = redacted_copy {
+        return redacted_cover::files(report, copy, &histories.doubtful, (bytes, count));
+    }
     let (last_index, exported_at) = &histories.newest;
     let copy = histories.rows.values().flatten().find(|row| row.index == *last_index);
     let ids = Vec::from_iter(report.items.iter().map(|it| it.evidence_id.as_str()));
@@ -236,9 +242,13 @@ pub(super) fn files(
         package.exported_at,
         report.checkpoint.origin
     );
+    let instructions = concat!(
+        include_str!("../../templates/README.txt"),
+        include_str!("../../templates/verifying.txt")
+    );
     let [readme, bag_info, certification, cover] = bag::FOR_PEOPLE;
     [
-        (readme, include_str!("../../templates/README.txt").to_owned()),
+        (readme, instructions.to_owned()),
         (bag_info, info),
         (certification, Certification { package }.render().expect("a string grows")),
         (cover, Cover { package }.render().expect("a string grows")),

@@ -48,7 +48,8 @@ pub async fn write_zip<S: Source<Error: ToString> + Send + 'static>(
     let (zip, paths) = sink.into_parts();
     let files = verified.report.items.iter().map(|it| Listed::new(it, &paths)).collect();
     let case = request.case.as_deref();
-    let completed = complete(zip, Instructions { delivery, case, files }).await;
+    let redacted_copy = verified.redacted_copy.as_ref().map(|it| it.path.as_str());
+    let completed = complete(zip, Instructions { delivery, case, files, redacted_copy }).await;
     completed.map_err(|source| PackageError::Sink { path: delivery.folder.clone(), source })?;
     Ok(verified)
 }
@@ -77,6 +78,8 @@ struct Instructions<'a> {
     delivery: &'a Delivery,
     case: Option<&'a str>,
     files: Vec<Listed<'a>>,
+    /// Its path, if the package has that instead of evidence.
+    redacted_copy: Option<&'a str>,
 }
 
 impl Instructions<'_> {

@@ -8,6 +8,7 @@ mod case_sheet;
 mod cover;
 mod delivery;
 mod draft;
+mod redacted_cover;
 pub mod register;
 mod source;
 mod writer;
@@ -25,13 +26,13 @@ pub use self::{
     delivery::{Delivery, write_zip},
     draft::{Origin, Sink},
     source::{ClipDownload, Download, Source},
-    writer::{Selection, select, write},
+    writer::{Selection, redacted_copy, select, write},
 };
 
 /// What a package shall have.
 #[derive(Debug, Clone, Default)]
 pub struct Request {
-    /// Single items.
+    /// Single items, or one released redacted copy.
     pub evidence: Vec<EvidenceId>,
     /// Adds all evidence of this case that the person may copy, with the inventory of the case.
     pub case: Option<String>,

@@ -6,7 +6,7 @@ use custos_core::{
     CustodyEntry, EvidenceId, EvidenceSummary, LogIndex,
     records::{CreateExport, DoubtfulTimes, Revision},
 };
-use custos_ledger::proofs::EndorsementProof;
+use custos_ledger::proofs::{EndorsementProof, GetRelease, Release};
 use futures::stream::BoxStream;
 
 use super::CaseStatus;
@@ -58,6 +58,9 @@ pub trait Source: Sync {
     /// Streams the history that ends with a copy, in parts of complete lines. Its proofs lead to
     /// the checkpoint of `log_size` entries.
     fn history(&self, copy: LogIndex, log_size: u64) -> BoxStream<'_, Result<String, Self::Error>>;
+
+    /// Returns the proof of a redacted copy, or `None` for any other ID.
+    async fn release(&self, query: GetRelease) -> Result<Option<Release>, Self::Error>;
 
     /// Returns the entries that were made with a wrong or unconfirmed clock.
     async fn doubtful_times(&self) -> Result<DoubtfulTimes, Self::Error>;

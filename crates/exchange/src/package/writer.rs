@@ -6,13 +6,14 @@ use custos_core::{
     EvidenceId, LogIndex, ParameterKey,
     records::{CreateExport, Record},
 };
-use custos_ledger::proofs::{EndorsementProof, case_purpose};
+use custos_ledger::proofs::{EndorsementProof, GetRelease, Release, case_purpose};
 use custos_verify::{
-    clip,
+    Invalid, clip,
     entry::{Entry, action},
     key_set::{self, Trust},
     note::{Checkpoint, Note},
     package::{self, ITEMS_MAX},
+    redacted,
     report::Verified,
     text,
 };
@@ -42,10 +43,15 @@ pub async fn write<S: Source>(
         None => CaseStatus::default(),
     };
     let (mut copies, clip) = (Vec::new(), granted_clip(source, request).await);
+    let released = redacted_copy(source, request).await?;
     let selected = select(source, request).await?;
     for (&id, purpose) in &selected {
-        let opened = match &clip {
-            Some((grant, evidence)) if *evidence == id => {
+        let opened = match (&released, &clip) {
+            (Some(release), _) => {
+                let path = path_of(redacted::COPY_STEM, &release.extension);
+                writer.open_as(path, id, purpose.as_deref()).await
+            }
+            (_, Some((grant, evidence))) if *evidence == id => {
                 writer.open_clip(id, grant, purpose.as_deref()).await
             }
             _ => writer.open(id, purpose.as_deref()).await,
@@ -65,11 +71,27 @@ pub async fn write<S: Source>(
     writer.draft.write(package::CHECKPOINT, note.as_bytes()).await?;
     writer.draft.write(package::KEY_SETS, key_sets.as_bytes()).await?;
     for (id, copy) in copies {
-        writer.add_history(id, copy, &checkpoint).await.map_err(about(id))?;
+        let added = match released {
+            Some(_) => writer.add_release(id, copy, &checkpoint).await,
+            None => writer.add_history(id, copy, &checkpoint).await,
+        };
+        added.map_err(about(id))?;
     }
     writer.add_earlier_checkpoints().await?;
     let doubtful = source.doubtful_times().await.map_err(PackageError::Source)?;
     writer.draft.finish(keys, doubtful, &status, &mut writer.progress).await
+}
+
+/// Returns `None` unless the request is for one redacted copy, and fails if that is not released.
+/// [`select`] rejects one that is among other items.
+pub async fn redacted_copy<S: Source>(source: &S, request: &Request) -> Result<Option<Release>, S> {
+    let is_alone =
+        |id: &&EvidenceId| request.case.is_none() && request.evidence.iter().all(|it| it == *id);
+    let Some(&id) = request.evidence.first().filter(is_alone) else { return Ok(None) };
+    match source.release(GetRelease::check(id)).await {
+        Ok(found) => Ok(found),
+        Err(error) => Err(PackageError::Item(id, Box::new(PackageError::Source(error)))),
+    }
 }
 
 /// The items of a package, each with the purpose of its copy.
@@ -109,9 +131,9 @@ pub async fn select<S: Source>(source: &S, request: &Request) -> Result<Selectio
     limited(items)
 }
 
-fn content_path(id: EvidenceId, stem: &str, extension: &str) -> String {
+fn path_of(stem: &str, extension: &str) -> String {
     let extension = if package::is_extension(extension) { extension } else { "bin" };
-    format!("data/{id}/{stem}.{extension}")
+    format!("{stem}{extension}")
 }
 
 /// Returns the grant and its evidence if it is for a clip. If the grant cannot be read, the copy
@@ -141,10 +163,20 @@ impl<'a, S: Source, P: FnMut(Progress)> Writer<'a, S, P> {
         // The holder of a grant may be unable to read the record.
         let name = self.source.evidence(id).await.ok().and_then(|it| it.descriptor.file_name);
         let extension = name.and_then(|it| Some(it.rsplit_once('.')?.1.to_ascii_lowercase()));
+        let path = path_of(&format!("data/{id}/content."), &extension.unwrap_or_default());
+        self.open_as(path, id, purpose).await
+    }
+
+    async fn open_as(
+        &mut self,
+        path: String,
+        id: EvidenceId,
+        purpose: Option<&str>,
+    ) -> Result<(String, Download<'a, S::Error>), S> {
         let file = self.source.copy(id, self.request.grant.as_deref(), purpose).await;
         let file = file.map_err(PackageError::Source)?;
         self.draft.announce(Origin::Content { size: file.size });
-        Ok((content_path(id, "content", &extension.unwrap_or_default()), file))
+        Ok((path, file))
     }
 
     /// Starts the copy of a clip, and returns it with its path.
@@ -160,7 +192,7 @@ impl<'a, S: Source, P: FnMut(Progress)> Writer<'a, S, P> {
         self.draft.write(&format!("data/{id}/{}", clip::PROOF), &proof).await?;
         let (grant, purpose) = (grant.to_owned(), purpose.map(str::to_owned));
         self.draft.announce(Origin::Clip { size: file.size, evidence: id, grant, purpose });
-        Ok((content_path(id, "clip", &extension), file))
+        Ok((path_of(&format!("data/{id}/clip."), &extension), file))
     }
 
     async fn download(
@@ -213,7 +245,33 @@ impl<'a, S: Source, P: FnMut(Progress)> Writer<'a, S, P> {
                 }
             }
         }
-        let endorsements = self.source.endorsements(seal, checkpoint.size).await;
+        self.find_endorsements(seal, checkpoint).await
+    }
+
+    /// Adds the proof and the masks of a redacted copy.
+    async fn add_release(
+        &mut self,
+        evidence: EvidenceId,
+        copy: LogIndex,
+        checkpoint: &Checkpoint,
+    ) -> Result<(), S> {
+        let query = GetRelease { evidence, log_index: Some(copy), log_size: checkpoint.size };
+        let found = self.source.release(query).await.map_err(PackageError::Source)?;
+        let Release { text, masks, .. } =
+            found.ok_or_else(|| Invalid("was destroyed during the export".to_owned()))?;
+        self.draft.write(redacted::RELEASE, text.as_bytes()).await?;
+        self.draft.write(redacted::MASKS, masks.as_bytes()).await?;
+        let (_, seal, release) = redacted::entries(&text, checkpoint)?;
+        self.find_endorsements(LogIndex(seal.leaf.index), checkpoint).await?;
+        self.find_endorsements(LogIndex(release.leaf.index), checkpoint).await
+    }
+
+    async fn find_endorsements(
+        &mut self,
+        entry: LogIndex,
+        checkpoint: &Checkpoint,
+    ) -> Result<(), S> {
+        let endorsements = self.source.endorsements(entry, checkpoint.size).await;
         for endorsement in endorsements.map_err(PackageError::Source)? {
             let size = Checkpoint::of(&Note::parse(&endorsement.signed_note)?)?.size;
             // A time-stamp is for one version of the note, so that version stays.

@@ -4,7 +4,7 @@ use custos_core::{
 };
 use custos_ledger::{
     ListEntries, ProveConsistency, ProveInclusion,
-    proofs::{DiscloseEntries, GetEndorsements, GetHistory},
+    proofs::{DiscloseEntries, FoundRelease, GetEndorsements, GetHistory, GetRelease},
 };
 use custos_remote::actor_of;
 use custos_wire::{
@@ -14,8 +14,9 @@ use custos_wire::{
         GetCheckpointRequest, GetCheckpointResponse, GetConsistencyProofRequest,
         GetConsistencyProofResponse, GetEndorsementsRequest, GetEndorsementsResponse,
         GetHistoryRequest, GetHistoryResponse, GetInclusionProofRequest, GetInclusionProofResponse,
-        GetReceiptRequest, GetReceiptResponse, ListEntriesRequest, ListEntriesResponse,
-        ListRevisionsRequest, ListRevisionsResponse, custody_log_service_server::CustodyLogService,
+        GetReceiptRequest, GetReceiptResponse, GetReleaseRequest, GetReleaseResponse,
+        ListEntriesRequest, ListEntriesResponse, ListRevisionsRequest, ListRevisionsResponse,
+        custody_log_service_server::CustodyLogService,
     },
 };
 use tonic::{Request, Response};
@@ -55,6 +56,13 @@ impl CustodyLogService for Api {
         let lines = self.gateway.read_as(&reader, GetHistory { from, ..query }).await?;
         let next_page_token = page_token(&query, lines.next);
         Ok(Response::new(GetHistoryResponse { text: lines.text, next_page_token }))
+    }
+
+    async fn get_release(&self, request: Request<GetReleaseRequest>) -> Reply<GetReleaseResponse> {
+        let reader = actor_of(&request)?;
+        let query = GetRelease::from_proto(request.into_inner()).map_err(WireError::from)?;
+        let release = self.gateway.release_proof(&reader, query).await?;
+        Ok(Response::new(FoundRelease { release }.to_proto()))
     }
 
     async fn get_endorsements(

@@ -25,7 +25,7 @@ use custos_gateway::GatewayError;
 use custos_ledger::preview::{Preview, PreviewImport};
 use custos_ledger::{
     Command, Envelope, ListEntries, ListEvidence, ProveInclusion, ViewRequest,
-    proofs::{EndorsementProof, GetEndorsements, GetHistory, Publication},
+    proofs::{EndorsementProof, GetEndorsements, GetHistory, GetRelease, Publication, Release},
 };
 use custos_ports::Ledger;
 use custos_verify::{
@@ -187,6 +187,10 @@ impl Source for Local {
     fn history(&self, copy: LogIndex, size: u64) -> BoxStream<'_, Result<String>> {
         let query = GetHistory { copy, size, from: LogIndex(0) };
         stream::once(self.rig.gateway.read_as(&self.actor, query)).map_ok(|it| it.text).boxed()
+    }
+
+    async fn release(&self, query: GetRelease) -> Result<Option<Release>> {
+        self.rig.gateway.release_proof(&self.actor, query).await
     }
 
     async fn doubtful_times(&self) -> Result<DoubtfulTimes> {

@@ -6,9 +6,10 @@ use crate::{
     ProveConsistency, ProveInclusion,
     proofs::{
         ConfirmReadBack, DiscloseEntries, DisclosedEntries, DisposedItem, DisposedItems,
-        Endorsement, EndorsementProof, Endorsements, GetDisposedItems, GetEndorsements, GetHistory,
-        GetReceipt, GetSignedCheckpoint, HistoryLines, ListTileItems, ProofQuery, ProofResponse,
-        SignedCheckpoint, SignedReceipt, TileItems,
+        Endorsement, EndorsementProof, Endorsements, FoundRelease, GetDisposedItems,
+        GetEndorsements, GetHistory, GetReceipt, GetRelease, GetSignedCheckpoint, HistoryLines,
+        ListTileItems, ProofQuery, ProofResponse, Release, SignedCheckpoint, SignedReceipt,
+        TileItems,
     },
     proto::{self, internal},
 };
@@ -20,7 +21,7 @@ proto_message!(ProveConsistency => internal::ProveConsistency { old, size });
 
 proto_oneof!(ProofQuery => internal::proof_query::Query {
     GetSignedCheckpoint, GetReceipt, GetHistory, GetEndorsements, ListTileItems, DiscloseEntries,
-    GetDisposedItems,
+    GetDisposedItems, GetRelease,
 });
 proto_message!(GetSignedCheckpoint => internal::GetSignedCheckpoint { min_size });
 proto_message!(GetReceipt => internal::GetReceipt { evidence_id });
@@ -30,7 +31,7 @@ proto_message!(ListTileItems => internal::ListTileItems { level, from, count });
 
 proto_oneof!(ProofResponse => internal::proof_response::Response {
     SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems, DisclosedEntries,
-    DisposedItems,
+    DisposedItems, FoundRelease,
 });
 proto_message!(SignedCheckpoint => internal::SignedCheckpoint { note, key_sets });
 proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text, writers, read_back });
@@ -44,3 +45,6 @@ proto_message!(GetDisposedItems => internal::GetDisposedItems { disposition });
 proto_message!(DisposedItems => internal::DisposedItems { items, withheld });
 proto_message!(DisposedItem => internal::DisposedItem { evidence, file_name, case, size, destruction }
     renamed { sealed_at as sealed_at_ms });
+proto_message!(GetRelease => v1::GetReleaseRequest { evidence, log_index, log_size });
+proto_message!(FoundRelease => v1::GetReleaseResponse { release });
+proto_message!(Release => v1::ReleaseProof { extension, text, masks });

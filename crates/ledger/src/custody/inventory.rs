@@ -12,7 +12,7 @@ use custos_core::{
 use custos_verify::package::ITEMS_MAX;
 use sha2::{Digest, Sha256};
 
-use super::destroyed;
+use super::{destroyed, release};
 use crate::{
     Kv, KvRead, Outcome, ViewRequest,
     access::reading::Reader,
@@ -71,6 +71,9 @@ fn create(
     for id in &request.evidence {
         let named = |it: Rejection| Rejection { reason: format!("{} ({id})", it.reason), ..it };
         views::check_copy(kv, context, *id, grant).map_err(named)?;
+        if request.case.is_some() || request.evidence.len() > 1 {
+            release::check_not_redacted(kv, *id)?;
+        }
     }
     let inventory = request.case.as_deref().map(|it| take(kv, context, it, grant)).transpose()?;
     let included = inventory.iter().flat_map(|it| &it.included);

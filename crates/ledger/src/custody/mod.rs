@@ -14,6 +14,7 @@ pub mod proofs;
 pub(crate) mod proving;
 pub(crate) mod publish;
 pub(crate) mod queries;
+mod release;
 
 pub(crate) use entry::{NewEntry, actor_name};
 pub use leaf::{CustodyLeaf, HistorySubject, SamplingUnit, SealedSubject, Subject};

@@ -151,6 +151,7 @@ proof_queries! {
     ListTileItems => TileItems,
     DiscloseEntries => DisclosedEntries,
     GetDisposedItems => DisposedItems,
+    GetRelease => FoundRelease,
 }
 
 /// Requests the newest signed checkpoint.
@@ -235,6 +236,44 @@ pub struct HistoryLines {
     pub text: String,
     /// `from` of the next part.
     pub next: Option<LogIndex>,
+}
+
+/// Requests what the package of a redacted copy has in place of a history. It is rejected if that copy
+/// is not released. Needs protocol 2, and with `log_index` a reader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetRelease {
+    /// The redacted copy.
+    pub evidence: EvidenceId,
+    /// The entry in which the reader has copied it. Without it, the response has only the extension.
+    pub log_index: Option<LogIndex>,
+    /// Size of the checkpoint to which the proofs lead.
+    pub log_size: u64,
+}
+
+impl GetRelease {
+    /// Asks only whether an ID is that of a released copy, before a grant is used for it.
+    #[must_use]
+    pub fn check(evidence: EvidenceId) -> Self {
+        Self { evidence, log_index: None, log_size: 0 }
+    }
+}
+
+/// The response to [`GetRelease`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FoundRelease {
+    /// `None` if the ID is not that of a redacted copy.
+    pub release: Option<Release>,
+}
+
+/// The proof of a redacted copy.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Release {
+    /// For the name of the copy, without a dot.
+    pub extension: String,
+    /// The file `release.txt`.
+    pub text: String,
+    /// The file `masks.json`.
+    pub masks: String,
 }
 
 /// Starts the purpose of a copy for the package of a case.

@@ -13,7 +13,7 @@ use custos_verify::{
 };
 use sha2::{Digest, Sha256};
 
-use super::{disposed, history};
+use super::{disposed, history, release};
 use crate::{
     KvRead, Subject,
     access::reading::Reader,
@@ -61,6 +61,9 @@ pub(crate) fn respond(
         ProofQuery::GetDisposedItems(it) => {
             ProofResponse::DisposedItems(disposed::items(kv, it, reader.ok_or(required)?)?)
         }
+        ProofQuery::GetRelease(it) => {
+            ProofResponse::FoundRelease(release::find(kv, it, reader.ok_or(required))?)
+        }
         ProofQuery::ListTileItems(it) => ProofResponse::TileItems(tile_items(kv, it)),
     })
 }
@@ -98,7 +101,7 @@ fn signed_receipt(
     Ok(SignedReceipt { seal_index, text, writers: found.writers(), read_back })
 }
 
-fn content(
+pub(super) fn content(
     kv: &impl KvRead,
     seal: LogIndex,
     blake3: custos_core::Blake3Hash,
@@ -110,12 +113,17 @@ fn content(
     }
 }
 
-fn line(kv: &impl KvRead, index: LogIndex, size: u64, private: Option<Vec<u8>>) -> String {
+pub(super) fn line(
+    kv: &impl KvRead,
+    index: LogIndex,
+    size: u64,
+    private: Option<Vec<u8>>,
+) -> String {
     let leaf = custody_log::leaf(kv, index).expect("the log has no gaps");
     Entry::format(&leaf, private.as_deref(), &merkle::prove_inclusion(&Tree(kv), index.0, size))
 }
 
-fn check_size(kv: &impl KvRead, entry: LogIndex, size: u64) -> Result<(), Rejection> {
+pub(super) fn check_size(kv: &impl KvRead, entry: LogIndex, size: u64) -> Result<(), Rejection> {
     let current = custody_log::size(kv);
     if entry.0 < size && size <= current {
         return Ok(());

@@ -6,7 +6,8 @@ mod staging;
 use std::path::Path;
 
 use custos_client::ClientError;
-use custos_exchange::package::{self, PackageError, Progress, Request};
+use custos_core::records::Record;
+use custos_exchange::package::{self, PackageError, Progress, Request, Source};
 
 use self::staging::Staging;
 use super::{Session, verify};
@@ -34,12 +35,17 @@ pub(super) async fn export(session: &Session<'_>, args: &ExportArgs) -> Result<(
     let archive =
         is_archive.then(|| OutputFile::begin(&args.output, Existing::Keep)).transpose()?;
     let mut staging = Staging::beside(&args.output)?;
-    let request = Request {
+    let mut request = Request {
         evidence: args.evidence.clone(),
         case: args.case.clone(),
         grant: args.grant.clone(),
         purpose: args.purpose.clone(),
     };
+    if let ([], None, Some(id)) = (&args.evidence[..], &args.case, &args.grant)
+        && let Record::Grant(grant) = Remote(&session.client).grant(id).await?.record
+    {
+        (request.evidence, request.case) = (grant.evidence, grant.case);
+    }
     let (bars, mut transfer) = (session.console.progress(), None);
     let show = move |progress| match progress {
         Progress::Copying { evidence, size } => {
@@ -56,7 +62,7 @@ pub(super) async fn export(session: &Session<'_>, args: &ExportArgs) -> Result<(
         None => staging.publish(&args.output)?,
     }
     verify::print(session.console, &args.output, &report)?;
-    match (&args.case, &report.case) {
+    match (&request.case, &report.case) {
         (Some(_), None) => session.console.warn(
             "the package does not prove that it has the whole case; export it again when the \
              upgrade of the cluster is complete",
@@ -67,6 +73,12 @@ pub(super) async fn export(session: &Session<'_>, args: &ExportArgs) -> Result<(
             case.withheld.count
         )),
         _ => {}
+    }
+    if let Some(copy) = &report.redacted_copy
+        && copy.seal.time_stamp.is_some()
+        && copy.release.time_stamp.is_none()
+    {
+        session.console.warn("the release has no time-stamp yet; for one, export it again later");
     }
     session.note("checked with the keys in the package; the recipient needs `custos log keys`");
     Ok(())

@@ -84,7 +84,8 @@ async fn register(session: &Session<'_>, args: RegisterArgs) -> Result<()> {
     }
     let packages = register.into_packages();
     if packages.is_empty() {
-        let reason = "has only a clip, which is not a copy of its evidence".to_owned();
+        let part = if report.redacted_copy.is_some() { "redacted copy" } else { "clip" };
+        let reason = format!("has only a {part}, which is not a copy of its evidence");
         return Err(failure.unwrap_or(CliError::InputFile { path, reason }));
     }
     print(session, packages, "").await?;

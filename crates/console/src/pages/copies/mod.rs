@@ -23,7 +23,10 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
-use custos_core::{ErrorKind, EvidenceId, records::GrantScope};
+use custos_core::{
+    ErrorKind, EvidenceId, RejectionCode, Rule,
+    records::{Grant, GrantScope},
+};
 use custos_exchange::package::{self, Delivery, PackageError, Request, Selection};
 use custos_gateway::playback::LinkFile;
 use custos_verify::{
@@ -105,7 +108,15 @@ impl Order {
         blake3::hash(self.source.seed.as_bytes())
     }
 
+    /// Returns the extension of the redacted copy that is ordered. Fails if that is not released.
+    async fn redacted_extension(&self) -> Result<Option<String>, Failure> {
+        let single = self.file.map(|id| Request { evidence: vec![id], ..Request::default() });
+        let found = package::redacted_copy(&self.source, single.as_ref().unwrap_or(&self.request));
+        Ok(found.await.map_err(failure_of)?.map(|it| it.extension))
+    }
+
     async fn copies(&self) -> Result<Selection, Failure> {
+        self.redacted_extension().await?;
         if let Some(id) = self.file {
             return Ok([(id, self.request.purpose.clone())].into());
         }
@@ -136,9 +147,24 @@ fn failure_of(error: PackageError<WireError>) -> Failure {
         "A package can have at most 1,000 items. Select the evidence in parts, and export each part.",
         "一个证据包最多包含 1000 份证据。请分批选择证据，分别导出。",
     );
+    let is_about_redaction = |it: &WireError, code| it.code.zip(it.rule) == Some((code, Rule::R19));
     match error {
+        PackageError::Source(it) if is_about_redaction(&it, RejectionCode::InvalidState) => {
+            Failure::said(
+                "",
+                "This redacted copy is not released. A second person must watch and release it first.",
+                "该脱敏副本未经复核放行。请先由另一人观看并复核放行。",
+            )
+        }
+        PackageError::Source(it) if is_about_redaction(&it, RejectionCode::InvalidValue) => {
+            Failure::said(
+                "",
+                "A redacted copy needs a package of its own. Download it from the page of its grant.",
+                "脱敏副本须单独打包。请在它的调阅授权页面下载。",
+            )
+        }
         PackageError::Source(error) => match Failure::from(error) {
-            failure if failure.is(custos_core::RejectionCode::TooManyItems) => too_many,
+            failure if failure.is(RejectionCode::TooManyItems) => too_many,
             failure => failure,
         },
         PackageError::Item(_, error) => failure_of(*error),
@@ -195,8 +221,19 @@ async fn download(method: Method, headers: HeaderMap, visit: Visit) -> Result<Re
         part.map(|it| [(CONTENT_RANGE, format!("bytes {}-{}/{size}", it.start, it.end - 1))]);
     let length = (range.end - range.start).to_string();
     let resumable = [(ETAG, etag), (ACCEPT_RANGES, "bytes".to_owned()), (CONTENT_LENGTH, length)];
-    let named = attachment(&file_name(&visit, &copy.file), BINARY);
+    let name = match order.redacted_extension().await? {
+        Some(extension) => {
+            format!("{}.{extension}", redacted_name(&visit, order.source.grant_of(id)))
+        }
+        None => file_name(&visit, &copy.file),
+    };
+    let named = attachment(&name, BINARY);
     Ok((status, named, resumable, part, body(copy.stream(range).err_into()).await?).into_response())
+}
+
+/// The name of the original and the purpose of the grant could tell what the masks hide.
+fn redacted_name(visit: &Visit, grant: &Grant) -> String {
+    format!("{}-{}", visit.page.t("redacted-copy", "脱敏副本"), grant.id)
 }
 
 /// A part must not look like the original.
@@ -214,16 +251,23 @@ fn file_name(visit: &Visit, file: &LinkFile) -> String {
 }
 
 async fn send_package(visit: &Visit, order: Order) -> Result<Response, Failure> {
+    let is_redacted = order.redacted_extension().await?.is_some();
     let (Order { source, request, .. }, page, turn) = (order, &visit.page, turn()?);
     let grant = &source.grants[0];
     let delivery = Delivery {
-        folder: format!("{}-{}", page.t("package", "证据包"), grant.id),
+        folder: match is_redacted {
+            true => redacted_name(visit, grant),
+            false => format!("{}-{}", page.t("package", "证据包"), grant.id),
+        },
         agency: visit.console.agency_name(grant.org_unit.as_deref(), &grant.holder).await?,
         is_chinese: page.language.choose(false, true),
         time: page.now,
     };
     let subject = grant.case.as_ref().unwrap_or(&grant.purpose);
-    let name = format!("{subject:.NAME_CHARS_MAX$}-{}.zip", delivery.folder);
+    let name = match is_redacted {
+        true => format!("{}.zip", delivery.folder),
+        false => format!("{subject:.NAME_CHARS_MAX$}-{}.zip", delivery.folder),
+    };
     let (sender, mut parts) = mpsc::channel(2);
     let writer = tokio::spawn(async move {
         let _turn = turn;

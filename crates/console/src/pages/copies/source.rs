@@ -14,7 +14,7 @@ use custos_exchange::package::{CaseStatus, ClipDownload, Download, Source};
 use custos_gateway::{Gateway, playback::GrantedCopy};
 use custos_ledger::{
     LedgerQuery, ListEntries, ListEvidence,
-    proofs::{EndorsementProof, GetEndorsements, GetHistory},
+    proofs::{EndorsementProof, GetEndorsements, GetHistory, GetRelease, Release},
 };
 use custos_wire::{AnyCommandParts, WireError};
 use futures::{
@@ -193,6 +193,10 @@ impl Source for GrantedSource {
             Ok(Some((page.text, page.next)))
         });
         pages.boxed()
+    }
+
+    async fn release(&self, query: GetRelease) -> Result<Option<Release>> {
+        Ok(self.gateway.release_proof(&self.actor, query).await?)
     }
 
     async fn doubtful_times(&self) -> Result<DoubtfulTimes> {
