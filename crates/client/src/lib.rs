@@ -18,6 +18,7 @@ mod pages;
 mod put;
 mod reads;
 mod records;
+mod redaction;
 mod search;
 mod signing;
 mod source_file;

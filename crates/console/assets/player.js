@@ -112,7 +112,7 @@ class Player {
     if (!form || !closed) return;
     closed.element.prepend(form);
     const { purpose } = form.elements;
-    const given = element('review')?.dataset.purpose;
+    const given = (element('review') ?? element('redaction'))?.dataset.purpose;
     purpose.value ||= given ?? sessionStorage.getItem('purpose') ?? '';
     form.hidden = false;
     const isWriting = element('note')?.contains(document.activeElement);

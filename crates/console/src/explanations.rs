@@ -167,5 +167,6 @@ pub(crate) fn of(error: &WireError) -> Option<(&'static str, &'static str)> {
         (code.is_none() || *code == error.code)
             && (field.is_empty() || error.field.as_deref() == Some(field))
     });
-    found.map(|&(_, _, english, chinese)| (english, chinese))
+    let found = found.map(|&(_, _, english, chinese)| (english, chinese));
+    crate::pages::redaction::words::of_rejection(error).or(found)
 }

@@ -111,6 +111,8 @@ const CHINESE: &str = "
     station-silent=采集站失联 station-behind=采集站上传积压 backup-stale=备份未完成 alarms-undelivered=告警未送达
 
     viewing-copy=播放副本 poster=缩略图 sprite=进度条预览图 pictures=缩略图 transcript=语音转写 correction=转写更正
+    detection=人脸检测 proposals=人脸检测结果 redaction=脱敏 redacted-copy=脱敏副本
+    to-redact=待脱敏 to-release=待复核放行 to-deliver=待交付
 
     to-ordinary=降为普通 to-privacy=降为个人隐私 to-trade-secret=降为商业秘密
     no-location=无地点 no-officers=无执法人员 no-copy=无副本 check-failed=介质检测不合格 check-due=检测到期

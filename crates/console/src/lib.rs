@@ -135,6 +135,7 @@ impl Console {
             .merge(viewing::signed_in_routes())
             .merge(pages::cases::routes())
             .merge(pages::grant::routes())
+            .merge(pages::redaction::routes())
             .merge(pages::holds::routes())
             .merge(pages::expiring::routes())
             .merge(pages::dispositions::routes())

@@ -8,10 +8,11 @@ use crate::page::Page;
 /// More tabs than these do not fit beside each other, and are grouped in menus.
 const TABS_IN_A_ROW_MAX: usize = 8;
 /// Screens without a tab, and the tabs that lead to them.
-const PARENTS: [(&str, &str); 7] = [
+const PARENTS: [(&str, &str); 8] = [
     ("case", "cases"),
     ("evidence", "search"),
     ("side-by-side", "search"),
+    ("redactions", "grants"),
     ("samples", "reviews"),
     ("review", "reviews"),
     ("findings", "reviews"),

@@ -104,7 +104,7 @@ pub(crate) fn describe(file: &DerivedFile) -> Value {
 }
 
 /// Says why there is no viewing copy, in English and in Chinese.
-fn reason(code: &str) -> (&'static str, &'static str) {
+pub(crate) fn reason(code: &str) -> (&'static str, &'static str) {
     match code {
         "no-worker" | "missing-program" | "unconfined" => (
             "No server can convert it now. An administrator must start the media worker, which needs ffmpeg.",

@@ -14,7 +14,7 @@ pub const WORKER_PREFIX: &str = "media/";
 pub const ORIGINALS_MAX: usize = 200;
 /// Longest settings of a tool, reason of a failure, or problem of a worker.
 pub const TEXT_BYTES_MAX: usize = 1024;
-/// Largest derived file that is read as a whole, which is any but a viewing copy: 16 MiB.
+/// Largest derived file that is read as a whole, which is any but a copy: 16 MiB.
 pub const SMALL_FILE_BYTES_MAX: u64 = 16 << 20;
 /// Longest read of a worker: 1 MiB.
 pub const SOURCE_READ_BYTES_MAX: u32 = 1 << 20;
@@ -30,6 +30,9 @@ named_enum!(
         Transcript = "transcript",
         /// What people have corrected in the transcript.
         Correction = "correction",
+        /// The face tracks that are proposed for a redaction.
+        Proposals = "proposals",
+        RedactedCopy = "redacted-copy",
     }
 );
 
@@ -41,8 +44,16 @@ impl DerivedKind {
             Self::ViewingCopy => Some(JobKind::ViewingCopy),
             Self::Poster | Self::Sprite => Some(JobKind::Pictures),
             Self::Transcript => Some(JobKind::Transcript),
+            Self::Proposals => Some(JobKind::Detection),
+            Self::RedactedCopy => Some(JobKind::Redaction),
             Self::Correction => None,
         }
+    }
+
+    /// Whether it shows the original itself, and can be as large.
+    #[must_use]
+    pub fn is_copy(self) -> bool {
+        matches!(self, Self::ViewingCopy | Self::RedactedCopy)
     }
 
     /// Whether it has spoken words.
@@ -61,8 +72,20 @@ named_enum!(
         /// Makes the poster and the sprite.
         Pictures = "pictures",
         Transcript = "transcript",
+        /// Finds the faces for a redaction.
+        Detection = "detection",
+        /// Renders a redacted copy.
+        Redaction = "redaction",
     }
 );
+
+impl JobKind {
+    /// Whether only a step of a redaction starts it.
+    #[must_use]
+    pub fn is_for_redaction(self) -> bool {
+        matches!(self, Self::Detection | Self::Redaction)
+    }
+}
 
 named_enum!(
     JobState {

@@ -32,6 +32,7 @@ mod period;
 pub mod placement;
 mod profile;
 pub mod records;
+pub mod redaction;
 pub mod reference;
 pub mod repair;
 pub mod search;

@@ -48,6 +48,8 @@ work_lists! {
         ["Evidence whose lower classification waits for approval", "待批准降低密级的证据"], REQUESTED;
     CasesToDeclassify = "cases-to-declassify",
         ["Cases whose lower classification waits for approval", "待批准降低密级的案件"], REQUESTED;
+    Redactions = "redactions",
+        ["Redacted copies to make, release or deliver", "待制作、复核或交付的脱敏副本"], ["Answer due", "答复期限"];
 }
 
 /// Something that a person must do. It ends with its cause.

@@ -1,6 +1,7 @@
 use custos_core::{
     Rejection, RejectionCode, Role, Rule, Timestamp,
     limits::{COMMAND_BYTES_MAX, command_bytes_max},
+    redaction::DRAFT_COMMAND_BYTES_MAX,
 };
 use custos_wire::ProtoField;
 use prost::{
@@ -10,7 +11,9 @@ use prost::{
 
 use crate::{
     Command, DecodeError, Envelope, Stamp,
+    access::permissions::Permission,
     convert::{envelope_of, parse, stored_envelope, version},
+    derived::DerivedCommand,
     proto,
 };
 
@@ -45,7 +48,7 @@ impl Envelope {
     ///
     /// # Errors
     /// A rejection if it has more than [`COMMAND_BYTES_MAX`] bytes, unless it is a larger policy of
-    /// an administrator.
+    /// an administrator, or the masks of an editor.
     pub fn encode_checked(&self) -> Result<Vec<u8>, Rejection> {
         let bytes = self.encode();
         Self::check_size(&bytes)?;
@@ -65,6 +68,12 @@ impl Envelope {
         let bytes_max = match Self::decode(bytes).map(|it| (it.actor.role, it.command)) {
             Ok((Role::Administrator | Role::Developer, Command::Records { command, .. })) => {
                 command_bytes_max(&command)
+            }
+            Ok((role, Command::Derived(command)))
+                if Permission::Redact.is_held_by(role)
+                    && matches!(*command, DerivedCommand::AdvanceRedaction(_)) =>
+            {
+                DRAFT_COMMAND_BYTES_MAX
             }
             _ => COMMAND_BYTES_MAX,
         };

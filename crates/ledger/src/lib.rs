@@ -21,6 +21,7 @@ pub mod filing;
 mod kv;
 mod proto;
 mod query;
+mod redaction;
 pub mod references;
 mod retention;
 mod stamp;

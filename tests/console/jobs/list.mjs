@@ -8,7 +8,8 @@ import assert from 'node:assert/strict';
 /** The short run does the first job of each role. */
 export const JOBS = {
   officer: ['assign', 'first-sign-in', 'upload', 'own-recordings', 'open-case', 'correct', 'advance-and-close', 'reply'],
-  custodian: ['hold', 'find-by-words', 'watch', 'twenty-items', 'release', 'package', 'expiring', 'destroy', 'certificate'],
+  custodian: ['hold', 'find-by-words', 'find-by-thumbnail', 'watch', 'watch-h265', 'watch-avi', 'twenty-items', 'release', 'package',
+    'redact', 'expiring', 'destroy', 'certificate'],
   head: ['statistics', 'approve', 'sample'],
   administrator: ['add-recorder', 'add-person', 'add-unit', 'add-station', 'hand-over', 'offline-stations', 'policy', 'audit', 'cluster-health', 'set-up'],
   recipient: ['shared-clip', 'verify-package'],

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { decodedFrames, expectFrame, ffmpeg, seek, until, words } from '../harness.mjs';
-import { bug, extra } from './list.mjs';
+import { bug, job } from './list.mjs';
 import { click } from './office.mjs';
 
 /** @typedef {import('./office.mjs').Office} Office */
@@ -20,7 +20,7 @@ const withWorker = (state, action) => async (office) => {
   await office.restart();
 };
 
-extra('find-by-thumbnail', withWorker('on', async (office) => {
+job('find-by-thumbnail', withWorker('on', async (office) => {
   const evidence = await record(office, '夜市.mp4', '-c:v libx264 -preset ultrafast', '东街夜市');
   const page = await office.as('custodian');
   await until('the poster is made', async () => (await office.send('custodian', '/posters', { evidence }))[evidence]);
@@ -35,7 +35,7 @@ for (const [name, file, options] of [
   ['watch-h265', '巡查.mp4', '-c:v libx265 -preset ultrafast -x265-params log-level=none'],
   ['watch-avi', '导出.avi', '-c:v libx264 -preset ultrafast -c:a pcm_alaw'],
 ]) {
-  extra(name, withWorker('on', async (office) => {
+  job(name, withWorker('on', async (office) => {
     const page = await office.as('custodian', `/evidence/${await record(office, file, options, '西门菜场')}`);
     await page.getByLabel('查阅用途').fill('案件办理');
     await click(page, '查阅');

@@ -22,6 +22,8 @@ mod previews;
 mod properties;
 mod put_get_round_trip;
 mod records_cli;
+mod redacted_package;
+mod redaction;
 mod references;
 mod repeated_put;
 mod restart;

@@ -44,6 +44,8 @@ pub(crate) enum DerivedCommand {
 }
 
 fn job_kind() -> impl TypedValueParser<Value = JobKind> {
-    PossibleValuesParser::new(JobKind::ALL.iter().map(|it| it.name()))
-        .try_map(|it| it.parse::<JobKind>())
+    PossibleValuesParser::new(
+        JobKind::ALL.iter().filter(|it| !it.is_for_redaction()).map(|it| it.name()),
+    )
+    .try_map(|it| it.parse::<JobKind>())
 }

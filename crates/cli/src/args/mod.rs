@@ -5,6 +5,7 @@ mod backup;
 mod byte_range;
 mod ca;
 mod cluster;
+mod compare;
 mod damage;
 mod derived;
 mod details;
@@ -23,6 +24,7 @@ mod overview;
 mod proof;
 mod put;
 mod records;
+mod redaction;
 mod repair;
 mod scrub;
 mod stats;
@@ -39,6 +41,7 @@ pub(crate) use backup::{BackupArgs, BackupCommand};
 pub(crate) use byte_range::ByteRange;
 pub(crate) use ca::CaCommand;
 pub(crate) use cluster::{ClockCommand, ClusterCommand, PlacementGroupsCommand};
+pub(crate) use compare::CompareArgs;
 pub(crate) use damage::DamageCommand;
 pub(crate) use derived::DerivedCommand;
 pub(crate) use disk::DiskCommand;
@@ -54,8 +57,8 @@ pub(crate) use model::{ModelArgs, ModelCommand};
 pub(crate) use node::NodeCommand;
 pub(crate) use overview::definition;
 pub(crate) use proof::{
-    AuditArgs, ExportArgs, KeysArgs, PackageCommand, ReceiptCommand, RecoveryCommand, RegisterArgs,
-    VerifyArgs, WitnessArgs, WitnessCommand,
+    AuditArgs, ExportArgs, KeysArgs, OutsiderArgs, PackageCommand, ReceiptCommand, RecoveryCommand,
+    RegisterArgs, VerifyArgs, WitnessArgs, WitnessCommand,
 };
 pub(crate) use put::PutArgs;
 #[cfg(test)]
@@ -64,6 +67,7 @@ pub(crate) use records::*;
 pub(crate) use records::{
     FindingCommand, ReviewCommand, SampleCommand, SampleDrawArgs, VolumeCommand,
 };
+pub(crate) use redaction::{OnlineRedactionCommand, RedactionCommand, RedactionPart};
 pub(crate) use repair::{DrainArgs, RepairCommand};
 pub(crate) use scrub::{ScrubCommand, ScrubPace, ScrubTarget};
 pub(crate) use stats::{AssessmentArgs, FilterArgs, StatsArgs, StatsCommand};
@@ -175,6 +179,9 @@ pub(crate) enum Command {
     /// List and request viewing copies, pictures and transcripts
     #[command(subcommand)]
     Derived(DerivedCommand),
+    /// Make, release and check copies in which faces, areas and sound are masked
+    #[command(subcommand, after_help = redaction::HELP)]
+    Redaction(RedactionCommand),
     /// Print a link that signs one browser in to the console
     #[command(after_help = LOGIN_HELP)]
     Login,

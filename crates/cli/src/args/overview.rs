@@ -16,7 +16,7 @@ const GROUPS: [(&str, &str); 7] = [
     ("stations and other programs", "put receipt link watch"),
     (
         "custodians",
-        "case evidence dispatch recording volume hold retention dispose export package media-copy",
+        "case evidence dispatch recording volume hold retention dispose redaction export package media-copy",
     ),
     ("reviewers and unit heads", "sample review finding stats assessment"),
     ("courts and auditors", "verify log witness"),

@@ -21,7 +21,8 @@ use crate::{
     table::{self, Row, joined, left, right},
 };
 
-const POLL_INTERVAL: Duration = Duration::from_millis(300);
+pub(super) const NEEDS_RETRY: &str = "has failed, and only --retry starts it again";
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// A worker that has just started, or whose model has just been installed, reports within this time.
 const WORKER_WAIT_MAX: Duration = Duration::from_secs(15);
 
@@ -40,7 +41,7 @@ pub(super) async fn run(session: &Session<'_>, command: DerivedCommand) -> Resul
                 .set_consequence("the job continues; `custos derived ls` shows its state");
             let started = Instant::now();
             while let Some(job) = found.job(kind).filter(|it| it.state != JobState::Done) {
-                check(job, started.elapsed())?;
+                check(job, started.elapsed(), NEEDS_RETRY)?;
                 if !wait {
                     break;
                 }
@@ -62,11 +63,13 @@ fn parse(sent: Option<v1::Derivatives>) -> Result<Derivatives> {
 }
 
 /// Fails if waiting does not help.
-fn check(Job { kind, state, code, detail, .. }: &Job, waited: Duration) -> Result<(), ClientError> {
+pub(super) fn check(
+    Job { kind, state, code, detail, .. }: &Job,
+    waited: Duration,
+    if_failed: &str,
+) -> Result<(), ClientError> {
     let (error, outcome) = match state {
-        JobState::Failed => {
-            (ErrorKind::FailedPrecondition, "has failed, and only --retry starts it again")
-        }
+        JobState::Failed => (ErrorKind::FailedPrecondition, if_failed),
         JobState::Excluded => (ErrorKind::FailedPrecondition, "is excluded"),
         _ if code == "no-worker" && waited > WORKER_WAIT_MAX => {
             (ErrorKind::Unavailable, "stays queued")
@@ -102,14 +105,17 @@ fn file_row(file: &DerivedFile) -> Row {
     ]
 }
 
-fn job_row(job: &Job) -> Row {
-    let state = match job.state {
+pub(super) fn state_of(job: &Job) -> String {
+    match job.state {
         JobState::Running => format!("running, {} %", job.percent),
         state => state.to_string(),
-    };
+    }
+}
+
+fn job_row(job: &Job) -> Row {
     vec![
         left("JOB", job.kind),
-        left("STATE", state),
+        left("STATE", state_of(job)),
         right("ATTEMPTS", job.attempts),
         left("REASON", &job.detail),
     ]

@@ -4,6 +4,7 @@ mod audit;
 mod backup;
 mod ca;
 mod cluster;
+mod compare;
 mod copies;
 mod derived;
 mod disk;
@@ -22,6 +23,8 @@ mod proof;
 mod put;
 mod records;
 mod recovery;
+mod redacted_report;
+mod redaction;
 mod references;
 mod repair;
 mod scrub;
@@ -42,7 +45,7 @@ use self::session::Session;
 use crate::{
     args::{
         Cli, ClusterCommand, Command, DamageCommand, LogCommand, PolicyCommand, RecordsCommands,
-        StationCommand, WitnessCommand,
+        RedactionCommand, StationCommand, WitnessCommand,
     },
     error::Result,
     output::{Console, OutputFormat},
@@ -82,6 +85,7 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Ca(command) => ca::run(command, console),
         Command::Model(args) => model::run(args, console).await,
         Command::Verify(args) => verify::package(args, console).await,
+        Command::Redaction(RedactionCommand::Compare(args)) => compare::run(&args, console).await,
         Command::Receipt(command) => verify::receipt(command, console, connect).await,
         Command::Log(LogCommand::Audit(args)) => audit::run(&args, console, connect).await,
         Command::Witness(WitnessCommand::Run(args)) => witness::run(&args, console).await,
@@ -96,6 +100,9 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Watch(args) => watch::run(&connect()?, args).await,
         Command::Show { evidence_id } => show::run(&connect()?, evidence_id).await,
         Command::Derived(command) => derived::run(&connect()?, command).await,
+        Command::Redaction(RedactionCommand::Online(command)) => {
+            redaction::run(&connect()?, command).await
+        }
         Command::Login => link::login(&connect()?).await,
         Command::Logout => link::logout(&connect()?).await,
         Command::Link(command) => link::run(&connect()?, command).await,

@@ -6,6 +6,7 @@ use custos_core::{
 };
 use custos_wire::statement;
 
+use super::redaction::words;
 use crate::{advice, failure::sentences, language::Language, page::Page};
 
 pub(super) struct EntryRow {
@@ -33,6 +34,7 @@ impl EntryRow {
         }));
         parts.extend(parameters.iter().filter_map(|(key, value)| describe(page, *key, value)));
         let (action, detail) = (page.name(entry.action), parts.join(" · "));
+        let detail = words::of_entry(page, &entry.parameters).unwrap_or(detail);
         let action = match parameters.first().filter(|_| entry.action != CustodyAction::Rejected) {
             Some((Key::Command, name)) => decision(page, name).map_or(action, str::to_owned),
             _ => action,
@@ -68,7 +70,7 @@ fn decision(page: &Page, command: &str) -> Option<&'static str> {
         "decline_hold" => page.t("Decided against a hold", "决定不予保全"),
         "dismiss_match" => page.t("Doubtful match dismissed", "匹配存疑，保持现状"),
         "withdraw_dispatch_rule" => page.t("Dispatch rule withdrawn", "撤回派警归案规则"),
-        _ => return None,
+        _ => return words::of_command(page, command),
     })
 }
 

@@ -5,7 +5,6 @@ use axum::{
 };
 use custos_core::{
     CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Timestamp,
-    derived::DerivedKind,
     details::DescriptorDetails,
     filing::{DispatchRule, Filing, FilingReport, Unattributed},
     media::{FileProperties, TimeSource, UtcOffset},
@@ -18,12 +17,13 @@ use super::{
     Permissions, Visit,
     grants::{self, GrantRow},
     item::{Item, Screen},
-    upload,
+    redaction, upload,
 };
 use crate::{
     failure::Failure,
     form,
     page::{Page, render},
+    table::Table,
 };
 
 const ENTRIES_MAX: usize = 200;
@@ -49,6 +49,7 @@ struct EvidenceScreen {
     retain_until: Timestamp,
     holds: Vec<Hold>,
     grants: Vec<GrantRow>,
+    redactions: Option<Table>,
     reviews: Vec<Review>,
     concurrent: Vec<Item>,
     entries: Vec<CustodyEntry>,
@@ -106,6 +107,10 @@ impl EvidenceScreen {
         Some(self.page.t(english, chinese))
     }
 
+    fn can_redact(&self) -> bool {
+        self.permissions.has(Permission::Redact) && redaction::is_possible(&self.item.evidence)
+    }
+
     /// The viewer can choose the part.
     fn can_clip(&self) -> bool {
         self.item.descriptor.kind.is_audio_visual() && self.permissions.has(Permission::View)
@@ -114,13 +119,16 @@ impl EvidenceScreen {
 
 pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure> {
     let id: EvidenceId = form::parse("evidence", &id)?;
-    // The grant of a clip can name the viewing copy, which has no page of its own.
-    let mut copy = None;
+    // A grant can name a derived file. Only a redacted copy has a page of its own.
+    let mut derived = Vec::new();
     if let Some(found) = visit.console.gateway.derivatives(&visit.actor, &[id], None).await?.pop() {
         if found.original != id {
+            if let Ok(it) = visit.console.gateway.redaction(&visit.actor, &id.to_string()).await {
+                return Ok(Redirect::to(&redaction::url(&it.redaction.id)).into_response());
+            }
             return Ok(Redirect::to(&format!("/evidence/{}", found.original)).into_response());
         }
-        copy = found.file(DerivedKind::ViewingCopy).map(|it| it.id);
+        derived = found.files;
     }
     let permissions = visit.permissions_for(id).await?;
     let from = LogIndex(visit.query.parse("entry")?.unwrap_or(0));
@@ -141,7 +149,7 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
     let screens = vec![item.screen(&permissions, usable)];
     let grants = grants
         .into_iter()
-        .filter(|it| item.is_in(it) || copy.is_some_and(|id| it.evidence == [id]))
+        .filter(|it| item.is_in(it) || derived.iter().any(|file| it.evidence == [file.id]))
         .collect();
     let mut grants = grants::rows(&visit, grants).await?;
     grants.iter_mut().for_each(|it| it.link_evidence = it.link_evidence.or(Some(id)));
@@ -170,6 +178,7 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
             .pop()
             .and_then(|it| it.properties),
         grants,
+        redactions: redaction::of_item(&visit, id).await?,
         reviews: super::reviews::of_evidence(&visit, id).await?,
         tile_url: visit.console.options.tile_url.clone().unwrap_or_default(),
         page: visit.page,

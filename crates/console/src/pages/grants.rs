@@ -7,6 +7,7 @@ use custos_core::{
     records::{
         Classification, Grant, GrantScope, GrantState, ListPage, Record, RecordList, RecordPage,
     },
+    redaction::Redaction,
 };
 use custos_ledger::{
     GetEvidenceSummary,
@@ -14,7 +15,7 @@ use custos_ledger::{
 };
 use futures::future::try_join_all;
 
-use super::{Permissions, Visit, case_url, list};
+use super::{Permissions, Visit, case_url, list, redaction};
 use crate::{
     failure::Failure,
     page::{Page, render},
@@ -49,6 +50,9 @@ pub(super) struct GrantRow {
     pub(super) may_revoke: bool,
     pub(super) may_link: bool,
     pub(super) may_copy: bool,
+    pub(super) may_redact: bool,
+    /// It waits for this, or covers its copy.
+    pub(super) redaction: Option<Redaction>,
     /// What a link or a download would have, if that is unambiguous.
     pub(super) link_evidence: Option<EvidenceId>,
     /// Its only evidence item, if the viewer may read that.
@@ -76,6 +80,9 @@ impl GrantRow {
 
     /// Names its case, its only item, or the number of its items.
     pub(super) fn subject(&self, page: &Page) -> String {
+        if let Some(redaction) = &self.redaction {
+            return format!("{} {}", page.t("Redacted copy", "脱敏副本"), redaction.id);
+        }
         let named = self.item.as_ref().map(|it| name_of(page, it)).or(self.grant.case.clone());
         named.unwrap_or_else(|| match self.grant.evidence.len() {
             1 => page.t("1 item", "1 份证据").to_owned(),
@@ -150,7 +157,8 @@ pub(super) async fn rows(visit: &Visit, grants: Vec<Grant>) -> Result<Vec<GrantR
     let only = |it: &Grant| it.evidence.first().copied().filter(|_| it.evidence.len() == 1);
     let ids = Vec::from_iter(grants.iter().map(only));
     let items = try_join_all(ids.into_iter().map(|id| readable(visit, id))).await?;
-    for (grant, item) in grants.into_iter().zip(items) {
+    let redactions = redaction::of_grants(visit, &grants).await?;
+    for ((grant, item), redaction) in grants.into_iter().zip(items).zip(redactions) {
         if !by_unit.contains_key(&grant.org_unit) {
             by_unit.insert(
                 grant.org_unit.clone(),
@@ -168,6 +176,11 @@ pub(super) async fn rows(visit: &Visit, grants: Vec<Grant>) -> Result<Vec<GrantR
             may_revoke: is_active && !may_decide && (is_own || permissions.has(Permission::Revoke)),
             may_link: is_own && grant.external_party.is_some() && is_usable(&grant, visit.page.now),
             may_copy: is_own && allows_copy(&grant, visit.page.now),
+            may_redact: is_pending
+                && permissions.has(Permission::Redact)
+                && (grant.external_party.is_some() && grant.range.is_none())
+                && item.as_ref().is_some_and(redaction::is_possible),
+            redaction,
             link_evidence: only(&grant),
             item,
             grant,

@@ -17,10 +17,11 @@ use custos_core::{
 use custos_ledger::{finding::FindRecords, tasks::ListTasks, tokens::Permission};
 use futures::future::{join_all, try_join_all};
 
-use super::{Visit, approvals, cluster, expiring, first_steps, grants, list, search};
+use super::{Visit, approvals, cluster, expiring, first_steps, grants, list, redaction, search};
 use crate::{
     failure::Failure,
     page::{Page, render},
+    table::Table,
 };
 
 /// Lists are counted up to this number, which is shown as `99+`.
@@ -106,6 +107,7 @@ struct HomeScreen {
     page: Page,
     unit: Option<String>,
     sections: Vec<Section>,
+    redactions: Option<Table>,
 }
 
 struct Section {
@@ -149,9 +151,12 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         counter.section(page.t("Due", "期限提醒"), "", due(page)),
         counter.section(page.t("Equipment", "设备与系统"), "faults", broken(page)),
         counter.section(page.t("Yours", "我的工作"), "", own(page)),
-    ])
-    .await;
-    Ok(render(&HomeScreen { page: visit.page, unit, sections }))
+    ]);
+    let redactions = redaction::waiting(&visit, counter.unit.clone());
+    let (sections, redactions) =
+        tokio::join!(sections, tokio::time::timeout(COUNT_WAIT, redactions));
+    let redactions = redactions.ok().flatten();
+    Ok(render(&HomeScreen { page: visit.page, unit, sections, redactions }))
 }
 
 /// Counts in the search index or in short lists, so that the amount of evidence does not matter.

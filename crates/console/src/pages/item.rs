@@ -117,6 +117,7 @@ pub(super) struct Screen {
     pub(super) evidence: EvidenceSummary,
     pub(super) label: String,
     pub(super) is_permitted: bool,
+    pub(super) is_redacted: bool,
     pub(super) grant: Option<Grant>,
     /// The secret of a link that exists already.
     pub(super) link: String,
@@ -133,6 +134,7 @@ impl Screen {
             evidence: evidence.clone(),
             label: String::new(),
             is_permitted: true,
+            is_redacted: false,
             grant: None,
             link: String::new(),
             captured_ms: captured_at.map(|it| it.as_millis().to_string()).unwrap_or_default(),

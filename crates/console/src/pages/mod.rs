@@ -29,6 +29,7 @@ pub(crate) mod people;
 mod picker;
 mod policy;
 mod recorders;
+pub(crate) mod redaction;
 pub(crate) mod reviews;
 mod roles;
 pub(crate) mod search;

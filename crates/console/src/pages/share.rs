@@ -10,7 +10,7 @@ use axum::{
 use bytes::Bytes;
 use custos_core::{EvidenceSummary, RejectionCode, Timestamp, records::Grant, text::narrow};
 
-use super::item::Screen;
+use super::{item::Screen, redaction::Withheld};
 use crate::{
     Console,
     failure::Failure,
@@ -33,6 +33,7 @@ struct ShareScreen {
     page: Page,
     screens: Vec<Screen>,
     grant: Grant,
+    withheld: Option<Withheld>,
     agency: String,
     captured_at: Option<Timestamp>,
     expires_at: Timestamp,
@@ -58,13 +59,15 @@ pub(crate) async fn show(
     let evidence = EvidenceSummary::from(view.record);
     let stated = evidence.media.as_ref().and_then(|it| it.captured_at);
     let captured_at = evidence.descriptor.captured_at.or(stated);
-    let screens =
+    let mut screens =
         vec![Screen { link: secret, ..Screen::new(&evidence, captured_at).under(&grant) }];
+    let withheld = Withheld::of_link(&console, &page, &access.token.owner, &mut screens[0]).await?;
     let captured_at = captured_at.map(|it| it.plus_seconds(screens[0].start_ms / 1000));
     Ok(render(&ShareScreen {
         page,
         screens,
         grant,
+        withheld,
         agency,
         captured_at,
         expires_at: access.token.expires_at,

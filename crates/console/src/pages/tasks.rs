@@ -11,7 +11,7 @@ use custos_core::{
 use custos_ledger::{tasks::ListTasks, tokens::Permission};
 use futures::future::try_join_all;
 
-use super::{Visit, case_url, dispositions, expiring, item::Item, list};
+use super::{Visit, case_url, dispositions, expiring, item::Item, list, redaction};
 use crate::{
     failure::Failure,
     page::{Page, render},
@@ -184,6 +184,7 @@ async fn work_list(
         found => found?,
     };
     let tasks = found.tasks.into_iter().map(|it| {
+        let of_redaction = (it.kind == "redaction").then(|| redaction::url(&it.id));
         let mut details: Vec<_> = it.causes.iter().map(|cause| page.name(cause)).collect();
         let (title, detail) = match it.kind == "evidence" && !it.detail.is_empty() {
             true => (it.detail, None),
@@ -193,7 +194,7 @@ async fn work_list(
         let of_evidence = it.evidence.map(|id| format!("/evidence/{id}"));
         Task {
             title,
-            url: of_evidence.or(it.case.as_deref().map(case_url)),
+            url: of_redaction.or(of_evidence).or(it.case.as_deref().map(case_url)),
             detail: details.join(" · "),
             person: it.person.unwrap_or_default(),
             time: it.time,

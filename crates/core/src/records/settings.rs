@@ -64,6 +64,18 @@ settings! {
         "Lists also show the posters of classified evidence.";
     PostersOnlyOwn = "posters_only_own", R19, Values::Switch,
         "Only the officers of an item or of its case see its poster.";
+    RedactForPrivacy = "redact_for_privacy", R19, Values::SwitchedOn,
+        "A redaction may withhold something for the privacy of another person.";
+    RedactForMinor = "redact_for_minor", R19, Values::SwitchedOn,
+        "A redaction may withhold something to protect a minor.";
+    RedactForWitness = "redact_for_witness", R19, Values::SwitchedOn,
+        "A redaction may withhold something to protect a witness or informant.";
+    RedactForTradeSecret = "redact_for_trade_secret", R19, Values::SwitchedOn,
+        "A redaction may withhold something as a trade secret.";
+    RedactForStateSecret = "redact_for_state_secret", R19, Values::SwitchedOn,
+        "A redaction may withhold something as a state secret.";
+    RedactForEnforcement = "redact_for_enforcement", R19, Values::SwitchedOn,
+        "A redaction may withhold something as confidential enforcement work.";
 }
 
 enum Values {

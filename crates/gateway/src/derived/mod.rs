@@ -1,10 +1,11 @@
 //! Derived files (ADR 54). This file serves people, and `workers.rs` the media workers.
 
+mod redactions;
 mod workers;
 
 use bytes::Bytes;
 use custos_core::{
-    Actor, EvidenceId, LogIndex, Rejection, RejectionCode, Rule,
+    Actor, EvidenceId, LogIndex, Rejection, RejectionCode, Rule, ViewSession,
     derived::{
         Derivation, Derivatives, DerivedFile, DerivedKind, JobKind, JobState, MediaStatus,
         TranscriptChange,
@@ -129,15 +130,19 @@ impl Gateway {
         self,
         ReleasedFile { file, view }: ReleasedFile,
     ) -> Result<Option<(DerivedFile, Vec<u8>)>, GatewayError> {
-        let mut bytes = Vec::new();
-        let read = async { Content::open(self, view).await?.read(0..file.size, &mut bytes).await };
-        match read.await {
+        match self.read_whole(view).await {
             Err(error) if !file.derivation.kind.is_text() => {
                 warn!(evidence = %file.original, %error, "cannot read a picture");
                 Ok(None)
             }
-            read => read.map(|()| Some((file, bytes))),
+            read => read.map(|bytes| Some((file, bytes))),
         }
+    }
+
+    async fn read_whole(self, view: ViewSession) -> Result<Vec<u8>, GatewayError> {
+        let (size, mut bytes) = (view.record.parts.size, Vec::new());
+        Content::open(self, view).await?.read(0..size, &mut bytes).await?;
+        Ok(bytes)
     }
 
     /// Stores a derived file that a person has made.

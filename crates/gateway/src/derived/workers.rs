@@ -10,8 +10,8 @@ use custos_core::{
     search::{Search, SearchFilter},
 };
 use custos_ledger::derived::{
-    AddSibling, Assignment, AssignmentId, ClaimJob, DerivedOutcome, GetAssignment, IsClaimDue,
-    UpdateJob,
+    AddSibling, Assignment, AssignmentId, ClaimJob, DerivedOutcome, GetAssignment, GetPlan,
+    IsClaimDue, UpdateJob,
 };
 use custos_remote::worker_of;
 use custos_wire::{
@@ -145,12 +145,19 @@ impl WorkerService for Workers {
         if !gateway.read_as(&worker, is_due).await? {
             return Ok(Response::new(ClaimJobResponse { job: None }));
         }
-        let job = gateway.assigned(&worker, claim.into()).await?.map(|it| AssignedJob {
+        let (assigned, mut plan) = (gateway.assigned(&worker, claim.into()).await?, String::new());
+        if let Some(it) = assigned.as_ref().filter(|it| it.kind.is_for_redaction()) {
+            plan = gateway
+                .read_as(&worker, GetPlan { id: it.id, now: gateway.cluster_time() })
+                .await?;
+        }
+        let job = assigned.map(|it| AssignedJob {
             assignment: it.id.to_proto(),
             kind: it.kind.to_proto(),
             original: Some(source_of(&it.original)),
             is_requested: it.is_requested,
             stored: it.stored.to_proto(),
+            plan: plan.into_bytes(),
         });
         Ok(Response::new(ClaimJobResponse { job }))
     }

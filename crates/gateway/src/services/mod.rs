@@ -14,6 +14,7 @@ mod grant;
 mod inspection;
 mod link;
 mod playback;
+mod redaction;
 mod retention;
 mod review;
 mod station;
@@ -53,6 +54,7 @@ use custos_wire::{
         grant_service_server::GrantServiceServer,
         inspection_service_server::InspectionServiceServer, link_service_server::LinkServiceServer,
         playback_service_server::PlaybackServiceServer,
+        redaction_service_server::RedactionServiceServer,
         retention_service_server::RetentionServiceServer,
         review_service_server::ReviewServiceServer, station_service_server::StationServiceServer,
         statistics_service_server::StatisticsServiceServer, task_service_server::TaskServiceServer,
@@ -105,6 +107,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         CopyServiceServer,
         CustodyLogServiceServer,
         DerivedFileServiceServer,
+        RedactionServiceServer,
         DirectoryServiceServer,
         EvidenceServiceServer,
         FilingServiceServer,

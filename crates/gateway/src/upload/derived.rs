@@ -27,7 +27,7 @@ pub(crate) enum DerivedPart {
 /// Even a client that knows nothing of derived files shows that this is one.
 fn descriptor(original: EvidenceId, derived: DerivedKind) -> Descriptor {
     let (kind, extension) = match derived {
-        DerivedKind::ViewingCopy => (EvidenceKind::Video, "mp4"),
+        DerivedKind::ViewingCopy | DerivedKind::RedactedCopy => (EvidenceKind::Video, "mp4"),
         DerivedKind::Poster | DerivedKind::Sprite => (EvidenceKind::Photo, "jpg"),
         _ => (EvidenceKind::Electronic, "json"),
     };

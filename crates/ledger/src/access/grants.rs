@@ -24,6 +24,7 @@ use crate::{
         },
         dispatch::{RecordsContext, handlers},
     },
+    redaction::release,
     stored::{clock::Clock, revisions},
 };
 
@@ -227,8 +228,7 @@ fn deny(
     DenyGrant { grant: id, reason }: &DenyGrant,
 ) -> Result<Outcome, Rejection> {
     let grant = Grant { state: GrantState::Denied, ..decide(kv, context, id, reason)? };
-    let parameters = Parameters::default().with(ParameterKey::Reason, reason);
-    context.save(kv, parameters, Record::Grant(grant))
+    end(kv, context, &grant, reason)
 }
 
 fn approve(
@@ -245,6 +245,7 @@ fn approve(
         classification = classification.max(Some(effective_classification(kv, &metadata)));
     }
     classification.map_or(Ok(()), |highest| context.principal.check_cleared(highest))?;
+    let redaction = release::check_approval(kv, context, &grant)?;
     let latest = context.now.plus_days(context.policy.max_grant_days);
     let requested = grant.requested_until.map(|it| clock.deadline(it).min(latest));
     let until = request.valid_until.map(|it| clock.deadline(it)).or(requested).unwrap_or(latest);
@@ -262,7 +263,11 @@ fn approve(
     let parameters = Parameters::default()
         .with(ParameterKey::Until, until)
         .with(ParameterKey::Reason, &request.reason);
-    context.save(kv, parameters, Record::Grant(grant))
+    let outcome = context.save(kv, parameters, Record::Grant(grant.clone()))?;
+    if let Some(redaction) = redaction {
+        release::enter(kv, context, redaction, grant);
+    }
+    Ok(outcome)
 }
 
 fn revoke(
@@ -280,8 +285,20 @@ fn revoke(
     check_state(&grant, &[GrantState::Pending, GrantState::Approved])?;
     grant.state = GrantState::Revoked;
     grant.revoked = Some(context.attribution(reason));
+    end(kv, context, &grant, reason)
+}
+
+/// Saves a denied or revoked grant.
+fn end(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    grant: &Grant,
+    reason: &str,
+) -> Result<Outcome, Rejection> {
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);
-    context.save(kv, parameters, Record::Grant(grant))
+    let outcome = context.save(kv, parameters, Record::Grant(grant.clone()))?;
+    release::withdraw(kv, context, grant);
+    Ok(outcome)
 }
 
 pub(crate) fn is_holder(principal: &Principal<'_>, grant: &Grant) -> bool {

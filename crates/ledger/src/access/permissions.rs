@@ -100,6 +100,7 @@ permissions!(
     Export = "export records": Custodian Agency, UnitHead Agency, Auditor Agency, Integration Agency;
     ConfirmClock = "confirm the clock": Auditor Anywhere, Administrator Anywhere;
     CompleteDestruction = "complete destructions": ;
+    Redact = "redact evidence": Custodian Unit, UnitHead Unit;
 );
 
 impl Permission {

@@ -182,13 +182,14 @@ fn create_link(
         (None, seconds) => expiry(context, seconds, LINK_SECONDS_MAX)?,
     };
     let expires_at =
-        grant.and_then(|it| it.valid_until).map_or(expires_at, |it| it.min(expires_at));
+        grant.as_ref().and_then(|it| it.valid_until).map_or(expires_at, |it| it.min(expires_at));
     let mut link =
         Link { target: target.clone(), log_index: None, wrong_codes: 0, last_wrong_code: None };
     let token = new_token(kv, context, *id, expires_at, TokenKind::Link(link.clone()))?;
     let parameters = link_parameters(kv, *id, target).with(ParameterKey::Until, expires_at);
     let log_index = match target.code {
         Some(_) => {
+            grant.iter().for_each(|it| crate::redaction::release::note_answer(kv, it));
             let parameters = parameters.with(ParameterKey::Purpose, &target.purpose);
             enter(kv, context, CustodyAction::LinkCreated, target, parameters)
         }

@@ -5,10 +5,11 @@ use custos_wire::{FieldError, ProtoField, proto_message, proto_oneof};
 
 use crate::{
     derived::{
-        AbortDerived, AddSibling, Assignment, AssignmentId, ClaimJob, DerivedCommand,
-        DerivedOutcome, DerivedQuery, DerivedResponse, GetAssignment, GetDerivatives,
-        GetMediaStatus, IsClaimDue, ListDerivedShards, ListTranscriptChanges, OpenDerived, Origin,
-        ReadDerived, ReleasedFile, RequestJob, SealDerived, Shards, UpdateJob,
+        AbortDerived, AddSibling, AdvanceRedaction, Assignment, AssignmentId, ClaimJob,
+        DerivedCommand, DerivedOutcome, DerivedQuery, DerivedResponse, GetAssignment,
+        GetDerivatives, GetMediaStatus, GetPlan, GetRedaction, IsClaimDue, ListDerivedShards,
+        ListRedactions, ListTranscriptChanges, OpenDerived, Origin, ReadDerived, ReadProposals,
+        ReleasedFile, RequestJob, SealDerived, Shards, StartRedaction, UpdateJob,
     },
     proto::{self, internal},
 };
@@ -27,6 +28,7 @@ impl ProtoField<Vec<u8>> for AssignmentId {
 
 proto_oneof!(DerivedCommand => proto::derived_command::Command {
     RequestJob, ClaimJob, UpdateJob, AddSibling, OpenDerived, SealDerived, AbortDerived, ReadDerived,
+    StartRedaction, AdvanceRedaction, ReadProposals,
 });
 proto_message!(RequestJob => proto::RequestJob { original, kind, grant, retry });
 proto_message!(ClaimJob => proto::ClaimJob {
@@ -40,15 +42,18 @@ proto_message!(SealDerived => proto::SealDerived { id, holdings } required { ori
 proto_message!(Origin => proto::DerivedOrigin { original } required { derivation });
 proto_message!(AbortDerived => proto::AbortDerived { id });
 proto_message!(ReadDerived => proto::ReadDerived { originals, kinds, grant });
+proto_message!(StartRedaction => proto::StartRedaction { original, start_ms, end_ms, grant });
+proto_message!(AdvanceRedaction => proto::AdvanceRedaction { redaction } required { step });
+proto_message!(ReadProposals => proto::ReadProposals { redaction });
 
-proto_message!(DerivedOutcome => internal::DerivedOutcome { assignment, files });
+proto_message!(DerivedOutcome => internal::DerivedOutcome { assignment, files, redaction });
 proto_message!(Assignment => internal::JobAssignment { id, kind, is_requested, stored, siblings }
     required { original });
 proto_message!(ReleasedFile => internal::ReleasedFile {} required { file, view });
 
 proto_oneof!(DerivedQuery => internal::derived_query::Query {
     GetDerivatives, GetAssignment, IsClaimDue, GetMediaStatus, ListTranscriptChanges,
-    ListDerivedShards,
+    ListDerivedShards, GetRedaction, ListRedactions, GetPlan,
 });
 proto_message!(GetDerivatives => internal::DerivativesQuery { evidence, grant }
     renamed { now as now_ms });
@@ -57,8 +62,11 @@ proto_message!(IsClaimDue => internal::ClaimQuery {} required { claim } renamed 
 proto_message!(GetMediaStatus => internal::MediaStatusQuery {} renamed { now as now_ms });
 proto_message!(ListTranscriptChanges => internal::TranscriptChangesQuery { from });
 proto_message!(ListDerivedShards => internal::DerivedShardsQuery { original });
+proto_message!(GetRedaction => internal::RedactionQuery { id } renamed { now as now_ms });
+proto_message!(ListRedactions => internal::RedactionsQuery { original, after });
+proto_message!(GetPlan => internal::AssignmentQuery { id } renamed { now as now_ms });
 proto_message!(DerivedResponse => internal::DerivedResponse {
-    derivatives, assignment, is_due, changes, shards,
-} required { status });
+    derivatives, assignment, is_due, changes, shards, redaction, plan,
+} required { status, redactions });
 proto_message!(Shards => internal::DerivedShards { id, placement_group });
 proto_message!(TranscriptChange => internal::TranscriptChange { log_index, original });

@@ -2,8 +2,8 @@
 //! evidence, but no metadata and no place in any list.
 
 use custos_core::{
-    CustodyAction, Descriptor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters,
-    Rejection, RejectionCode, Rule, SealedParts, Timestamp, UploadSession,
+    CustodyAction, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord, LogIndex, ParameterKey,
+    Parameters, Rejection, RejectionCode, Rule, SealedParts, Timestamp, UploadSession,
     derived::{Derivation, DerivedFile, DerivedKind, SMALL_FILE_BYTES_MAX, TEXT_BYTES_MAX},
 };
 use sha2::{Digest, Sha256};
@@ -29,15 +29,17 @@ use crate::{
         views,
     },
     holdings::Coverage,
+    redaction,
     stored::{
         data_key,
         derived::{self as stored, DerivedState, DerivedUpload, original_of},
         evidence::{self, DestroyedEvidence, EvidenceLifecycle},
-        group_items, uploads,
+        group_items, redactions, uploads,
     },
 };
 
-const CORRECTIONS_MAX: usize = 200;
+/// Most corrections, most proposals and most redacted copies of one original.
+const VERSIONS_MAX: usize = 200;
 /// Most uploads for one original that are open or were aborted.
 const UPLOADS_MAX: usize = 256;
 const FACTS_MAX: usize = 16;
@@ -50,6 +52,11 @@ pub(crate) fn record(kv: &impl KvRead, id: EvidenceId) -> Option<Box<EvidenceRec
         EvidenceLifecycle::Derived(record) => Some(record),
         _ => None,
     }
+}
+
+/// Returns a sealed derived file as its original lists it.
+pub(crate) fn listed(kv: &impl KvRead, id: EvidenceId) -> Option<DerivedFile> {
+    DerivedState::load(kv, original_of(kv, id)).files.into_iter().find(|it| it.id == id)
 }
 
 /// The rejection of a derived file where only evidence will do.
@@ -78,9 +85,18 @@ fn check_maker(
         let reason = format!("is {kind}, which {} may not store now", principal.name());
         return reject(RejectionCode::PermissionDenied, Rule::R23, "kind", reason);
     }
+    check_room(kv, id, kind)
+}
+
+/// Checks that an original can have one more file of a kind.
+pub(crate) fn check_room(
+    kv: &impl KvRead,
+    id: EvidenceId,
+    kind: DerivedKind,
+) -> Result<(), Rejection> {
     let files = DerivedState::load(kv, id).files;
     let count = files.iter().filter(|it| it.derivation.kind == kind).count();
-    if count >= if job.is_some() { 1 } else { CORRECTIONS_MAX } {
+    if count >= if kind.job().is_some_and(|it| !it.is_for_redaction()) { 1 } else { VERSIONS_MAX } {
         let reason = format!("has {count} of the kind {kind}, which is the maximum");
         return reject(RejectionCode::LimitExceeded, Rule::I10, "evidence", reason);
     }
@@ -156,12 +172,15 @@ pub(super) fn seal(
     if upload.kind == DerivedKind::Correction {
         check_replaces_newest(kv, origin)?;
     }
-    if upload.kind != DerivedKind::ViewingCopy && parts.size > SMALL_FILE_BYTES_MAX {
+    if !upload.kind.is_copy() && parts.size > SMALL_FILE_BYTES_MAX {
         let reason = format!("is {} bytes; must be at most {SMALL_FILE_BYTES_MAX}", parts.size);
         return reject(RejectionCode::OutOfRange, Rule::I10, "size", reason);
     }
     let coverage = check_holdings(kv, &session, parts, holdings)?;
-    Ok(complete(kv, context.envelope, context.now, session, parts, origin, coverage))
+    let outcome = complete(kv, context.envelope, context.now, session, parts, origin, coverage);
+    let file = listed(kv, *id).expect("was just sealed");
+    redaction::jobs::deliver(kv, &file);
+    Ok(outcome)
 }
 
 /// Of two concurrent corrections, the second must not undo the first.
@@ -246,6 +265,16 @@ pub(crate) fn complete(
     }
     uploads::remove_open(kv, &session.actor);
     session.descriptor.media_type = Some(derivation.media_type.clone());
+    if derivation.kind == DerivedKind::RedactedCopy {
+        // Only the worker finds out what the original really is.
+        let (kind, extension) = match &*derivation.media_type {
+            "image/png" => (EvidenceKind::Photo, "png"),
+            "audio/mp4" => (EvidenceKind::Audio, "m4a"),
+            _ => (EvidenceKind::Video, "mp4"),
+        };
+        session.descriptor.kind = kind;
+        session.descriptor.file_name = Some(format!("redacted-{id}.{extension}"));
+    }
     let record = Box::new(EvidenceRecord {
         evidence_id: id,
         actor: session.actor,
@@ -322,6 +351,7 @@ pub(super) fn shards(kv: &impl KvRead, original: EvidenceId) -> Vec<Shards> {
 
 /// Deletes the data keys, records and jobs of all that is derived from a destroyed original.
 pub(crate) fn destroy(kv: &mut impl Kv, id: EvidenceId, original: &DestroyedEvidence) {
+    redactions::delete_all(kv, id);
     let state = DerivedState::load(kv, id);
     if state == DerivedState::default() {
         return;

@@ -16,6 +16,7 @@ use crate::{
         context::{CommandContext, effective_classification, metadata_of, sealed},
     },
     evidence::{inspections, views},
+    redaction,
     retention::settings,
     stored::derived::{DerivedState, Lease, StoredJob},
 };
@@ -25,7 +26,7 @@ const SIBLINGS_MAX: usize = 3;
 
 /// A reason that the ledger gives itself. Only its code is stored, so its text can change.
 #[derive(Clone, Copy)]
-pub(super) struct Reason {
+pub(crate) struct Reason {
     code: &'static str,
     text: &'static str,
 }
@@ -41,7 +42,7 @@ const WORKER_LOST: Reason =
 const NO_WORKER: Reason = Reason { code: "no-worker", text: "no media worker is running" };
 
 /// Returns whether a job makes sense for an item, by its kind or by its content.
-pub(super) fn applies(kv: &impl KvRead, record: &EvidenceRecord, kind: JobKind) -> bool {
+pub(crate) fn applies(kv: &impl KvRead, record: &EvidenceRecord, kind: JobKind) -> bool {
     match kind {
         JobKind::Pictures => {
             matches!(record.descriptor.kind, EvidenceKind::Video | EvidenceKind::Photo)
@@ -52,7 +53,7 @@ pub(super) fn applies(kv: &impl KvRead, record: &EvidenceRecord, kind: JobKind) 
 }
 
 pub(super) fn is_automatic(kv: &impl KvRead, record: &EvidenceRecord, kind: JobKind) -> bool {
-    kind != JobKind::ViewingCopy && applies(kv, record, kind)
+    matches!(kind, JobKind::Pictures | JobKind::Transcript) && applies(kv, record, kind)
 }
 
 pub(super) fn may_read(kv: &impl KvRead, classification: Classification) -> bool {
@@ -60,7 +61,7 @@ pub(super) fn may_read(kv: &impl KvRead, classification: Classification) -> bool
 }
 
 /// Returns why no worker may do a job now.
-pub(super) fn exclusion(
+pub(crate) fn exclusion(
     kv: &impl KvRead,
     record: &EvidenceRecord,
     kind: JobKind,
@@ -77,7 +78,7 @@ pub(super) fn exclusion(
 }
 
 /// Returns the jobs of an item as people see them, including what the next claim will find.
-pub(super) fn describe(
+pub(crate) fn describe(
     kv: &impl KvRead,
     record: &EvidenceRecord,
     state: &DerivedState,
@@ -87,7 +88,8 @@ pub(super) fn describe(
     let describe = |&kind| {
         let implied = || is_automatic(kv, record, kind).then(|| StoredJob::new(kind));
         let StoredJob { mut job, until, .. } = state.job(kind).cloned().or_else(implied)?;
-        let mut reason = (job.code == WORKER_LOST.code).then_some(WORKER_LOST);
+        explain(&mut job);
+        let mut reason = None;
         match (job.state, exclusion(kv, record, kind)) {
             (JobState::Done | JobState::Failed, _) => {}
             (_, Some(it)) => (job.state, reason) = (JobState::Excluded, Some(it)),
@@ -109,8 +111,15 @@ pub(super) fn describe(
     JobKind::ALL.iter().filter_map(describe).collect()
 }
 
+/// Adds the text that is not stored for a job whose worker was lost.
+pub(crate) fn explain(job: &mut Job) {
+    if job.code == WORKER_LOST.code {
+        job.detail = WORKER_LOST.text.into();
+    }
+}
+
 /// Saves a job that has no worker, as queued or as excluded.
-pub(super) fn enqueue(kv: &mut impl Kv, record: &EvidenceRecord, mut job: StoredJob) {
+pub(crate) fn enqueue(kv: &mut impl Kv, record: &EvidenceRecord, mut job: StoredJob) {
     (job.job.state, job.job.percent) = (JobState::Queued, 0);
     if exclusion(kv, record, job.job.kind).is_some() {
         job.job = Job { state: JobState::Excluded, ..Job::queued(job.job.kind) };
@@ -155,6 +164,9 @@ fn end_attempt(
         let is_its = |it| it == Some(lease.assignment);
         files::discard_uploads(kv, context, record.evidence_id, is_its);
     }
+    if job.job.kind.is_for_redaction() {
+        return redaction::jobs::end_attempt(kv, record, job, state);
+    }
     job.job.state = match state {
         JobState::Done => state,
         _ if exclusion(kv, record, job.job.kind).is_some() => return enqueue(kv, record, job),
@@ -190,6 +202,7 @@ impl Held {
             log_index: enter_view(kv, context, &record, "claim_job", &job.job),
             siblings: Vec::new(),
         };
+        redaction::jobs::begin(kv, record.evidence_id, &job.job);
         let held = Self { record, job, lease };
         held.renew(kv, context.now);
         held
@@ -214,11 +227,19 @@ impl Held {
         now: Timestamp,
     ) -> Result<Self, Rejection> {
         let held = Self::find(kv, actor, id)?;
-        match exclusion(kv, &held.record, held.job.job.kind) {
-            Some(reason) => ended(reason.text),
-            None if held.job.until <= Some(now) => ended("its lease was not renewed in time"),
-            None => Ok(held),
+        held.check_wanted(kv)?;
+        if held.job.until <= Some(now) {
+            ended("its lease was not renewed in time")
+        } else {
+            Ok(held)
         }
+    }
+
+    fn check_wanted(&self, kv: &impl KvRead) -> Result<(), Rejection> {
+        if redaction::jobs::is_outdated(kv, self.record.evidence_id, self.job.job.kind) {
+            return ended("its redaction has changed");
+        }
+        exclusion(kv, &self.record, self.job.job.kind).map_or(Ok(()), |it| ended(it.text))
     }
 
     fn renew(&self, kv: &mut impl Kv, now: Timestamp) {
@@ -279,7 +300,7 @@ pub(super) fn update(
     check_line("detail", &request.detail, TEXT_BYTES_MAX)?;
     let mut held = Held::find(kv, &context.envelope.actor, request.assignment)?;
     if request.state == JobState::Running {
-        exclusion(kv, &held.record, held.job.job.kind).map_or(Ok(()), |it| ended(it.text))?;
+        held.check_wanted(kv)?;
         held.job.job.percent = request.percent.min(99);
         held.renew(kv, context.now);
     } else {

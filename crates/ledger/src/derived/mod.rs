@@ -7,8 +7,8 @@
 #![allow(missing_docs, reason = "fields whose names are sufficient have no comment")]
 
 pub(crate) mod files;
-mod jobs;
-mod queue;
+pub(crate) mod jobs;
+pub(crate) mod queue;
 pub(crate) mod reading;
 
 use custos_core::{
@@ -19,6 +19,7 @@ use custos_core::{
         ORIGINALS_MAX, TranscriptChange,
     },
     records::ClockState,
+    redaction::{Redaction, RedactionDetails, RedactionPage, RedactionStep},
 };
 
 use crate::{
@@ -27,6 +28,7 @@ use crate::{
     apply::{Attempt, checks::reject, context::CommandContext},
     holdings::Holding,
     maintenance::PROTOCOL_2,
+    redaction,
     stored::{clock, cluster, derived as stored},
 };
 
@@ -77,16 +79,17 @@ pub struct Shards {
     pub placement_group: PlacementGroupId,
 }
 
-/// The keys that a command releases.
+/// The keys that a command releases, or the redaction that it has changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DerivedOutcome {
     pub assignment: Option<Assignment>,
     pub files: Vec<ReleasedFile>,
+    pub redaction: Option<Redaction>,
 }
 
 impl From<Option<Assignment>> for Outcome {
     fn from(assignment: Option<Assignment>) -> Self {
-        Self::Derived(Box::new(DerivedOutcome { assignment, files: Vec::new() }))
+        Self::Derived(Box::new(DerivedOutcome { assignment, ..DerivedOutcome::default() }))
     }
 }
 
@@ -193,6 +196,25 @@ commands! {
         pub kinds: Vec<DerivedKind>,
         pub grant: Option<String>,
     }
+
+    /// Starts a redaction, unless the actor can still edit one with the same fields.
+    StartRedaction => redaction::editing::start {
+        pub original: EvidenceId,
+        pub start_ms: u64,
+        pub end_ms: Option<u64>,
+        /// The application that it answers.
+        pub grant: Option<String>,
+    }
+
+    AdvanceRedaction => redaction::editing::advance {
+        pub redaction: String,
+        pub step: RedactionStep,
+    }
+
+    /// Releases the file with the face tracks of a redaction.
+    ReadProposals => redaction::reading::proposals {
+        pub redaction: String,
+    }
 }
 
 fn check_protocol(kv: &impl KvRead) -> Result<(), Rejection> {
@@ -208,6 +230,9 @@ pub(crate) fn attempted(command: &DerivedCommand) -> Option<Attempt> {
     match command {
         DerivedCommand::RequestJob(it) => Some(("request_job", Some(it.original), None)),
         DerivedCommand::OpenDerived(it) => Some(("open_derived_file", Some(it.original), None)),
+        DerivedCommand::StartRedaction(it) => Some(("start_redaction", Some(it.original), None)),
+        DerivedCommand::AdvanceRedaction(_) => Some(("advance_redaction", None, None)),
+        DerivedCommand::ReadProposals(_) => Some(("read_proposals", None, None)),
         _ => None,
     }
 }
@@ -255,6 +280,12 @@ queries! {
     ListTranscriptChanges { pub from: LogIndex } -> changes: Vec<TranscriptChange>;
     /// Requests what must be deleted with an original.
     ListDerivedShards { pub original: EvidenceId } -> shards: Vec<Shards>;
+    /// Finds a redaction by its ID, by that of its grant, or by that of its current copy.
+    GetRedaction { pub id: String, pub now: Timestamp } -> redaction: Option<RedactionDetails>;
+    ListRedactions { pub original: Option<EvidenceId>, pub after: Option<String> }
+        -> redactions: RedactionPage;
+    /// Requests the plan of a redaction as JSON, for the worker that holds its job.
+    GetPlan { pub id: AssignmentId, pub now: Timestamp } -> plan: String;
 }
 
 pub(crate) fn respond(
@@ -284,6 +315,18 @@ pub(crate) fn respond(
             response.changes = stored::transcript_changes(kv, it.from, ORIGINALS_MAX);
         }
         DerivedQuery::ListDerivedShards(it) => response.shards = files::shards(kv, it.original),
+        DerivedQuery::GetRedaction(it) => {
+            let now = clock.estimate(it.now);
+            response.redaction = Some(redaction::reading::details(kv, reader?, now, &it.id)?);
+        }
+        DerivedQuery::ListRedactions(it) => {
+            response.redactions = redaction::reading::list(kv, reader?, it)?;
+        }
+        DerivedQuery::GetPlan(it) => {
+            let held = jobs::Held::check(kv, reader?.actor(), it.id, clock.estimate(it.now))?;
+            let plan = redaction::jobs::plan(kv, it.id.original, held.job.job.kind);
+            response.plan = plan.map(|it| it.to_json()).unwrap_or_default();
+        }
     }
     Ok(response)
 }

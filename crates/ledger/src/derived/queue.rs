@@ -46,6 +46,10 @@ pub(super) fn request(
 ) -> Result<Outcome, Rejection> {
     let record = sealed(kv, original)?;
     views::check_whole(kv, &context.principal, context.now, original, grant.as_deref())?;
+    if kind.is_for_redaction() {
+        let reason = format!("is {kind}, which only a redaction starts");
+        return reject(RejectionCode::InvalidValue, Rule::R19, "kind", reason);
+    }
     if !jobs::applies(kv, &record, kind) {
         let reason = format!("is {kind}, but {original} is of the kind {}", record.descriptor.kind);
         return reject(RejectionCode::InvalidValue, Rule::R2, "kind", reason);
@@ -117,7 +121,7 @@ pub(super) fn is_due(kv: &impl KvRead, actor: &Actor, claim: &ClaimJob, now: Tim
         || lanes(claim).any(|it| !offered(kv, claim, it, now, 1).is_empty())
 }
 
-pub(super) fn status(kv: &impl KvRead, now: Timestamp) -> MediaStatus {
+pub(crate) fn status(kv: &impl KvRead, now: Timestamp) -> MediaStatus {
     let mut workers = Queue::load(kv).workers;
     workers.retain(|it| is_recent(it, now, SILENT_SECONDS));
     workers.sort_by(|one, other| one.name.cmp(&other.name));

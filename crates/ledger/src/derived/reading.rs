@@ -97,7 +97,7 @@ pub(crate) fn of_link(
     (Some(found), views)
 }
 
-fn session(kv: &impl KvRead, file: &DerivedFile, log_index: LogIndex) -> ViewSession {
+pub(crate) fn session(kv: &impl KvRead, file: &DerivedFile, log_index: LogIndex) -> ViewSession {
     views::session(kv, *files::record(kv, file.id).expect("a listed file is sealed"), log_index)
 }
 
@@ -127,8 +127,8 @@ pub(super) fn read(
 ) -> Result<Outcome, Rejection> {
     check_count("evidence", originals.len(), ORIGINALS_MAX)?;
     check_count("kinds", kinds.len(), DerivedKind::ALL.len())?;
-    if kinds.contains(&DerivedKind::ViewingCopy) {
-        let reason = "has viewing-copy, which needs a signed view";
+    if let Some(kind) = kinds.iter().find(|it| it.is_copy() || **it == DerivedKind::Proposals) {
+        let reason = format!("has {kind}, which needs a signed view");
         return reject(RejectionCode::InvalidValue, Rule::I8, "kinds", reason);
     }
     let (principal, is_index) = (&context.principal, context.envelope.actor == Actor::system());
@@ -164,7 +164,7 @@ pub(super) fn read(
     };
     let release = |file| ReleasedFile { view: session(kv, &file, log_index), file };
     let files = files.into_iter().map(release).collect();
-    Ok(Outcome::Derived(Box::new(DerivedOutcome { assignment: None, files })))
+    Ok(Outcome::Derived(Box::new(DerivedOutcome { files, ..DerivedOutcome::default() })))
 }
 
 /// Returns whether the policy shows the pictures of an item without a view of it.

@@ -36,7 +36,6 @@ use crate::{
     derived::reading::is_withheld,
     stored::{
         cluster, custody_log, data_key,
-        derived::DerivedState,
         evidence::{self, EvidenceLifecycle},
         revisions,
     },
@@ -114,11 +113,13 @@ impl Access {
         }
         let (id, file) = (self.record.evidence_id, self.derived.as_ref().map(|it| it.evidence_id));
         let size = self.derived.as_deref().unwrap_or(&self.record).parts.size;
-        let listed = file
-            .and_then(|file| DerivedState::load(kv, id).files.into_iter().find(|it| it.id == file));
-        let kind = listed
+        let kind = file
+            .and_then(|it| crate::derived::files::listed(kv, it))
             .map(|it| it.derivation.kind)
             .or(self.is_withheld.then_some(DerivedKind::ViewingCopy));
+        if kind == Some(DerivedKind::RedactedCopy) && self.ranges == [ByteRange::from(0..size)] {
+            crate::redaction::release::note_view(kv, context, request);
+        }
         // As in HTTP, the second number is the last byte. An empty range has no such form.
         let ranges = self.ranges.iter().filter(|it| it.start < it.end);
         // The proof of a range needs the rest of its first and last KiB.

@@ -66,8 +66,10 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
         let leaf = CustodyLeaf::decode(&bytes).expect("a stored entry decodes");
         match (leaf.action, leaf.evidence_id) {
             (A::Destroyed, Some(id)) => Event::Destroyed(id),
-            // The seal of a derived file changes no record.
-            (A::Related, _) if leaf.record.is_none() => Event::Other,
+            // The seal of a derived file and the steps of a redaction change no record.
+            (A::Related, _) if leaf.record.as_ref().is_none_or(|it| it.starts_with("grant/")) => {
+                Event::Other
+            }
             (A::Reviewed, Some(id)) => Event::Reviewed(id),
             (A::ReadBack, Some(id)) if matches!(leaf.subject, crate::Subject::ReadBack(0)) => {
                 Event::Reviewed(id)

@@ -36,6 +36,7 @@ pub(crate) mod proposals;
 pub(crate) mod reach;
 pub(crate) mod record_index;
 pub(crate) mod recorder_seen;
+pub(crate) mod redactions;
 pub(crate) mod rejections;
 pub(crate) mod request_memory;
 pub(crate) mod revisions;
@@ -148,6 +149,7 @@ mod prefix {
     pub(super) const JOB_QUEUE: u8 = 0xc4;
     pub(super) const JOB_COUNTS: u8 = 0xc5;
     pub(super) const TRANSCRIPT_CHANGE: u8 = 0xc6;
+    pub(super) const REDACTION: u8 = 0xc7;
 }
 
 /// `prefix ‖ partition of name (u16) ‖ name`. The partition is the first ten bits of the name's

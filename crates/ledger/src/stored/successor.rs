@@ -107,6 +107,9 @@ impl<K: KvRead> States<'_, K> {
                         .last_chunk()
                         .is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
             }
+            prefix::REDACTION => {
+                super::redactions::may_change([own, later], key, |id| self.is_destroyed(id))
+            }
             prefix::DISPATCH_RULE if key.len() == 1 => {
                 load_number(later, key) >= load_number(own, key)
             }

@@ -25,12 +25,12 @@ use crate::{
 
 const LEASE_SECONDS: u32 = 30;
 
-fn worker() -> Actor {
+pub(crate) fn worker() -> Actor {
     Actor { name: "media/a".to_owned(), role: Role::Playback, fingerprint: [4; 32] }
 }
 
 /// Returns an agency and a video of its case `C-1`.
-fn scene() -> (Agency, EvidenceId) {
+pub(crate) fn scene() -> (Agency, EvidenceId) {
     let mut agency = settings::agency();
     agency.create_case("C-1");
     let video = agency.sealed_in_case("C-1").evidence_id;
@@ -39,14 +39,18 @@ fn scene() -> (Agency, EvidenceId) {
 
 impl Agency {
     /// Asks as a gateway in another process does. The response can have keys.
-    fn query<Q: LedgerQuery>(&self, query: Q) -> Result<Q::Response, Code> {
+    pub(crate) fn query<Q: LedgerQuery>(&self, query: Q) -> Result<Q::Response, Code> {
         let query = Query::decode(&query.into_query().encode()).expect("decodes");
         let response = custos_ledger::query(&self.kv, &query).map_err(|it| it.code)?;
         Ok(Q::from_response(QueryResponse::decode(&response.encode()).expect("decodes"))
             .expect("its response"))
     }
 
-    fn released(&mut self, actor: &Actor, command: impl Into<Command>) -> DerivedOutcome {
+    pub(crate) fn released(
+        &mut self,
+        actor: &Actor,
+        command: impl Into<Command>,
+    ) -> DerivedOutcome {
         let sent = self.execute(actor, command.into()).expect("accepted").encode();
         *Box::try_from(Outcome::decode(&sent).expect("decodes")).expect("its outcome")
     }
@@ -63,7 +67,7 @@ impl Agency {
         }
     }
 
-    fn claim(&mut self, kind: JobKind) -> Option<AssignmentId> {
+    pub(crate) fn claim(&mut self, kind: JobKind) -> Option<AssignmentId> {
         self.released(&worker(), self.new_claim(&[kind])).assignment.map(|it| it.id)
     }
 
@@ -71,7 +75,7 @@ impl Agency {
         run(self, &head(), RequestJob { original, kind, grant: None, retry }).expect("accepted");
     }
 
-    fn report(
+    pub(crate) fn report(
         &mut self,
         assignment: AssignmentId,
         state: JobState,
@@ -81,7 +85,11 @@ impl Agency {
         run(self, &worker(), UpdateJob { assignment, state, percent: 50, code, detail })
     }
 
-    fn assignment(&self, reader: Actor, id: AssignmentId) -> Result<Option<Assignment>, Code> {
+    pub(crate) fn assignment(
+        &self,
+        reader: Actor,
+        id: AssignmentId,
+    ) -> Result<Option<Assignment>, Code> {
         self.query(ReadAs { reader, query: GetAssignment { id, now: self.now } })
     }
 
@@ -96,12 +104,12 @@ impl Agency {
         format!("{} {} {}", job.state, job.attempts, job.code).trim().to_owned()
     }
 
-    fn counts(&self) -> JobCounts {
+    pub(crate) fn counts(&self) -> JobCounts {
         ask(&self.kv, GetMediaStatus { now: self.now }).jobs
     }
 
     /// Opens a file, and returns the command that seals it.
-    fn open_file(
+    pub(crate) fn open_file(
         &mut self,
         actor: &Actor,
         original: EvidenceId,
@@ -137,7 +145,7 @@ impl Agency {
         (assignment, self.open_file(&worker(), original, kind, Some(assignment)).expect("opened"))
     }
 
-    fn make(&mut self, original: EvidenceId, kind: DerivedKind) -> EvidenceId {
+    pub(crate) fn make(&mut self, original: EvidenceId, kind: DerivedKind) -> EvidenceId {
         let (assignment, seal) = self.begin(original, kind);
         run(self, &worker(), seal.clone()).expect("sealed");
         self.report(assignment, JobState::Done, "").expect("done");
@@ -148,7 +156,7 @@ impl Agency {
         ask(&self.kv, GetShardPolicy(id)).deletion.map(|it| it.reason)
     }
 
-    fn view_under(
+    pub(crate) fn view_under(
         &mut self,
         actor: &Actor,
         id: EvidenceId,
@@ -157,12 +165,17 @@ impl Agency {
         run(self, actor, read(id, GrantScope::View, grant))
     }
 
-    fn files_for(&mut self, actor: &Actor, originals: &[EvidenceId], kind: DerivedKind) -> usize {
+    pub(crate) fn files_for(
+        &mut self,
+        actor: &Actor,
+        originals: &[EvidenceId],
+        kind: DerivedKind,
+    ) -> usize {
         let command = ReadDerived { originals: originals.to_vec(), kinds: vec![kind], grant: None };
         self.released(actor, command).files.len()
     }
 
-    fn pass_lease(&mut self) {
+    pub(crate) fn pass_lease(&mut self) {
         self.now = self.now.plus_seconds(LEASE_SECONDS.into());
     }
 }

@@ -39,6 +39,7 @@ mod reading;
 mod records_golden;
 #[path = "../../../wire/tests/generators/mod.rs"]
 mod records_values;
+mod redaction;
 mod references;
 mod rejections;
 mod repair;

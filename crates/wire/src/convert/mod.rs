@@ -8,6 +8,7 @@ mod filing;
 mod inspections;
 mod reads;
 mod records;
+mod redaction;
 mod search;
 mod settings;
 mod shards;

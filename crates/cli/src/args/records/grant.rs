@@ -123,7 +123,7 @@ pub(crate) struct GrantedArgs {
     pub(crate) case: Option<String>,
 }
 
-fn clip(text: &str) -> Result<Clip, &'static str> {
+pub(crate) fn clip(text: &str) -> Result<Clip, &'static str> {
     let positions = text
         .split_once(['-', '－', '~', '～'])
         .and_then(|(from, to)| from.parse().ok().zip(to.parse().ok()));

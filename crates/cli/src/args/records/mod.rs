@@ -25,7 +25,7 @@ pub(crate) use dispose::DisposeCommand;
 pub(crate) use evidence::{
     EvidenceCommand, EvidenceUpdateArgs, MediaCopyCommand, NoteCommand, RetentionCommand,
 };
-pub(crate) use grant::{GrantApplyArgs, GrantCommand};
+pub(crate) use grant::{GrantApplyArgs, GrantCommand, clip};
 pub(crate) use hold::{HoldCommand, HoldPlaceArgs};
 pub(crate) use kek::KekCommand;
 pub(crate) use policy::PolicyCommand;

@@ -1,0 +1,186 @@
+//! The commands of `custos redaction` that need a server.
+
+mod mask_file;
+mod printing;
+
+use std::time::Instant;
+
+use custos_client::ClientError;
+use custos_core::{
+    EvidenceId,
+    derived::{Job, JobState},
+    records::ApproveGrant,
+    redaction::{Draft, Redaction, RedactionDetails, RedactionState, RedactionStep},
+};
+use custos_wire::v1::GetGrantRequest;
+use futures::stream;
+use tokio::time::sleep;
+
+use super::{Session, derived};
+use crate::{
+    args::{OnlineRedactionCommand as Command, RedactionPart},
+    error::{CliError, Result},
+    table::joined,
+};
+
+pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
+    let details = match command {
+        Command::Start { evidence_id, part } => start(session, evidence_id, part).await?,
+        Command::Propose { id, part, retry } => return propose(session, &id, part, retry).await,
+        Command::Set { redaction, file, label } => {
+            let (masks, found) = (mask_file::read(&file)?, find(session, &redaction.id).await?);
+            let label = label.or(found.draft.label.clone()).filter(|it| !it.is_empty());
+            let (draft, revision) = (Draft { label, masks }, Some(found.redaction.revision));
+            advance(session, &found, RedactionStep::Save { draft, revision }).await?
+        }
+        Command::Masks(it) => {
+            return printing::masks(session, &find(session, &it.id).await?.draft.masks, "no masks");
+        }
+        Command::Render { redaction, wait, unmasked } => {
+            let found = find(session, &redaction.id).await?;
+            if found.may_edit && found.plan().masks.is_empty() && !unmasked {
+                let advice = "save masks with `custos redaction set`, or add --unmasked";
+                return invalid_id(format!("{} hides nothing; {advice}", found.redaction.id));
+            }
+            let revision = Some(found.redaction.revision);
+            let started = advance(session, &found, RedactionStep::Render { revision }).await?;
+            if wait {
+                finish(session, started, |it| &it.rendering, "has failed").await?
+            } else {
+                started
+            }
+        }
+        Command::Submit { redaction, grant } => {
+            let found = find(session, &redaction.id).await?;
+            advance(session, &found, RedactionStep::Submit { grant, revision: None }).await?
+        }
+        Command::Release(it) => release(session, &it.redaction.id, it.reason).await?,
+        Command::Return(it) => {
+            let found = find(session, &it.redaction.id).await?;
+            advance(session, &found, RedactionStep::Return { reason: it.reason }).await?
+        }
+        Command::Cancel(it) => {
+            let found = find(session, &it.redaction.id).await?;
+            advance(session, &found, RedactionStep::Cancel { reason: it.reason }).await?
+        }
+        Command::Show(it) => return printing::details(session, &find(session, &it.id).await?),
+        Command::Ls { evidence_id } => return list(session, evidence_id).await,
+    };
+    printing::summary(session, &details)
+}
+
+fn invalid_id<T>(reason: String) -> Result<T> {
+    Err(CliError::Argument { argument: "ID", reason })
+}
+
+fn tidy(id: &str) -> &str {
+    id.trim_matches(|it: char| it.is_whitespace() || it == '\u{feff}')
+}
+
+/// Returns the IDs of the open redactions, if `id` is that of evidence.
+async fn open_ones(session: &Session<'_>, id: &str) -> Result<Vec<String>> {
+    let Ok(evidence) = tidy(id).parse() else { return Ok(Vec::new()) };
+    let all = session.client.redactions(Some(evidence), None).await?.redactions;
+    Ok(all.into_iter().filter(|it| it.state.is_open()).map(|it| it.id).collect())
+}
+
+async fn find(session: &Session<'_>, id: &str) -> Result<RedactionDetails> {
+    match &open_ones(session, id).await?[..] {
+        [] => Ok(session.client.redaction(tidy(id)).await?),
+        [only] => Ok(session.client.redaction(only).await?),
+        several => invalid_id(format!("has the redactions {}; name one", joined(several, ", "))),
+    }
+}
+
+async fn start(
+    session: &Session<'_>,
+    evidence: EvidenceId,
+    RedactionPart { clip, grant }: RedactionPart,
+) -> Result<RedactionDetails> {
+    let (start_ms, end_ms) = clip.map_or((0, None), |it| (it.start_ms, Some(it.end_ms)));
+    session.console.set_consequence("it may have started; see `custos redaction ls`");
+    Ok(session.client.start_redaction(evidence, start_ms, end_ms, grant).await?)
+}
+
+async fn advance(
+    session: &Session<'_>,
+    found: &RedactionDetails,
+    step: RedactionStep,
+) -> Result<RedactionDetails> {
+    session.console.set_consequence("`custos redaction show` has its state");
+    Ok(session.client.advance_redaction(&found.redaction.id, &step).await?)
+}
+
+async fn propose(session: &Session<'_>, id: &str, part: RedactionPart, retry: bool) -> Result<()> {
+    let has_part = part.clip.is_some() || part.grant.is_some();
+    let is_new = has_part || open_ones(session, id).await?.is_empty();
+    let mut found = match tidy(id).parse() {
+        Ok(evidence) if is_new => start(session, evidence, part).await?,
+        _ if has_part => {
+            return invalid_id("must be an evidence ID with --clip or --grant".to_owned());
+        }
+        _ => find(session, id).await?,
+    };
+    if retry {
+        found = advance(session, &found, RedactionStep::Detect).await?;
+    }
+    if found.redaction.detection.is_none() && found.redaction.state.is_editable() {
+        return printing::masks(session, &[], "the item has no picture");
+    }
+    let RedactionDetails { redaction: Redaction { id, .. }, reasons, .. } =
+        finish(session, found, |it| &it.detection, derived::NEEDS_RETRY).await?;
+    let tracks = session.client.redaction_proposals(&id).await?.tracks;
+    let mut masks: Vec<_> = tracks.into_iter().map(|it| it.mask).collect();
+    for mask in masks.iter_mut().filter(|it| !reasons.contains(&it.reason)) {
+        mask.reason = reasons.first().copied().unwrap_or(mask.reason);
+    }
+    printing::masks(session, &masks, "no faces were found")?;
+    session.note(&format!(
+        "the detector can miss faces; to use these masks, save them with --json, and run `custos redaction set {id} FILE`"
+    ));
+    Ok(())
+}
+
+/// Waits until a job of a redaction is done.
+async fn finish(
+    session: &Session<'_>,
+    mut found: RedactionDetails,
+    job_of: fn(&Redaction) -> &Option<Job>,
+    if_failed: &str,
+) -> Result<RedactionDetails> {
+    session.console.set_consequence("the job continues; `custos redaction show` has its state");
+    let started = Instant::now();
+    loop {
+        match job_of(&found.redaction) {
+            Some(job) if job.state == JobState::Done => return Ok(found),
+            Some(job) => derived::check(job, started.elapsed(), if_failed)?,
+            None => return invalid_id(format!("{} was changed or has ended", found.redaction.id)),
+        }
+        sleep(derived::POLL_INTERVAL).await;
+        found = session.client.redaction(&found.redaction.id).await?;
+    }
+}
+
+async fn release(session: &Session<'_>, id: &str, reason: String) -> Result<RedactionDetails> {
+    let Redaction { id, grant, state, .. } = find(session, id).await?.redaction;
+    // The application of a cancelled redaction can still be for the original.
+    let Some(grant) = grant.filter(|_| state == RedactionState::Submitted) else {
+        return invalid_id(format!(
+            "{id} has the state {state}; only a submitted copy can be released"
+        ));
+    };
+    let revision = session.client.get::<GetGrantRequest>(&grant).await?;
+    session.console.set_consequence("`custos redaction show` has its state");
+    let approval = ApproveGrant { grant, reason, valid_until: None, max_uses: 0 };
+    session.client.execute_on(&revision, approval).await?;
+    Ok(session.client.redaction(&id).await?)
+}
+
+async fn list(session: &Session<'_>, evidence: Option<EvidenceId>) -> Result<()> {
+    let pages = stream::try_unfold(Some(None), |next| async move {
+        let Some(after) = next else { return Ok::<_, ClientError>(None) };
+        let page = session.client.redactions(evidence, after).await?;
+        Ok(Some((page.redactions, page.next.map(Some))))
+    });
+    session.list(pages, None, "no redactions", printing::row, |it| it).await.map(drop)
+}

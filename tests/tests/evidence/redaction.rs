@@ -1,0 +1,70 @@
+//! A real face through the real detector and ffmpeg, from the application to the recipient's link.
+
+use std::{fs, path::Path, process::Command};
+
+use custos_tests::{Agency, Cli, DevCluster, DevOptions, JOB_LIMIT, Scratch, text, tool_dir};
+use serde_json::Value;
+
+fn redaction(cli: &Cli, args: &[&str]) -> Value {
+    cli.within(JOB_LIMIT).run_json(&[&["redaction"], args].concat())
+}
+
+/// Returns the brightest pixel of a rectangle in all frames.
+fn brightest(video: &Path, crop: &str) -> u8 {
+    let mut ffmpeg = Command::new("ffmpeg");
+    ffmpeg.args(["-nostdin", "-v", "error", "-i"]).arg(video);
+    ffmpeg.args(["-vf", &format!("crop={crop},format=gray"), "-f", "rawvideo", "-"]);
+    ffmpeg.output().expect("ffmpeg starts").stdout.into_iter().max().expect("frames")
+}
+
+#[test]
+fn r27_an_application_is_answered_with_a_copy_that_hides_a_face() {
+    let (Some(footage), Some(_)) = (tool_dir("CUSTOS_FOOTAGE_DIR"), tool_dir("CUSTOS_ENGINES_DIR"))
+    else {
+        return;
+    };
+    let scratch = Scratch::new("redaction");
+    let mut cluster =
+        DevCluster::start_with(DevOptions { profile: "2+1", ..DevOptions::new(&scratch) });
+    let agency = Agency::register(&cluster, &scratch);
+    let Agency { custodian, head, officer, .. } = &agency;
+    let original = footage.join("carphone_pristine.mp4");
+    let id = custodian.run(custos_tests::put_args(&original, &[])).receipt().evidence_id;
+    let apply = ["grant", "apply", "--scope=copy", "--purpose=hearing", "--for=魏明"];
+    custodian.run_json(&[&apply[..], &["--relationship=party", "--evidence", &id]].concat());
+    officer.expect_rejected(&["redaction", "start", &id], "R23", "role");
+    custodian.expect_rejected(&["redaction", "start", &id, "--clip=9:00-9:10"], "R19", "start_ms");
+    let started = redaction(custodian, &["start", &id, "--grant=G1", "--clip=0:01-0:03"]);
+    assert_eq!(started["detection"]["code"], "no-worker");
+    head.expect_rejected(&["grant", "approve", "G1", "--reason=party"], "R19", "grant");
+    custodian.run(["redaction", "render", "RD1"]).expect_message(&["hides nothing"]);
+
+    cluster.daemon.restart_with_media();
+    let proposed = custodian.within(JOB_LIMIT).run_json_lines(&["redaction", "propose", &id]);
+    assert!(proposed[0]["key_frames"][0]["width"].is_u64(), "{proposed:?}");
+    // As PowerShell saves the output of a command.
+    let lines: String = proposed.iter().map(|it| format!("{it}\r\n")).collect();
+    let bytes =
+        Vec::from_iter(format!("\u{feff}{lines}").encode_utf16().flat_map(u16::to_le_bytes));
+    let [masks, file] = ["masks.jsonl", "copy.mp4"].map(|it| scratch.path().join(it));
+    fs::write(&masks, bytes).expect("written");
+    redaction(custodian, &["set", "RD1", &masks.to_string_lossy(), "--label=魏明"]);
+    assert_eq!(custodian.run_json_lines(&["redaction", "masks", "RD1"]), proposed);
+    let rendered = redaction(custodian, &["render", "RD1", "--wait"]);
+    let copy = text(&rendered["copy"], "id");
+    redaction(custodian, &["submit", "RD1"]);
+    let tasks = || head.run_json_lines(&["tasks", "--list=redactions"]);
+    assert!(tasks()[0].to_string().contains("to-release"));
+
+    head.expect_rejected(&["redaction", "release", "RD1", "--reason=fine"], "R19", "copy");
+    fs::write(&file, head.content(copy)).expect("written");
+    let (face, window) = ("24:30:76:48", "16:30:158:30");
+    assert!(brightest(&original, face) > 128 && brightest(&file, face) < 16);
+    assert!(brightest(&file, window) > 128);
+    assert_eq!(redaction(head, &["release", "RD1", "--reason=fine"])["state"], "released");
+    custodian.expect_rejected(&["link", "create", &id, "--grant=G1"], "R18", "grant");
+    assert!(custodian.run_json(&["link", "create", copy, "--grant=G1"])["code"].is_string());
+    assert_eq!(redaction(custodian, &["ls"])["state"], "answered");
+    assert!(tasks().is_empty());
+    agency.developer.expect_same(&original, &id);
+}
