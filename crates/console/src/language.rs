@@ -3,6 +3,11 @@
 
 use std::{collections::HashMap, sync::LazyLock};
 
+use custos_ledger::accounts::FIRST_UNIT;
+
+/// The title of the first unit until an administrator names it.
+pub(crate) const UNNAMED_AGENCY: &str = "Agency";
+
 /// English or simplified Chinese.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Language {
@@ -25,6 +30,15 @@ impl Language {
         match self {
             Self::English => english,
             Self::Chinese => chinese,
+        }
+    }
+
+    /// Translates the title that the ledger gives the first unit. All others are people's own words.
+    pub(crate) fn unit_title<'a>(self, id: &str, title: &'a str) -> &'a str {
+        if (id, title) == (FIRST_UNIT, UNNAMED_AGENCY) {
+            self.choose(title, "本单位")
+        } else {
+            title
         }
     }
 

@@ -96,8 +96,9 @@ impl Page {
                 self.t("Media worker", "媒体处理服务").to_owned()
             }
             (_, "system)") => self.name("system"),
-            // `custosd init` acts under this name.
+            // `custosd init` makes these two identities.
             ("setup", "administrator)") => self.t("Setup", "安装程序").to_owned(),
+            ("operator", "operator)") => self.t("Operator", "运维账号").to_owned(),
             (id, _) => self.placeholders.add(Subject::Person, id),
         }
     }
@@ -163,6 +164,11 @@ impl Console {
                 let found = self.gateway.find_records(&viewer.actor, query).await;
                 let found = Failure::unless_rejected(found.map_err(Failure::from))?;
                 records.extend(found.into_iter().flat_map(|it| it.items).map(|it| it.record));
+            }
+        }
+        for record in &mut records {
+            if let Record::OrgUnit(unit) = record {
+                unit.title = page.language.unit_title(&unit.id, &unit.title).to_owned();
             }
         }
         Ok(page.placeholders.resolve(records))

@@ -130,7 +130,10 @@ export class Office {
   async #setUp(link) {
     const admin = await this.#enrol('admin', link);
     await admin.waitForURL(/first-steps$/);
-    if (isLong) await this.inspect(admin, 'first-steps-new');
+    if (isLong) {
+      // The agency has no name yet.
+      for (const name of ['people', 'units', 'log', 'first-steps']) await this.inspect(await this.as('admin', `/${name}`), `${name}-new`);
+    }
     await admin.getByLabel('单位名称').fill(AGENCY);
     await admin.getByLabel('时区').selectOption('480');
     await click(admin, '保存');

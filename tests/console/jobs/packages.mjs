@@ -104,8 +104,7 @@ job('verify-package', async (office) => {
   await office.inspect(court, 'verifier');
   const history = await court.locator('table').innerText();
   for (const term of ['（执法人员）', '处罚', '环节：启动受理', '复议诉讼', '归入案件', '批准调阅', '保管记录']) assert(history.includes(term), term);
-  // The log records "Agency" as the first name of the agency, and the verifier shows what was recorded.
-  assert.deepEqual(history.replace(/zhao\.min|li\.na|wu\.gang|wang\.fei|setup|Agency/g, '').match(/[a-z]{2,}/g), null, 'only user names are in Latin letters');
+  assert.deepEqual(history.replace(/zhao\.min|li\.na|wu\.gang|wang\.fei|setup/g, '').match(/[a-z]{2,}/g), null, 'only user names are in Latin letters');
 
   fs.appendFileSync(`${received.folder}/data/${evidence}/content.mp4`, '改');
   await court.reload();

@@ -115,6 +115,10 @@ pub(super) struct Units(Vec<(OrgUnit, u32)>);
 impl Units {
     pub(super) async fn read(visit: &Visit) -> Result<Self, Failure> {
         let unit = |it: Revision| match it.record {
+            Record::OrgUnit(unit) if it.version == 1 => {
+                let title = visit.page.language.unit_title(&unit.id, &unit.title).to_owned();
+                Some((OrgUnit { title, ..unit }, it.version))
+            }
             Record::OrgUnit(unit) => Some((unit, it.version)),
             _ => None,
         };

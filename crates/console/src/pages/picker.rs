@@ -104,7 +104,8 @@ fn choice(page: &Page, kind: ReferenceKind, record: &Record, typed: &str) -> Opt
             (Some(name.clone()), [it.certificate_no.clone(), Some(role), Some(unit)])
         }
         Record::OrgUnit(it) => {
-            (Some(it.title.clone()), [it.parent.as_ref().map(|it| page.unit(it)), None, None])
+            let title = page.language.unit_title(&it.id, &it.title).to_owned();
+            (Some(title), [it.parent.as_ref().map(|it| page.unit(it)), None, None])
         }
         Record::Recorder(it) => {
             let holder = it.issued_to.as_ref().map(|it| page.person(it));

@@ -18,6 +18,7 @@ use super::{
 };
 use crate::{
     failure::Failure,
+    language::UNNAMED_AGENCY,
     page::{Page, render},
     table::{Button, Cell, Table, Tone},
 };
@@ -50,8 +51,9 @@ impl Agency {
             Some(own) => units.path(&own).first().copied(),
             None => units.active().next(),
         };
+        let unnamed = visit.page.language.unit_title(FIRST_UNIT, UNNAMED_AGENCY);
         let is_untouched = units.tree().iter().any(|(it, revision)| {
-            Some(it) == unit && it.title.eq_ignore_ascii_case(FIRST_UNIT) && *revision == 1
+            Some(it) == unit && it.title.eq_ignore_ascii_case(unnamed) && *revision == 1
         });
         Ok(Self {
             id: unit.map_or(FIRST_UNIT, |it| &it.id).to_owned(),

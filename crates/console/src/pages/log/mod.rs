@@ -90,11 +90,17 @@ fn record_name(page: &Page, path: &str) -> String {
 /// Says what a change of the directory has set.
 fn directory_values(page: &Page, entry: &CustodyEntry) -> String {
     let parameters = &entry.parameters.0;
+    let id = entry.record.as_deref().and_then(|it| it.split_once('/')).map_or("", |it| it.1);
+    // The holder of a key need not be in the directory, and is then known only by name and role.
+    let holder = |name: &str| match parameters.iter().find(|it| it.0 == Key::Role) {
+        Some((_, role)) => page.person(format!("{name} ({role})")),
+        None => page.person(name),
+    };
     let values = parameters.iter().filter_map(|(key, value)| match key {
-        Key::Title => Some(value.clone()),
+        Key::Title => Some(page.language.unit_title(id, value).to_owned()),
         Key::Role | Key::Clearance => Some(page.name(value)),
         Key::OrgUnit => Some(page.unit(value)),
-        Key::Holder => Some(format!("{} {}", page.t("held by", "持有人"), page.person(value))),
+        Key::Holder => Some(format!("{} {}", page.t("held by", "持有人"), holder(value))),
         Key::Active if value == "false" => Some(page.t("inactive", "停用").to_owned()),
         _ => None,
     });
