@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { submit, until } from '../harness.mjs';
-import { job } from './list.mjs';
+import { extra, job } from './list.mjs';
 import { AGENCY, click, tab } from './office.mjs';
 
 /** @typedef {import('./office.mjs').Office} Office */
@@ -117,6 +117,14 @@ job('expiring', (office) => office.aside(async () => {
   await click(row, '延长保存期');
   await submit(page, { 理由: '仍在复议期' }, '延长');
   await row.waitFor({ state: 'detached' });
+}));
+
+extra('what a step of the clock keeps longer is not counted as expiring', (office) => office.aside(async () => {
+  await filedLongAgo(office, [], 50);
+  await office.upload('custodian', office.video(), { case: CASE, stage: 'initiation' });
+  await passTo(office, 50 + DAYS.soon);
+  const page = await office.as('custodian', '/expiring');
+  assert.match(await page.innerText('#coming'), /\(0\).*没有证据到期/s);
 }));
 
 job('destroy', (office) => office.aside(async () => {

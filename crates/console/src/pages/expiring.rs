@@ -62,7 +62,18 @@ pub(super) async fn count(visit: &Visit) -> Result<u64, Failure> {
     }
     let mut all = search_for_all(visit).await?;
     all.search.limit = 1;
-    Ok(visit.read(all).await?.total_size.unwrap_or_default())
+    Ok(find(visit, all).await?.total_size.unwrap_or_default())
+}
+
+/// The index also counts items that a step of the clock or an earlier policy keeps longer, and the
+/// results leave them out. So a list that fits on one page is counted by its results.
+async fn find(visit: &Visit, query: RefinedSearch) -> Result<SearchPage, Failure> {
+    let is_first = query.search.after.is_none();
+    let mut found: SearchPage = visit.read(query).await?;
+    if is_first && found.next.is_none() {
+        found.total_size = u64::try_from(found.results.len()).ok();
+    }
+    Ok(found)
 }
 
 async fn show(visit: Visit) -> Result<Response, Failure> {
@@ -77,7 +88,7 @@ async fn show(visit: Visit) -> Result<Response, Failure> {
     expired.search.after = visit.query.parse("expired_after")?;
     coming.refinement.expires_since = Some(visit.page.now);
     coming.search.after = visit.query.parse("after")?;
-    let (expired, coming) = tokio::try_join!(visit.read(expired), visit.read(coming))?;
+    let (expired, coming) = tokio::try_join!(find(&visit, expired), find(&visit, coming))?;
     Ok(render(&ExpiringScreen {
         coming_count: coming.total_size.unwrap_or_default(),
         coming: table(&visit, coming).await?,
