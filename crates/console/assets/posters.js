@@ -51,7 +51,8 @@ function markDays(table) {
   const starts = [];
   for (const row of table.querySelectorAll('tbody tr')) {
     const time = Date.parse(row.querySelector('time')?.dateTime ?? '');
-    if (Number.isNaN(time)) continue;
+    // A row without a time would seem to belong to the day above it.
+    if (Number.isNaN(time)) return;
     const day = dayFormat.format(time);
     if (day !== starts.at(-1)?.[1]) starts.push([row, day]);
   }
@@ -63,7 +64,12 @@ function show() {
   const links = [...document.querySelectorAll('a')].filter((it) => it.matches(':is(main td.main, #spoken .grow) > a:first-of-type') && evidenceOf(it));
   if (links.length === 0) return;
   document.body.classList.toggle('has-posters', sessionStorage.getItem('has-posters') !== null);
-  for (const table of new Set(links.map((it) => it.closest('table')))) if (table) markDays(table);
+  for (const table of new Set(links.map((it) => it.closest('table')))) {
+    if (!table) continue;
+    markDays(table);
+    // Rows without a link, such as those of destroyed items, line up with the others.
+    for (const cell of table.querySelectorAll('td.main')) cell.classList.add('with-poster');
+  }
   fetchPosters(links.map(evidenceOf));
   for (const link of links) {
     link.parentElement?.classList.add('with-poster');
