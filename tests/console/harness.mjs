@@ -211,24 +211,36 @@ export const expectFrame = (page, frames, expected, number) => until(`frame ${ex
 export const screenshots = process.env.CUSTOS_SCREENSHOTS;
 const axe = fs.readFileSync(driver.resolve('axe-core/axe.min.js'), 'utf8');
 
+async function faultsOf(page, width) {
+  const violations = await page.evaluate(async () => (await axe.run({ resultTypes: ['violations'], preload: false })).violations);
+  const serious = violations.filter((it) => ['serious', 'critical'].includes(it.impact));
+  const needed = await page.evaluate(() => document.documentElement.scrollWidth);
+  return serious.map((it) => `${it.id}: ${it.nodes[0].html}`).concat(needed === width ? [] : `it is ${needed} pixels wide`);
+}
+
+async function savePicture(page, stem) {
+  const isWhole = Boolean(process.env.CUSTOS_WHOLE_PAGES);
+  const fullPage = isWhole && await page.locator('dialog[open]').count() === 0;
+  await page.screenshot({ path: isWhole ? `${stem}.png` : 'screen.png', caret: 'initial', fullPage });
+  if (!isWhole) await ffmpeg(words('-i screen.png -quality 85'), `${stem}.webp`);
+}
+
 // Checks a screen at both widths, and in both colour schemes.
 export async function inspect(page, name) {
   await page.evaluate(() => { document.getElementById('notice')?.replaceChildren(); });
   await page.evaluate(axe);
+  const faults = [];
   for (const [width, height] of [[390, 844], [1280, 800]]) {
     for (const colorScheme of ['dark', 'light']) {
       // Each check takes a second.
-      if (!screenshots && (width === 390) !== (colorScheme === 'dark')) continue;
+      const isChecked = (width === 390) === (colorScheme === 'dark');
+      if (!screenshots && !isChecked) continue;
       await Promise.all([page.setViewportSize({ width, height }), page.emulateMedia({ colorScheme })]);
-      const { violations } = await page.evaluate(() => axe.run({ resultTypes: ['violations'], preload: false }));
-      const serious = violations.filter((it) => ['serious', 'critical'].includes(it.impact));
-      assert.deepEqual(serious.map((it) => `${it.id}: ${it.nodes[0].html}`), [], `${name} at ${width}, ${colorScheme}`);
-      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, `width of ${name}`);
-      if (!screenshots) continue;
-      await page.screenshot({ path: 'screen.png', caret: 'initial' });
-      await ffmpeg(words('-i screen.png -quality 85'), `${screenshots}/${name}-${width}-${colorScheme}.webp`);
+      if (screenshots) await savePicture(page, `${screenshots}/${name}-${width}-${colorScheme}`);
+      if (isChecked) faults.push(...(await faultsOf(page, width)).map((it) => `at ${width}, ${colorScheme}: ${it}`));
     }
   }
+  assert(faults.length === 0, [`${name} has faults`, ...faults].join('\n  '));
 }
 
 export async function submit(page, fields, button) {

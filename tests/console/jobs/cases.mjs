@@ -225,7 +225,11 @@ job('twenty-items', (office) => office.aside(async () => {
   const ids = await office.upload('partner', Array.from({ length: 20 }, (_, at) => office.video(`巡查${at}.mp4`)));
   const page = await office.as('partner', '/');
   const dialog = page.getByRole('dialog');
-  // Six clicks, and no key.
+  /** @type {string[]} */
+  const inputs = [];
+  await page.exposeFunction('countInput', (/** @type {string} */ type) => inputs.push(type));
+  await page.addInitScript(() => ['pointerdown', 'keydown'].forEach((type) => addEventListener(type, () => globalThis.countInput(type), true)));
+  await page.reload();
   await page.locator('a[href*="mine=1&unassigned=1"]').click();
   await page.getByLabel('全选本页').click();
   await office.inspect(page, 'selection');
@@ -234,6 +238,7 @@ job('twenty-items', (office) => office.aside(async () => {
   await dialog.getByRole('option', { name: '120号' }).click();
   await click(dialog, '确认');
   await shows(page, '#notice', '失败 0 份');
+  assert.deepEqual(inputs, Array(6).fill('pointerdown'), 'six clicks from the home page, and no key');
   await page.goto(caseUrl('南城罚〔2026〕120号'));
   for (const id of ids) await result(page, id).waitFor();
 }));

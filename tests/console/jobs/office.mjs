@@ -312,7 +312,7 @@ export class Office {
     await this.read(page, name);
     const size = page.viewportSize();
     if (isLong || screenshots) {
-      await inspect(page, `zh-${name}`).catch((error) => this.faults.push(`${error.message}: ${error.actual}`));
+      await inspect(page, `zh-${name}`).catch((error) => this.faults.push(error.message));
     } else {
       await page.setViewportSize({ width: 390, height: 844 });
       const width = await page.evaluate(() => document.documentElement.scrollWidth);

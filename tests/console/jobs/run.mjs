@@ -20,6 +20,11 @@ assert.deepEqual((named ?? REQUIRED).filter((it) => !steps.has(it)), [], 'no ste
 const chosen = named ?? (isLong || screenshots ? [...steps.keys()] : Object.values(JOBS).map(([first]) => first));
 
 const office = await step('the office opens', () => Office.open(process.env.CUSTOS_OFFICE));
+let reported = 0;
+const report = () => {
+  for (const fault of new Set(office.faults.slice(reported))) console.error(fault);
+  reported = office.faults.length;
+};
 for (const name of chosen) {
   try {
     await step(name, () => steps.get(name)?.(office));
@@ -29,7 +34,9 @@ for (const name of chosen) {
     office.faults.push(`${name} has failed`);
   }
   await office.tidy();
+  report();
 }
 await office.close();
-for (const fault of new Set(office.faults)) console.error(fault);
+report();
+console.log(`${chosen.length} steps, ${office.faults.length} faults`);
 process.exit(office.faults.length > 0 ? 1 : 0);
