@@ -5,6 +5,7 @@
 
 mod broker;
 pub(crate) mod program;
+mod share;
 mod system;
 mod watchdog;
 
@@ -182,7 +183,7 @@ impl Sandbox {
             // Ctrl-C is for the server.
             .process_group(0)
             .spawn();
-        child.map(Watchdog).map_err(|error| match error.kind() {
+        child.map(Watchdog::new).map_err(|error| match error.kind() {
             ErrorKind::NotFound | ErrorKind::PermissionDenied => Reason::MissingProgram
                 .because(format!("cannot start {}: {error}", program.path.display())),
             _ => DecodeError::system(error),

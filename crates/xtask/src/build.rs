@@ -27,9 +27,10 @@ pub(crate) fn cargo(workspace: &Workspace) -> Command {
 
 /// Like [`cargo`], but it gets only the processor time that other programs leave.
 pub(crate) fn cargo_in_background(workspace: &Workspace) -> Command {
-    let mut nice = Command::new("nice");
-    nice.args(["-n", "19", "cargo"]);
-    in_workspace(nice, workspace)
+    // Niceness 19 would still be above the background decoders that tests wait for.
+    let mut idle = Command::new("chrt");
+    idle.args(["--idle", "0", "cargo"]);
+    in_workspace(idle, workspace)
 }
 
 fn in_workspace(mut command: Command, workspace: &Workspace) -> Command {

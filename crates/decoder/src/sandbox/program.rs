@@ -19,14 +19,14 @@ use crate::{
 };
 
 /// Gives a child a tenth of the share of each busy thread of the server, so that it still advances.
-const BACKGROUND_NICENESS: i32 = 10;
+pub(super) const BACKGROUND_NICENESS: i32 = 10;
 const INTERACTIVE_NICENESS: i32 = 1;
 const INTERACTIVE_THREADS_MAX: usize = 4;
 
 /// The priority of a job, and a way to stop it. Clones belong to the same job.
 #[derive(Clone, Debug, Default)]
 pub struct Control {
-    is_interactive: bool,
+    pub(super) is_interactive: bool,
     is_parallel: bool,
     is_cancelled: Arc<AtomicBool>,
 }
@@ -82,7 +82,7 @@ pub struct Limits {
     /// The time of all its threads together.
     pub processor_time: Duration,
     /// How long it may compute without reading or writing. It may be idle five times as long.
-    /// Waiting for the caller does not count.
+    /// Waiting for the caller does not count, nor does computing slowly on a busy machine.
     pub stall: Duration,
 }
 

@@ -13,6 +13,7 @@ use std::{
 
 use super::{
     program::{Control, Limits},
+    share::Share,
     system,
 };
 use crate::error::{DecodeError, Reason, Result};
@@ -21,6 +22,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 const EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(2);
 /// A child of low priority can wait long for a processor, so idleness has a longer limit.
 const IDLE_STALL_FACTOR: u32 = 5;
+/// A child that gets a hundredth of a processor is slow, not idle. It has the limit of one that computes.
+const SLOWDOWN_MAX: u32 = 100;
 
 /// What the threads that serve a child tell the watchdog.
 #[derive(Default)]
@@ -46,9 +49,14 @@ impl Activity {
 }
 
 /// A child that ends when this is dropped.
-pub(super) struct Watchdog(pub(super) Child);
+pub(super) struct Watchdog(pub(super) Child, Option<Share>);
 
 impl Watchdog {
+    pub(super) fn new(child: Child) -> Self {
+        let share = Share::of(&child);
+        Self(child, share)
+    }
+
     /// Waits for the end of the child. `output` disconnects when the child has closed its output.
     pub(super) fn watch(
         mut self,
@@ -59,6 +67,7 @@ impl Watchdog {
     ) -> Result<ExitStatus> {
         let (mut served, mut progress_at, mut used_at_progress) =
             (0, Instant::now(), Duration::ZERO);
+        self.1.take_if(|_| control.is_interactive);
         loop {
             control.check()?;
             activity.failure.get().cloned().map_or(Ok(()), Err)?;
@@ -66,6 +75,7 @@ impl Watchdog {
                 return Ok(status);
             }
             let used = system::processor_time(&self.0).unwrap_or(used_at_progress);
+            self.1.iter_mut().for_each(|it| it.adjust(used));
             if activity.begun.load(SeqCst) != served {
                 (served, progress_at, used_at_progress) =
                     (activity.ended.load(SeqCst), Instant::now(), used);
@@ -76,9 +86,9 @@ impl Watchdog {
                     "the decoder has not finished within {seconds} s of processor time"
                 )));
             }
-            if used.saturating_sub(used_at_progress) > limits.stall
-                || progress_at.elapsed() / IDLE_STALL_FACTOR > limits.stall
-            {
+            let computed = used.saturating_sub(used_at_progress);
+            let idle = progress_at.elapsed().saturating_sub(computed * SLOWDOWN_MAX);
+            if computed > limits.stall || idle / IDLE_STALL_FACTOR > limits.stall {
                 return Err(Reason::Stalled.because("the decoder has stopped making progress"));
             }
             if output.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
@@ -90,6 +100,7 @@ impl Watchdog {
 
 impl Drop for Watchdog {
     fn drop(&mut self) {
+        self.1.iter_mut().for_each(Share::release);
         // Neither call has an effect on a child that has been waited for.
         let _ = self.0.kill();
         let _ = self.0.wait();

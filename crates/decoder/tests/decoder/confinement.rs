@@ -24,10 +24,10 @@ use rustix::{
 
 use crate::studio::control;
 
-const TASK: &str = "TASK_OF_THE_CHILD";
+pub(crate) const TASK: &str = "TASK_OF_THE_CHILD";
 
 /// Returns the current test as a program that finds `task` in its environment.
-fn child(task: impl AsRef<Path>) -> Program {
+pub(crate) fn child(task: impl AsRef<Path>) -> Program {
     let program = Program::new(env::current_exe().unwrap()).env(TASK, task.as_ref());
     program.args(["--exact", "--nocapture", thread::current().name().unwrap()])
 }

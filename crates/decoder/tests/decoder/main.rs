@@ -14,5 +14,6 @@ mod bad_input;
 mod confinement;
 mod copies;
 mod pictures;
+mod priority;
 mod recovery;
 mod studio;
