@@ -211,7 +211,7 @@ async fn protected(
 ) -> Result<BTreeMap<EvidenceId, Failure>, Failure> {
     let reads = Vec::from_iter(ids.iter().map(|id| visit.read(GetRetentionStatus(*id))));
     let statuses: Vec<_> = stream::iter(reads).buffered(CONCURRENT_MAX).collect().await;
-    let proposed = proposed(visit).await?;
+    let proposed = proposed(visit, ids).await?;
     let (mut failed, said) =
         (BTreeMap::new(), |english, chinese| Failure::said("", english, chinese));
     for (id, status) in ids.iter().zip(statuses) {
@@ -235,12 +235,14 @@ async fn protected(
     Ok(failed)
 }
 
-async fn proposed(visit: &Visit) -> Result<BTreeSet<EvidenceId>, Failure> {
+/// Returns the items of the pending dispositions that have one of these.
+async fn proposed(visit: &Visit, ids: &[EvidenceId]) -> Result<BTreeSet<EvidenceId>, Failure> {
+    let ids = Vec::from_iter(ids.iter().map(ToString::to_string));
+    let prefix = Some(format!("evidence/{}", ids.join("+")));
+    let query = ListPage { prefix, ..super::list(RecordList::DispositionsPending, 1000) };
     let (mut items, mut after) = (BTreeSet::new(), None);
     loop {
-        let page = visit
-            .read(ListPage { after, ..super::list(RecordList::DispositionsPending, 1000) })
-            .await?;
+        let page = visit.read(ListPage { after, ..query.clone() }).await?;
         for revision in page.items {
             if let Record::Disposition(it) = revision.record {
                 items.extend(it.evidence);

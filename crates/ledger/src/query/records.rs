@@ -1,5 +1,7 @@
 //! Queries on records: single records, their revisions, work lists and reports.
 
+use std::collections::BTreeMap;
+
 use custos_core::{
     EvidenceId, EvidenceRecord, Rejection, RejectionCode, Rule, Timestamp,
     records::{
@@ -17,12 +19,12 @@ use crate::{
         reading::{Reader, unit_of_record},
     },
     apply::{
-        checks::reject,
+        checks::{check_count, reject},
         context::{is_within, known, known_case, metadata_of, sealed},
     },
     cases::case_report,
     retention::{
-        policy,
+        dispositions, policy,
         queries::{destruction_record, status_of},
         retention_status,
     },
@@ -138,9 +140,12 @@ fn list(
     reader: Option<&Reader<'_>>,
 ) -> Result<RecordPage, Rejection> {
     reader.map_or(Ok(()), |reader| reader.check_reads(kv))?;
-    let is_shown = |it: &Revision| {
+    let mut within = BTreeMap::new();
+    let mut is_shown = |it: &Revision| {
         let is_of_unit = page.org_unit.as_deref().is_none_or(|above| {
-            unit_of_record(&it.record).is_some_and(|org_unit| is_within(kv, org_unit, above))
+            unit_of_record(&it.record).is_some_and(|unit| {
+                *within.entry(unit.to_owned()).or_insert_with(|| is_within(kv, unit, above))
+            })
         });
         is_of_unit && reader.is_none_or(|reader| reader.check_record(kv, &it.record).is_ok())
     };
@@ -149,7 +154,8 @@ fn list(
     let mut after = page.after.clone();
     let (mut read, mut bytes) = (0, 0);
     loop {
-        let wanted = (limit + 1).min(1000);
+        // A list with few matches is read in growing steps.
+        let wanted = (limit + 1).max(read / 4).min(1000);
         let candidates = candidates(kv, page, after.as_deref(), wanted)?;
         let is_last = candidates.len() < wanted;
         for Candidate { position, record } in candidates {
@@ -158,7 +164,7 @@ fn list(
             }
             read += 1;
             after = Some(position);
-            items.extend(record.filter(is_shown).inspect(|it| bytes += encoded_bytes(it)));
+            items.extend(record.filter(&mut is_shown).inspect(|it| bytes += encoded_bytes(it)));
         }
         if is_last {
             return Ok(RecordPage { items, next: None });
@@ -239,7 +245,11 @@ fn candidates(
             Ok(ids.take(wanted).map(candidate).collect())
         }
         RecordList::DispositionsPending => {
-            indexed(&SecondaryIndex::DispositionsPending, RecordKind::Disposition)
+            // The prefix `evidence/ID+ID` spares a proposal reading all other dispositions.
+            match page.prefix.as_deref().and_then(|it| it.strip_prefix("evidence/")) {
+                Some(items) => dispositions_of(kv, items, after, wanted),
+                None => indexed(&SecondaryIndex::DispositionsPending, RecordKind::Disposition),
+            }
         }
         RecordList::RecordersSilent => {
             let days = i64::from(policy::current(kv).recorder_silent_days);
@@ -256,6 +266,21 @@ fn candidates(
             is_expired.then_some(metadata)
         }),
     }
+}
+
+fn dispositions_of(
+    kv: &impl KvRead,
+    items: &str,
+    after: Option<&str>,
+    wanted: usize,
+) -> Result<Vec<Candidate>, Rejection> {
+    check_count("prefix", items.split('+').count(), dispositions::ITEMS_MAX)?;
+    let (after, mut found) = (after.map(parse_position).transpose()?, BTreeMap::new());
+    for id in items.split('+').filter_map(|it| it.parse::<EvidenceId>().ok()) {
+        let index = SecondaryIndex::DispositionOf(id);
+        found.extend(record_index::page(kv, &index, after.as_deref(), wanted));
+    }
+    Ok(found.into_iter().take(wanted).map(|it| load(kv, RecordKind::Disposition, it)).collect())
 }
 
 fn is_silent(kv: &impl KvRead, recorder: &Revision, since: Timestamp) -> bool {
@@ -294,11 +319,11 @@ fn by_index(
 ) -> Result<Vec<Candidate>, Rejection> {
     let after = after.map(parse_position).transpose()?;
     let found = record_index::page(kv, index, after.as_deref(), wanted);
-    let candidate = |(position, id): (Vec<u8>, String)| Candidate {
-        position: HEX.encode(&position),
-        record: revisions::load(kv, kind, &id),
-    };
-    Ok(found.into_iter().map(candidate).collect())
+    Ok(found.into_iter().map(|it| load(kv, kind, it)).collect())
+}
+
+fn load(kv: &impl KvRead, kind: RecordKind, (position, id): (Vec<u8>, String)) -> Candidate {
+    Candidate { position: HEX.encode(&position), record: revisions::load(kv, kind, &id) }
 }
 
 fn parse_position(text: &str) -> Result<Vec<u8>, Rejection> {

@@ -339,3 +339,19 @@ fn r1_r9_a_case_report_names_the_stages_without_evidence() {
     agency.put(&station(), descriptor_of("C-1", Stage::Initiation));
     assert_eq!(report(&agency).missing, [""; 0]);
 }
+
+#[test]
+fn i10_the_pending_dispositions_of_some_items_are_listed_without_the_others() {
+    let mut agency = Agency::new();
+    agency.expired("C-1", 5);
+    for items in [&[id(1), id(2)][..], &[id(3)], &[id(4)]] {
+        agency.done(&custodian(), proposal(items));
+    }
+    for (items, expected) in
+        [(format!("{}+{}+{}", id(4), id(2), id(1)), &["D1", "D3"][..]), (id(5).to_string(), &[])]
+    {
+        let prefix = Some(format!("evidence/{items}"));
+        let list = ListPage { prefix, ..page_of(RecordList::DispositionsPending) };
+        assert_listed(&agency, &list, expected);
+    }
+}
