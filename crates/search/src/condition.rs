@@ -3,7 +3,7 @@
 use std::{cell::OnceCell, collections::BTreeMap, ops::Range};
 
 use custos_core::{
-    Actor, EvidenceKind, Rejection, RejectionCode, Role, Rule, Timestamp,
+    Actor, EvidenceId, EvidenceKind, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{CaseState, CaseType, Classification, EvidenceFilter, Hold},
     reference::ReferenceKind,
     search::{RefinedSearch, Refinement, SearchFilter, TimeOfDay},
@@ -32,6 +32,8 @@ pub(crate) enum Condition {
     Not(Box<Self>),
     /// Has one of these sorted keywords.
     Keywords(Vec<String>),
+    /// Is one of these items, which can be too many to look each up in each part.
+    Among(FxHashSet<EvidenceId>),
     Phrase(Text, Tokens),
     /// Has a token that starts with this text.
     Prefix(Text, String),
@@ -142,10 +144,7 @@ pub(crate) fn of_search(
         all.push(Any(any));
     }
     if let Some(time) = expires_before {
-        all.extend([
-            expiring(kv, *time),
-            not(keywords(in_dispositions(kv).map(|it| Tag::Evidence.of(it)))),
-        ]);
+        all.extend([expiring(kv, *time), not(Condition::Among(in_dispositions(kv).collect()))]);
     }
     all.extend(refinement.expires_since.map(|it| not(expiring(kv, it))));
     if !findings.is_empty() || !causes.is_empty() {

@@ -29,8 +29,9 @@ use crate::{
     condition::{self, Condition, keywords},
     document::Tag,
     projection::{Projection, position_at},
+    remembered::Remembered,
     results,
-    statistics::{self, Counter},
+    statistics::{self, Counter, roster::Roster},
     store::{Store, invalid},
     view::{Part, View, count},
 };
@@ -142,7 +143,7 @@ impl<S: LedgerState> SearchIndex<S> {
             if position != position_at(kv, position.log_size) {
                 return Err(invalid("it belongs to another custody log"));
             }
-            Ok((Projection::new(parts(&store)?, position), store))
+            Ok((Projection::new(parts(&store)?, Roster::load(kv), position), store))
         };
         let is_usable = self.dir.exists() && !self.is_damaged.load(SeqCst);
         let (projection, store) = match is_usable.then(|| self.guarded(existing)) {
@@ -151,7 +152,7 @@ impl<S: LedgerState> SearchIndex<S> {
             _ => self.guarded(|| {
                 let (mut store, start) = (Store::create(&self.dir)?, position_at(kv, 0));
                 store.commit(&[], std::iter::empty(), start, 0)?;
-                Ok((Projection::new(Vec::new(), start), store))
+                Ok((Projection::new(Vec::new(), Roster::load(kv), start), store))
             })?,
         };
         *self.projection.lock() = Some(projection);
@@ -179,7 +180,8 @@ impl<S: LedgerState> SearchIndex<S> {
         store.commit(&replaced, added, position, documents)?;
         let committed = parts(store)?;
         if let Some(projection) = &mut *self.projection.lock() {
-            let mut next = Projection::new(committed, projection.position);
+            let mut next =
+                Projection::new(committed, projection.roster.clone(), projection.position);
             let newer = &projection.view.0[0].recent[memory.recent.len()..];
             newer.iter().try_for_each(|it| next.put(it.clone()))?;
             *projection = next;
@@ -197,7 +199,7 @@ impl<S: LedgerState> SearchIndex<S> {
         search: &(impl Clone + Into<RefinedSearch>),
     ) -> Result<SearchPage, LedgerError> {
         let search = &search.clone().into();
-        self.with_view(|kv, view| {
+        self.with_view(|kv, view, _| {
             let reader = Reader::new(&kv, actor)?;
             let condition = condition::of_search(&kv, actor, &reader, search)?;
             self.guarded(|| results::page(&kv, &reader, search, view, &condition))
@@ -210,7 +212,7 @@ impl<S: LedgerState> SearchIndex<S> {
     /// As [`search`](Self::search).
     pub fn cases(&self, actor: &Actor, query: &FindRecords) -> Result<FoundRecords, LedgerError> {
         query.check()?;
-        self.with_view(|kv, view| {
+        self.with_view(|kv, view, _| {
             let reader = Reader::new(&kv, actor)?;
             let scope = reader.scope(&kv)?;
             self.guarded(|| cases::page(&kv, (actor, &reader, &scope), query, view))
@@ -226,8 +228,8 @@ impl<S: LedgerState> SearchIndex<S> {
         actor: &Actor,
         query: &GetStatistics,
     ) -> Result<Statistics, LedgerError> {
-        self.with_view(|kv, view| {
-            let counter = Counter::new(&kv, view, actor, &query.filter)?;
+        self.with_view(|kv, view, roster| {
+            let counter = Counter::new(&kv, view, roster, actor, &query.filter)?;
             let found = self.guarded(|| counter.statistics(query.group_by))?;
             Ok(statistics::check_rows(found)?)
         })
@@ -243,15 +245,15 @@ impl<S: LedgerState> SearchIndex<S> {
         query: &(impl Clone + Into<ListAnyCounted>),
     ) -> Result<CountedPage, LedgerError> {
         let query: &ListAnyCounted = &query.clone().into();
-        self.with_view(|kv, view| {
-            let counter = Counter::new(&kv, view, actor, &query.filter)?;
+        self.with_view(|kv, view, roster| {
+            let counter = Counter::new(&kv, view, roster, actor, &query.filter)?;
             self.guarded(|| counter.page(query))
         })
     }
 
     /// Counts evidence and findings.
     pub fn status(&self) -> IndexStatus {
-        let counted = self.with_view(|_, view| {
+        let counted = self.with_view(|_, view, _| {
             self.guarded(|| {
                 let count = |condition| view.items(&condition).map(|it| count(&it));
                 let findings = FindingKind::ALL
@@ -273,7 +275,7 @@ impl<S: LedgerState> SearchIndex<S> {
     /// Calls `read` with a snapshot of the state and the view that reflects exactly that snapshot.
     fn with_view<T>(
         &self,
-        read: impl FnOnce(&dyn KvRead, &View) -> Result<T, LedgerError>,
+        read: impl FnOnce(&dyn KvRead, &View, &Roster) -> Result<T, LedgerError>,
     ) -> Result<T, LedgerError> {
         if self.built_percent.load(SeqCst) < BUILT {
             return Err(self.rebuilding());
@@ -295,15 +297,15 @@ impl<S: LedgerState> SearchIndex<S> {
                     return Err(self.rebuilding());
                 }
             }
-            let view = Arc::clone(&projection.view);
+            let (view, roster) = (Arc::clone(&projection.view), Arc::clone(&projection.roster));
             drop(locked);
-            read(kv, &view)
+            read(kv, &view, &roster)
         })?
     }
 
     /// Closes the index if a read of the state fails, because documents may then be incomplete.
     fn with_state<T>(&self, read: impl FnOnce(&dyn KvRead) -> T) -> Result<T, LedgerError> {
-        self.state.with_snapshot(read).inspect_err(|_| self.close())
+        self.state.with_snapshot(|kv| read(&Remembered::new(kv))).inspect_err(|_| self.close())
     }
 
     fn close(&self) {

@@ -20,6 +20,7 @@ mod findings;
 mod index;
 mod names;
 mod projection;
+mod remembered;
 mod results;
 mod statistics;
 mod store;

@@ -6,7 +6,11 @@ use std::{
     sync::Arc,
 };
 
-use custos_core::{EvidenceId, continuity::Finding};
+use custos_core::{
+    EvidenceId,
+    continuity::Finding,
+    records::{Case, Record, RecordKind},
+};
 use custos_ledger::{
     KvRead,
     catalogue::{self, CheckedSegments, Item, Recording},
@@ -18,6 +22,7 @@ use crate::{
     conflicts::Conflict,
     document::{Document, Tag},
     findings,
+    statistics::roster::Roster,
     store::Position,
     view::{Part, View},
 };
@@ -27,6 +32,7 @@ const BATCH_ENTRIES_MAX: usize = 1024;
 
 pub(crate) struct Projection {
     pub(crate) view: Arc<View>,
+    pub(crate) roster: Arc<Roster>,
     pub(crate) position: Position,
     /// Keys of committed documents that were replaced since.
     pub(crate) replaced: Vec<String>,
@@ -39,9 +45,9 @@ pub(crate) fn position_at(kv: &impl KvRead, log_size: u64) -> Position {
 }
 
 impl Projection {
-    pub(crate) fn new(committed: Vec<Part>, position: Position) -> Self {
+    pub(crate) fn new(committed: Vec<Part>, roster: Arc<Roster>, position: Position) -> Self {
         let view = Arc::new(View([Part::default()].into_iter().chain(committed).collect()));
-        Self { view, position, replaced: Vec::new(), recent_bytes: 0 }
+        Self { view, roster, position, replaced: Vec::new(), recent_bytes: 0 }
     }
 
     /// Adds a document in memory. It replaces the one with the same key.
@@ -75,6 +81,9 @@ impl Projection {
             }
             end += 1;
         }
+        let changed = evidence.iter().map(|id| Tag::Evidence.of(id));
+        let changed = changed.chain(cases.iter().map(|id| Tag::CaseRecord.of(id)));
+        Roster::advance(&mut self.roster, kv, from..end, changed);
         let mut batch =
             Batch { kv, from, end, recordings: BTreeMap::new(), affected: BTreeSet::new() };
         for id in evidence {
@@ -87,7 +96,7 @@ impl Projection {
         for id in std::mem::take(&mut batch.affected) {
             cases.extend(self.replace(&mut batch, id)?);
         }
-        for case in cases.iter().filter_map(|id| catalogue::case(kv, id)) {
+        for case in cases.iter().filter_map(|id| case_to_index(kv, id, end)) {
             self.put(Arc::new(Document::of_case(kv, &case)))?;
         }
         self.position = position_at(kv, end);
@@ -133,6 +142,17 @@ impl Projection {
             found.extend(first);
         }
         Ok(document.with_findings(found))
+    }
+}
+
+/// Returns a case, unless an entry from `end` on will replace its document anyway.
+fn case_to_index(kv: &impl KvRead, id: &str, end: u64) -> Option<Case> {
+    let current = catalogue::current(kv, RecordKind::Case, id)?;
+    let at = current.log_index.0;
+    let follows = at >= end && feed::events(kv, at, 1).any(|it| it == Event::Case(id.to_owned()));
+    match current.record {
+        Record::Case(case) if !follows => Some(case),
+        _ => None,
     }
 }
 

@@ -1,21 +1,25 @@
 //! The figures of `docs/statistics.md`, and the records behind them.
 //!
 //! Evidence and most cases are counted from numbers in the index alone. Recorders and findings are
-//! read from the snapshot, because deadlines change their figures without an entry about them.
+//! counted from the `roster`. Only the records of a list are read from the ledger.
 
 pub(crate) mod cases;
+mod members;
+pub(crate) mod roster;
+mod sums;
 
 use std::{
-    cell::{OnceCell, RefCell},
-    collections::{BTreeMap, BTreeSet, HashMap},
+    cell::RefCell,
+    collections::{BTreeMap, HashMap},
+    rc::Rc,
 };
 
 use custos_core::{
-    Actor, Calendar, CalendarUnit, EvidenceId, Period, Rejection, RejectionCode, Rule, Timestamp,
+    Actor, EvidenceId, Period, Rejection, RejectionCode, Rule, Timestamp,
     records::{CaseState, Record, RecordKind, RecordsPolicy, Revision},
     statistics::{
-        AnyFigure, CountedPage, CountedRecord, Counts, Dimension, Figure, ListAnyCounted,
-        Population, Selector, Statistics, StatisticsFilter, StatisticsRow,
+        AnyFigure, CountedPage, CountedRecord, Dimension, Figure, ListAnyCounted, Population,
+        Selector, Statistics, StatisticsFilter, StatisticsRow,
     },
 };
 use custos_ledger::{
@@ -26,9 +30,13 @@ use custos_ledger::{
 use fixedbitset::FixedBitSet;
 use tantivy::Result;
 
+use self::{
+    roster::Roster,
+    sums::{Share, Sums, Tally},
+};
 use crate::{
     condition::{Condition, in_units_and_cleared, keywords},
-    document::{Number, counted, dimensions, flag},
+    document::{Number, counted, dimensions},
     results,
     view::{Part, View},
 };
@@ -37,6 +45,8 @@ use crate::{
 const ROWS_MAX: usize = 10_000;
 /// Most records that are read for a page.
 const READ_MAX: usize = 10_000;
+/// For more officers than this, reading the directory costs less than looking each up.
+const LOOKED_UP_MAX: usize = 2000;
 
 /// Time and ID of a record, by which lists are sorted.
 type Position = (Timestamp, String);
@@ -44,13 +54,12 @@ type Position = (Timestamp, String);
 pub(crate) struct Counter<'a, K> {
     kv: &'a K,
     view: &'a View,
+    roster: &'a Roster,
     reader: Reader<'a>,
     scope: ReadScope,
     filter: StatisticsFilter,
     now: Timestamp,
-    ancestors: RefCell<HashMap<String, Vec<String>>>,
-    /// The recorders with video or audio in the period.
-    used: OnceCell<BTreeSet<String>>,
+    ancestors: RefCell<HashMap<String, Rc<[String]>>>,
 }
 
 pub(crate) fn check_rows(statistics: Statistics) -> std::result::Result<Statistics, Rejection> {
@@ -66,13 +75,14 @@ impl<'a, K: KvRead> Counter<'a, K> {
     pub(crate) fn new(
         kv: &'a K,
         view: &'a View,
+        roster: &'a Roster,
         actor: &'a Actor,
         filter: &StatisticsFilter,
     ) -> std::result::Result<Self, Rejection> {
         let reader = Reader::new(kv, actor)?;
         let (filter, scope) = (reader.restrict(kv, filter)?, reader.scope(kv)?);
-        let (now, ancestors, used) = (catalogue::now(kv), RefCell::default(), OnceCell::new());
-        Ok(Self { kv, view, reader, scope, filter, now, ancestors, used })
+        let (now, ancestors) = (catalogue::now(kv), RefCell::default());
+        Ok(Self { kv, view, roster, reader, scope, filter, now, ancestors })
     }
 
     pub(crate) fn statistics(&self, group_by: Option<Dimension>) -> Result<Statistics> {
@@ -81,10 +91,11 @@ impl<'a, K: KvRead> Counter<'a, K> {
         let at_end = catalogue::before(self.kv, current.clone(), self.filter.period.until);
         let (calendar, at_end) =
             (policy_in(&current).supervision.calendar(), at_end.unwrap_or(current));
-        let mut sums =
-            Sums { total: Counts::default(), groups: BTreeMap::new(), calendar, last: None };
+        let mut sums = Sums::new(calendar);
         for (part, docs) in self.evidence(&self.filter.selectors)? {
-            sums.add_indexed((part, &docs), Number::Sealed, group_by, |doc| counts_of(part, doc))?;
+            sums.add_indexed((part, &docs), Number::Sealed, group_by, |doc| {
+                Share::of_evidence(part, doc)
+            })?;
         }
         for population in [Population::CasesOpened, Population::CasesDue] {
             self.count_cases(
@@ -95,29 +106,45 @@ impl<'a, K: KvRead> Counter<'a, K> {
         }
         for population in [Population::Recorders, Population::Findings] {
             let group_by = group_by.filter(|it| it.applies_to(population));
-            for position in self.candidates(population)? {
-                let Some((record, counts)) = self.load(population, &position) else { continue };
-                sums.add(&counts, record.time, group_by);
-                if let Some(dimension) = group_by.filter(|it| !it.is_time()) {
-                    or_empty(record.values(dimension)).for_each(|key| *sums.group(key) += &counts);
-                }
+            for member in self.members(population)? {
+                debug_assert!(
+                    self.load(population, &(member.time, member.id.to_owned())).is_some_and(|it| {
+                        self.reader.may_read(self.kv, &it.0.record.record)
+                            && (population == Population::Recorders || it.1 == member.share)
+                    }),
+                    "{} is stale",
+                    member.id
+                );
+                self.count_member(&mut sums, &member, group_by);
             }
         }
-        let is_selected = |key: &String| group_by.is_none_or(|it| self.is_selected(it, key));
-        let groups = sums.groups.into_iter().filter(|(key, _)| is_selected(key)).take(ROWS_MAX + 1);
-        let row = |(key, counts): (String, _)| StatisticsRow {
-            title: self.title(group_by, &key),
-            key,
-            counts,
-        };
         Ok(Statistics {
-            total: sums.total,
-            rows: groups.map(row).collect(),
+            total: sums.total.counts(),
+            rows: group_by.map(|it| self.rows(it, sums.groups())).unwrap_or_default(),
             weights: policy_in(&at_end).supervision.assessment_weights.clone(),
             policy_revision: at_end.version,
             time: self.now,
             log_size: feed::log_size(self.kv),
         })
+    }
+
+    fn rows(&self, by: Dimension, mut groups: Vec<(&str, &Tally)>) -> Vec<StatisticsRow> {
+        groups.retain(|(key, _)| self.is_selected(by, key));
+        groups.truncate(ROWS_MAX + 1);
+        let mut names = HashMap::new();
+        if by == Dimension::Officer && groups.len() > LOOKED_UP_MAX {
+            for found in self.reader.directory(self.kv, RecordKind::Person) {
+                if let Record::Person(it) = found.record {
+                    names.extend(it.certificate_no.zip(it.title.or(Some(it.id))));
+                }
+            }
+        }
+        let row = |(key, tally): (&str, &Tally)| StatisticsRow {
+            title: names.remove(key).or_else(|| self.title(by, key)),
+            key: key.to_owned(),
+            counts: tally.counts(),
+        };
+        groups.into_iter().map(row).collect()
     }
 
     fn count_cases(
@@ -128,7 +155,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
     ) -> Result<()> {
         let (time, basis) = (cases::time_of(population), cases::basis(self.kv));
         for (part, docs) in self.cases(population)? {
-            let indexed = |doc| cases::counts_of((part, doc), population, self.now, basis);
+            let indexed = |doc| cases::share_of((part, doc), population, self.now, basis);
             let mut read = HashMap::new();
             // In a debug build, each test of the statistics also compares the index with the ledger.
             for doc in docs.ones().filter(|doc| cfg!(debug_assertions) || indexed(*doc).is_none()) {
@@ -162,7 +189,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
         for (part, docs) in self.cases(population)? {
             for doc in docs.ones() {
                 let time = Timestamp::from_millis(part.number(cases::time_of(population), doc));
-                let counts = cases::counts_of((part, doc), population, self.now, basis);
+                let counts = cases::share_of((part, doc), population, self.now, basis);
                 if after.is_none_or(|it| it.0 <= time) && counts.is_none_or(|it| it.get(figure) > 0)
                 {
                     all.push((time, part, doc, counts.is_some()));
@@ -190,14 +217,14 @@ impl<'a, K: KvRead> Counter<'a, K> {
     fn is_selected(&self, dimension: Dimension, key: &str) -> bool {
         let values = match dimension {
             Dimension::OrgUnit => self.ancestors(key),
-            _ => vec![key.to_owned()],
+            _ => Rc::from([key.to_owned()]),
         };
         let mut selectors = self.filter.selectors.iter().filter(|it| it.dimension == dimension);
         selectors.all(|selector| values.iter().any(|it| selector.values.contains(it)))
     }
 
-    fn title(&self, dimension: Option<Dimension>, key: &str) -> Option<String> {
-        let found = match dimension? {
+    fn title(&self, dimension: Dimension, key: &str) -> Option<String> {
+        let found = match dimension {
             Dimension::OrgUnit => catalogue::current(self.kv, RecordKind::OrgUnit, key),
             Dimension::Officer => catalogue::current(
                 self.kv,
@@ -230,13 +257,20 @@ impl<'a, K: KvRead> Counter<'a, K> {
             Population::CasesOpened | Population::CasesDue => {
                 self.first_cases(figure, after.as_ref(), limit)?
             }
-            _ => self.candidates(population)?,
+            _ => {
+                let all =
+                    self.members(population)?.into_iter().filter(|it| it.share.get(figure) > 0);
+                let mut all: Vec<_> = all.map(|it| (it.time, it.id.to_owned())).collect();
+                all.sort_unstable();
+                all
+            }
         };
         let records =
             candidates.into_iter().filter(|it| Some(it) > after.as_ref()).map(|position| {
                 let found = self.load(population, &position).filter(|(record, counts)| {
                     // The ledger checks again, so that a wrong index cannot disclose a case.
-                    counts.get(figure) > 0 && self.reader.may_read(self.kv, &record.record.record)
+                    (population == Population::Recorders || counts.get(figure) > 0)
+                        && self.reader.may_read(self.kv, &record.record.record)
                 });
                 Ok((position, found.map(|(record, _)| record)))
             });
@@ -273,7 +307,9 @@ impl<'a, K: KvRead> Counter<'a, K> {
         for (part, docs) in self.evidence(&self.filter.selectors)? {
             for doc in docs.ones() {
                 let ms = part.number(Number::Sealed, doc);
-                if !(earliest..=latest).contains(&ms) || counts_of(part, doc).get(figure) == 0 {
+                if !(earliest..=latest).contains(&ms)
+                    || Share::of_evidence(part, doc).get(figure) == 0
+                {
                     continue;
                 }
                 let key = (Timestamp::from_millis(ms), part.evidence_id(doc));
@@ -309,7 +345,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
         Ok(evidence.metadata.take().map(|record| CountedRecord {
             record,
             time: Timestamp::from_millis(part.number(Number::Sealed, doc)),
-            amount: counts_of(part, doc).get(figure),
+            amount: Share::of_evidence(part, doc).get(figure),
             keys: dimensions(kv, &item),
             evidence: Some(evidence),
             findings,
@@ -318,50 +354,13 @@ impl<'a, K: KvRead> Counter<'a, K> {
         }))
     }
 
-    /// Returns the recorders or findings of the period that the reader may read, in order.
-    fn candidates(&self, population: Population) -> Result<Vec<Position>> {
-        let (period, mut found) = (self.filter.period, Vec::new());
-        let is_readable = |it: &Revision| self.reader.may_read(self.kv, &it.record);
-        match population {
-            _ if !self.filter.applies_to(population) => {}
-            Population::Evidence | Population::CasesOpened | Population::CasesDue => {
-                unreachable!("it is counted in the index")
-            }
-            // Nothing is silent in a period that has not started.
-            Population::Recorders if period.since > self.now => {}
-            Population::Recorders => {
-                let mut used = BTreeSet::new();
-                for (part, docs) in self.evidence(&[])? {
-                    part.each_keyword(&counted(Dimension::Recorder, ""), &docs, |id, docs| {
-                        if docs.iter().any(|doc| counts_of(part, *doc)[Figure::AudioVisual] > 0) {
-                            used.insert(id.to_owned());
-                        }
-                    })?;
-                }
-                self.used.get_or_init(|| used);
-                let recorders = catalogue::recorders(self.kv).into_iter();
-                found.extend(recorders.map(|it| (period.since, it.record.id().to_owned())));
-            }
-            Population::Findings => {
-                let opened = catalogue::findings(self.kv).filter_map(|it| match &it.record {
-                    Record::Finding(finding) => Some((finding.opened.at, it)),
-                    _ => None,
-                });
-                let opened = opened.take_while(|(time, _)| *time >= period.since);
-                let opened = opened.filter(|(time, it)| *time < period.until && is_readable(it));
-                found.extend(opened.map(|(time, it)| (time, it.record.id().to_owned())));
-            }
-        }
-        found.sort_unstable();
-        Ok(found)
-    }
-
-    /// Reads a candidate with what it adds to the counts, if the selectors match it.
+    /// Reads a candidate with what it adds to the counts, if the selectors match it. Only `members`
+    /// knows whether a recorder is silent.
     fn load(
         &self,
         population: Population,
         (time, id): &Position,
-    ) -> Option<(CountedRecord, Counts)> {
+    ) -> Option<(CountedRecord, Share)> {
         let Self { kv, now, .. } = *self;
         let record = match population {
             Population::Findings => catalogue::current(kv, RecordKind::Finding, id),
@@ -394,7 +393,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
             _ => return None,
         };
         let mut keys = vec![
-            Selector { dimension: Dimension::OrgUnit, values: self.ancestors(unit) },
+            Selector { dimension: Dimension::OrgUnit, values: self.ancestors(unit).to_vec() },
             Selector { dimension: Dimension::Officer, values: officers },
         ];
         keys.extend(own);
@@ -428,91 +427,20 @@ impl<'a, K: KvRead> Counter<'a, K> {
             (Record::Finding(it), _) => {
                 (Figure::Findings, Figure::OverdueFindings, it.is_overdue(now))
             }
-            _ => (Figure::Recorders, Figure::SilentRecorders, !self.used.get()?.contains(id)),
+            _ => (Figure::Recorders, Figure::SilentRecorders, false),
         };
-        Some((counted, Counts::default().with(all, true).with(faulty, is_faulty)))
+        Some((counted, Share::of(all).with(faulty, is_faulty)))
     }
 
-    fn ancestors(&self, unit: &str) -> Vec<String> {
+    fn ancestors(&self, unit: &str) -> Rc<[String]> {
         let mut known = self.ancestors.borrow_mut();
-        known
-            .entry(unit.to_owned())
-            .or_insert_with(|| catalogue::ancestors_of(self.kv, unit))
-            .clone()
-    }
-}
-
-/// The sum of consecutive documents of one day or month, with the time of the first.
-type Run = Option<(Timestamp, Counts)>;
-
-struct Sums {
-    total: Counts,
-    groups: BTreeMap<String, Counts>,
-    calendar: Calendar,
-    /// The last day or month with its name. Documents are roughly in order of time.
-    last: Option<(Period, String)>,
-}
-
-impl Sums {
-    fn add_indexed(
-        &mut self,
-        (part, docs): (&Part, &FixedBitSet),
-        time: Number,
-        group_by: Option<Dimension>,
-        counts_of: impl Fn(usize) -> Counts,
-    ) -> Result<()> {
-        let mut run = Run::default();
-        for doc in docs.ones() {
-            if group_by.is_some_and(|it| it.is_time()) {
-                let time = Timestamp::from_millis(part.number(time, doc));
-                if !self.last.as_ref().is_some_and(|it| it.0.contains(time)) || run.is_none() {
-                    self.add_run(run.take(), group_by);
-                    self.add(&Counts::default(), time, group_by);
-                }
-                run.get_or_insert((time, Counts::default())).1 += &counts_of(doc);
-            } else {
-                self.total += &counts_of(doc);
-            }
+        if let Some(ancestors) = known.get(unit) {
+            return ancestors.clone();
         }
-        self.add_run(run, group_by);
-        let Some(dimension) = group_by.filter(|it| !it.is_time()) else { return Ok(()) };
-        part.each_keyword(&counted(dimension, ""), docs, |key, docs| {
-            let sum = self.group(key);
-            docs.iter().for_each(|doc| *sum += &counts_of(*doc));
-        })
+        let ancestors: Rc<[String]> = catalogue::ancestors_of(self.kv, unit).into();
+        known.insert(unit.to_owned(), ancestors.clone());
+        ancestors
     }
-
-    fn add_run(&mut self, run: Run, group_by: Option<Dimension>) {
-        if let Some((time, counts)) = run {
-            self.add(&counts, time, group_by);
-        }
-    }
-
-    /// Adds to the total, and to a day or month if the groups are those.
-    fn add(&mut self, counts: &Counts, time: Timestamp, group_by: Option<Dimension>) {
-        self.total += counts;
-        let unit = match group_by {
-            Some(Dimension::Day) => CalendarUnit::Day,
-            Some(Dimension::Month) => CalendarUnit::Month,
-            _ => return,
-        };
-        let last = self.last.take().filter(|(period, _)| period.contains(time));
-        let last = last
-            .unwrap_or_else(|| (self.calendar.around(unit, time), self.calendar.label(unit, time)));
-        *self.group(&last.1) += counts;
-        self.last = Some(last);
-    }
-
-    fn group(&mut self, key: &str) -> &mut Counts {
-        self.groups.entry(key.to_owned()).or_default()
-    }
-}
-
-fn counts_of(part: &Part, doc: usize) -> Counts {
-    let flags = part.number(Number::Flags, doc);
-    Counts::from_fn(|it| u64::from(flags & flag(it) != 0))
-        .with(Figure::Hours, part.number(Number::DurationMs, doc).unsigned_abs())
-        .with(Figure::MissingSegments, part.number(Number::MissingSegments, doc).unsigned_abs())
 }
 
 fn or_empty(values: &[String]) -> impl Iterator<Item = &str> {

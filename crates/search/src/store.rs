@@ -397,6 +397,7 @@ impl Segment {
         Ok(found)
     }
 
+    #[inline]
     pub(crate) fn number(&self, number: Number, doc: usize) -> i64 {
         // Every document has exactly one value.
         self.numbers[number as usize].values.get_val(doc as u32)

@@ -17,6 +17,8 @@ use crate::{
 
 /// About this many documents are looked up by links at a time, however many have them.
 const LINKED_MAX: usize = 1024;
+/// For more keywords than this, reading all with their prefix costs less than looking each up.
+const LOOKED_UP_MAX: usize = 2048;
 /// A segment remembers what is [`Common`] to a link that has this many documents.
 const REMEMBERED_MIN: usize = 64;
 
@@ -117,6 +119,7 @@ impl Part {
         self.items[doc] || self.cases[doc]
     }
 
+    #[inline]
     pub(crate) fn number(&self, number: Number, doc: usize) -> i64 {
         match &self.segment {
             Some(segment) => segment.number(number, doc),
@@ -162,6 +165,34 @@ impl Part {
         Ok(())
     }
 
+    /// Removes each value that, after `prefix`, is a keyword of a candidate that `counts`.
+    pub(crate) fn strike_out(
+        &self,
+        prefix: &str,
+        values: &mut FxHashSet<&str>,
+        candidates: &FixedBitSet,
+        counts: impl Fn(usize) -> bool,
+    ) -> Result<()> {
+        let are_few = values.len() <= LOOKED_UP_MAX && !candidates.is_clear();
+        let Some(segment) = self.segment.as_ref().filter(|_| are_few) else {
+            return self.each_keyword(prefix, candidates, |value, docs| {
+                if values.contains(value) && docs.iter().any(|doc| counts(*doc)) {
+                    values.remove(value);
+                }
+            });
+        };
+        for value in values.clone() {
+            let mut is_found = false;
+            segment.each_with(&[prefix, value].concat(), usize::MAX, |doc| {
+                is_found = is_found || (candidates[doc] && counts(doc));
+            })?;
+            if is_found {
+                values.remove(value);
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the candidates that meet a condition.
     fn select(
         &self,
@@ -199,6 +230,10 @@ impl Part {
             }
             (Condition::Keywords(keywords), None) => {
                 retain(&mut candidates, |doc| intersect(keywords, &self.recent[doc].keywords))
+            }
+            (Condition::Among(ids), _) if ids.is_empty() => candidates.clear(),
+            (Condition::Among(ids), _) => {
+                retain(&mut candidates, |doc| ids.contains(&self.evidence_id(doc)))
             }
             (Condition::Phrase(text, phrase), Some(segment)) => {
                 candidates = segment.with_phrase(*text, phrase, &candidates)?

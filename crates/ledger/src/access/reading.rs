@@ -123,6 +123,17 @@ impl<'a> Reader<'a> {
         Ok(restricted)
     }
 
+    /// Returns whether the reader has a permission in a unit.
+    pub fn may_in(&self, kv: &impl KvRead, permission: Permission, org_unit: &str) -> bool {
+        self.principal.check(kv, permission, Some(org_unit)).is_ok()
+    }
+
+    /// Returns the ID and the certificate numbers by which a finding can concern the reader.
+    pub fn names_in_findings(&self, kv: &impl KvRead) -> (Option<&str>, Vec<String>) {
+        let id = self.principal.person.as_ref().map(|it| it.id.as_str());
+        (id, findings::numbers_of(kv, &self.principal))
+    }
+
     pub(crate) fn sample_report(&self, kv: &impl KvRead, sample: Revision) -> SampleReport {
         samples::report(kv, &self.principal, sample)
     }

@@ -42,6 +42,7 @@ pub use crate::{
         recording::{CheckedSegments, Recording},
     },
     query::{PAGE_BYTES_MAX, encoded_bytes, page_items},
+    supervision::findings::clearance_for,
 };
 
 /// Sealed evidence with its metadata.
@@ -220,8 +221,9 @@ pub fn current(kv: &impl KvRead, kind: RecordKind, id: &str) -> Option<Revision>
     revisions::load(kv, kind, id)
 }
 
-fn history(kv: &impl KvRead, kind: RecordKind, id: &str) -> Vec<Revision> {
-    revisions::history(kv, kind, id, 0, usize::MAX)
+/// Returns the revisions of a record after the number `after`, the oldest first.
+pub fn history(kv: &impl KvRead, kind: RecordKind, id: &str, after: u32) -> Vec<Revision> {
+    revisions::history(kv, kind, id, after, usize::MAX)
 }
 
 /// Returns a record as it was just before a time, given its current revision.
@@ -229,7 +231,7 @@ pub fn before(kv: &impl KvRead, current: Revision, time: Timestamp) -> Option<Re
     if current.changed_at < time {
         return Some(current);
     }
-    let history = history(kv, current.record.kind(), current.record.id());
+    let history = history(kv, current.record.kind(), current.record.id(), 0);
     history.into_iter().take_while(|it| it.changed_at < time).last()
 }
 
@@ -270,11 +272,7 @@ pub fn now(kv: &impl KvRead) -> Timestamp {
 
 /// Returns the limits of the policy that was in force at an entry of the custody log.
 pub fn limits_at(kv: &impl KvRead, index: LogIndex) -> Limits {
-    match revisions::at(kv, RecordKind::Policy, RecordsPolicy::ID, index.0 + 1).map(|it| it.record)
-    {
-        Some(Record::Policy(policy)) => Limits::from(&policy),
-        _ => unreachable!("the first entry sets a policy"),
-    }
+    Limits::from(&*policy::since(kv, LogIndex(index.0 + 1))[0])
 }
 
 impl Reader<'_> {

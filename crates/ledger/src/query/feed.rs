@@ -106,6 +106,12 @@ pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item =
     })
 }
 
+/// Returns the records that entries name in public, such as `recorder/BWC-1`.
+pub fn named_records(kv: &impl KvRead, entries: std::ops::Range<u64>) -> Vec<String> {
+    let leaves = custody_log::leaves(kv, LogIndex(entries.start), entries.count());
+    leaves.iter().filter_map(|it| CustodyLeaf::decode(it).ok()?.record).collect()
+}
+
 fn explained(kv: &impl KvRead, index: LogIndex) -> Option<EvidenceId> {
     let path = custody::entry_at(kv, index)?.record?;
     match super::catalogue::current(kv, RecordKind::Finding, path.strip_prefix("finding/")?)?.record

@@ -41,29 +41,40 @@ const SAMPLE_WEIGHT_MAX: u32 = 10;
 const HOURS_PER_DAY: u32 = 24;
 const SECONDS_PER_DAY: u32 = 86_400;
 
-/// A decoded policy and its stored bytes.
+/// Most revisions that a thread keeps decoded.
+const DECODED_MAX: usize = 16;
+
+/// A revision of the policy.
+#[derive(Clone)]
 struct Decoded {
-    stored: Vec<u8>,
+    version: u32,
+    log_index: LogIndex,
     policy: Arc<RecordsPolicy>,
 }
 
 thread_local! {
-    /// The policy that was decoded last. Every upload needs the policy, which rarely changes.
-    static LAST: RefCell<Option<Decoded>> = const { RefCell::new(None) };
+    /// By their stored bytes. Every upload and every indexed item needs the policy, which rarely changes.
+    static DECODED: RefCell<Vec<(Vec<u8>, Decoded)>> = const { RefCell::new(Vec::new()) };
+}
+
+fn decode(stored: Option<Vec<u8>>) -> Decoded {
+    let stored = stored.expect("the policy is stored when the cluster is initialized");
+    DECODED.with_borrow_mut(|known| {
+        if let Some((_, decoded)) = known.iter().find(|it| it.0 == stored) {
+            return decoded.clone();
+        }
+        let revision = revisions::decode(&stored);
+        let (version, log_index) = (revision.version, revision.log_index);
+        let decoded = Decoded { version, log_index, policy: Arc::new(policy_in(Some(revision))) };
+        known.truncate(DECODED_MAX - 1);
+        known.insert(0, (stored, decoded.clone()));
+        decoded
+    })
 }
 
 /// Returns the current policy.
 pub(crate) fn current(kv: &impl KvRead) -> Arc<RecordsPolicy> {
-    let stored = revisions::encoded(kv, RecordKind::Policy, RecordsPolicy::ID);
-    let stored = stored.expect("the policy is stored when the cluster is initialized");
-    LAST.with_borrow_mut(|last| match last {
-        Some(last) if last.stored == stored => last.policy.clone(),
-        _ => {
-            let policy = Arc::new(policy_in(Some(revisions::decode(&stored))));
-            *last = Some(Decoded { stored, policy: policy.clone() });
-            policy
-        }
-    })
+    decode(revisions::encoded(kv, RecordKind::Policy, RecordsPolicy::ID)).policy
 }
 
 /// Returns the policy with which the cluster was initialized.
@@ -80,10 +91,16 @@ fn policy_in(found: Option<Revision>) -> RecordsPolicy {
 
 /// Returns the policies that were in force at the entry `since` of the custody log or later, the
 /// oldest first. It compares entries, because several commands can have the same time.
-pub(crate) fn since(kv: &impl KvRead, since: LogIndex) -> Vec<RecordsPolicy> {
-    let revisions = revisions::history(kv, RecordKind::Policy, RecordsPolicy::ID, 0, usize::MAX);
-    let first = revisions.iter().rposition(|it| it.log_index < since).unwrap_or(0);
-    revisions.into_iter().skip(first).map(|revision| policy_in(Some(revision))).collect()
+pub(crate) fn since(kv: &impl KvRead, since: LogIndex) -> Vec<Arc<RecordsPolicy>> {
+    let (kind, id) = (RecordKind::Policy, RecordsPolicy::ID);
+    let earlier = |it: &Decoded| {
+        (it.log_index >= since && it.version > 1)
+            .then(|| decode(revisions::encoded_earlier(kv, kind, id, it.version - 1)))
+    };
+    let all = std::iter::successors(Some(decode(revisions::encoded(kv, kind, id))), earlier);
+    let mut policies: Vec<_> = all.map(|it| it.policy).collect();
+    policies.reverse();
+    policies
 }
 
 /// Returns how long backups from before an entry can be kept.

@@ -36,6 +36,16 @@ pub(crate) fn encoded(kv: &impl KvRead, kind: RecordKind, id: &str) -> Option<Ve
     kv.get(&key(kind, id))
 }
 
+/// Returns a revision before the current one as it is stored.
+pub(crate) fn encoded_earlier(
+    kv: &impl KvRead,
+    kind: RecordKind,
+    id: &str,
+    version: u32,
+) -> Option<Vec<u8>> {
+    kv.get(&earlier_key(kind, id, version))
+}
+
 pub(crate) fn decode(bytes: &[u8]) -> Revision {
     decode_stored::<v1::Revision, _>(bytes)
 }
@@ -77,14 +87,16 @@ pub(crate) fn history(
     after: u32,
     limit: usize,
 ) -> Vec<Revision> {
-    let prefix = keyed(prefix::EARLIER_REVISION, kind, id);
-    let earlier = scan_after(kv, &prefix, Some(earlier_key(kind, id, after)), limit);
-    let mut found: Vec<Revision> =
-        earlier.iter().map(|(_, bytes)| decode_stored::<v1::Revision, _>(bytes)).collect();
-    // The ID of a query can end with zeros, which match the keys of another record.
-    found.retain(|it| it.record.id() == id);
+    // Most records never change, and a scan costs more than a lookup.
+    let Some(now) = load(kv, kind, id).filter(|now| now.version > after) else { return Vec::new() };
+    let mut found: Vec<Revision> = Vec::new();
+    if now.version - after > 1 {
+        let prefix = keyed(prefix::EARLIER_REVISION, kind, id);
+        let earlier = scan_after(kv, &prefix, Some(earlier_key(kind, id, after)), limit);
+        found.extend(earlier.iter().map(|(_, bytes)| decode(bytes)));
+    }
     if found.len() < limit {
-        found.extend(load(kv, kind, id).filter(|now| now.version > after));
+        found.push(now);
     }
     found
 }

@@ -275,14 +275,20 @@ pub(crate) fn check_reader(
     principal: &Principal<'_>,
     finding: &ReviewFinding,
 ) -> Result<(), Rejection> {
-    if !concerns(kv, principal, finding) {
-        principal.check(kv, Permission::Supervise, Some(&finding.org_unit))?;
+    let supervises = principal.check(kv, Permission::Supervise, Some(&finding.org_unit));
+    if supervises.is_err() && !concerns(kv, principal, finding) {
+        return supervises;
     }
+    principal.check_cleared(clearance_for(kv, finding))
+}
+
+/// Returns the clearance that the reader of a finding needs.
+pub fn clearance_for(kv: &impl KvRead, finding: &ReviewFinding) -> Classification {
     // Otherwise a custodian could hide a finding by classifying its evidence.
-    principal.check_cleared(match classification_of(kv, finding) {
+    match classification_of(kv, finding) {
         Classification::StateSecret => Classification::StateSecret,
         current => current.min(finding.classification),
-    })
+    }
 }
 
 fn classification_of(kv: &impl KvRead, finding: &ReviewFinding) -> Classification {
@@ -300,14 +306,21 @@ fn concerns(kv: &impl KvRead, principal: &Principal<'_>, finding: &ReviewFinding
         || is_among(kv, principal, &finding.officers)
 }
 
-/// Whether the actor has one of the certificate numbers. Supervisors can have been officers before,
-/// so their earlier numbers count too.
+/// Whether the actor has one of the certificate numbers.
 pub(crate) fn is_among(kv: &impl KvRead, principal: &Principal<'_>, officers: &[String]) -> bool {
-    let Some(person) = &principal.person else { return false };
-    let has = |it: &Person| it.certificate_no.as_ref().is_some_and(|it| officers.contains(it));
-    let had = || {
-        let earlier = revisions::history(kv, RecordKind::Person, &person.id, 0, usize::MAX);
-        earlier.iter().any(|it| matches!(&it.record, Record::Person(it) if has(it)))
-    };
-    has(person) || (Permission::Review.scope(person.role) != PermissionScope::Nothing && had())
+    numbers_of(kv, principal).iter().any(|it| officers.contains(it))
+}
+
+/// Supervisors can have been officers before, so their earlier numbers count too.
+pub(crate) fn numbers_of(kv: &impl KvRead, principal: &Principal<'_>) -> Vec<String> {
+    let Some(person) = &principal.person else { return Vec::new() };
+    let mut numbers = Vec::from_iter(person.certificate_no.clone());
+    if Permission::Review.scope(person.role) != PermissionScope::Nothing {
+        for earlier in revisions::history(kv, RecordKind::Person, &person.id, 0, usize::MAX) {
+            if let Record::Person(it) = earlier.record {
+                numbers.extend(it.certificate_no);
+            }
+        }
+    }
+    numbers
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use custos_core::{
     Timestamp,
-    records::{Case, CaseState, RecordKind, RecordsPolicy},
-    statistics::{Counts, Dimension, Figure, Population},
+    records::{Case, CaseState, RecordsPolicy},
+    statistics::{Dimension, Figure, Population},
 };
 use custos_ledger::{
     KvRead,
@@ -14,7 +14,7 @@ use custos_ledger::{
 };
 use tantivy::Result;
 
-use super::{or_empty, policy_in};
+use super::{or_empty, sums::Share};
 use crate::{
     condition::Condition,
     document::{Document, Number, counted, hash},
@@ -32,9 +32,8 @@ const JUDGED: i64 = 8;
 
 /// Identifies what the policy requires of a case. A verdict with another basis is not used.
 pub(super) fn basis(kv: &impl KvRead) -> i64 {
-    let current = catalogue::current(kv, RecordKind::Policy, RecordsPolicy::ID);
-    let RecordsPolicy { case_types, case_files, .. } =
-        policy_in(current.as_ref().expect("the first entry sets a policy"));
+    let policy = catalogue::current_policy(kv);
+    let RecordsPolicy { case_types, case_files, .. } = &*policy;
     (hash(&format!("{case_types:?}{case_files:?}")) & 0xff_ffff_fff0) | JUDGED
 }
 
@@ -98,22 +97,21 @@ pub(super) fn time_of(population: Population) -> Number {
 }
 
 /// Returns what a case adds to the counts, or `None` if it must be read for that.
-pub(super) fn counts_of(
+pub(super) fn share_of(
     (part, doc): (&Part, usize),
     population: Population,
     now: Timestamp,
     basis: i64,
-) -> Option<Counts> {
+) -> Option<Share> {
     let flags = part.number(Number::Flags, doc);
-    let (counts, is_archived) = (Counts::default(), flags & ARCHIVED != 0);
+    let is_archived = flags & ARCHIVED != 0;
     if population == Population::CasesDue {
         let is_late = match is_archived {
             true => flags & ARCHIVED_LATE != 0,
             false => now.as_millis() > part.number(Number::Last, doc),
         };
-        return Some(counts.with(Figure::ArchivesDue, true).with(Figure::LateArchives, is_late));
+        return Some(Share::of(Figure::ArchivesDue).with(Figure::LateArchives, is_late));
     }
-    (is_archived || flags & !INCOMPLETE == basis).then(|| {
-        counts.with(Figure::Cases, true).with(Figure::IncompleteCases, flags & INCOMPLETE != 0)
-    })
+    (is_archived || flags & !INCOMPLETE == basis)
+        .then(|| Share::of(Figure::Cases).with(Figure::IncompleteCases, flags & INCOMPLETE != 0))
 }

@@ -458,3 +458,27 @@ fn r5_r17_a_case_is_counted_anew_when_its_evidence_its_gaps_or_the_policy_change
     world.must(CloseFinding { finding: "F1".into(), reason: reason() });
     assert_eq!(incomplete(&mut world), 0, "the gap is explained");
 }
+
+#[test]
+fn r16_r19_a_counted_finding_follows_its_deadline_and_the_later_case_of_its_evidence() {
+    let mut world = World::new();
+    let plain = world.person("wu", Role::Reviewer, "city", Classification::Ordinary);
+    let counts = |world: &mut World| {
+        let total = world.figures(&plain, filter(MARCH, &[]), Some(Dimension::OrgUnit)).total;
+        [Figure::Findings, Figure::OverdueFindings].map(|it| total[it])
+    };
+    world.officer("li", "traffic");
+    world.case("C", "traffic", "a case", &["li"]);
+    let items = [-30, -20].map(|start| world.upload("traffic", by("li", start)));
+    for evidence in items {
+        world.find_fault(evidence);
+    }
+    assert_eq!(counts(&mut world), [2, 0]);
+    world.must(CloseFinding { finding: "F1".into(), reason: "test".into() });
+    let (case, stage) = ("C".into(), Stage::Initiation);
+    world.must(AssignEvidence { evidence: items[1], case, stage, reason: Some("test".into()) });
+    world.pass_days(100);
+    assert_eq!(counts(&mut world), [2, 1]);
+    world.classify_case("C", Classification::StateSecret);
+    assert_eq!(counts(&mut world), [1, 0]);
+}
