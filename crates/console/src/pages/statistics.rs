@@ -6,7 +6,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use custos_core::{
-    Calendar, CalendarUnit, Period, Timestamp,
+    Calendar, CalendarUnit, Period, RejectionCode, Timestamp,
     records::{CaseName, OrgUnit, Record, RecordKind},
     reference::{Reference, ReferenceKind, SimilarRecord, fold},
     statistics::{
@@ -24,6 +24,8 @@ use crate::{
 };
 
 const PAGE_ITEMS: usize = 100;
+/// Rows of a table of groups. Each has a dozen links.
+const PAGE_GROUPS: usize = 300;
 /// Longer periods are plotted by month.
 const PLOTTED_DAYS_MAX: i64 = 93;
 const BARS_MAX: usize = 120;
@@ -71,6 +73,27 @@ const NAMES_MAX: usize = 16;
 struct Number {
     text: String,
     url: String,
+}
+
+impl Number {
+    fn new(query: &str, figure: AnyFigure, counts: &Counts) -> Self {
+        let url = format!("/statistics/records{query}&figure={figure}");
+        Self { text: figure.format(figure.value(counts, None)), url }
+    }
+}
+
+/// Returns the rows that a table shows, and the link to the following ones.
+fn page_of<'a, T>(
+    visit: &Visit,
+    by: Dimension,
+    rows: &'a [T],
+) -> Result<(&'a [T], Option<String>), Failure> {
+    let field = if by == Dimension::Officer { "from_officer" } else { "from" };
+    // A link to another period keeps the position, which can be beyond its rows.
+    let from = visit.query.parse::<usize>(field)?.filter(|it| *it < rows.len()).unwrap_or(0);
+    let end = rows.len().min(from + PAGE_GROUPS);
+    let next = format!("{}#by-{by}", visit.query.with(field, &end.to_string()));
+    Ok((&rows[from..end], (end < rows.len()).then_some(next)))
 }
 
 impl Selection {
@@ -171,9 +194,7 @@ impl Selection {
         figure: impl Into<AnyFigure>,
         counts: &Counts,
     ) -> Number {
-        let figure: AnyFigure = figure.into();
-        let url = format!("{}&figure={figure}", self.url("/statistics/records", filter));
-        Number { text: figure.format(figure.value(counts, None)), url }
+        Number::new(&self.url("", filter), figure.into(), counts)
     }
 
     fn line(&self, figure: AnyFigure, now: &Counts, before: &Counts) -> Line {
@@ -196,7 +217,7 @@ impl Selection {
     ) -> Group {
         let mut filter = self.filter.of_row(by, &row.key, self.calendar);
         filter.selectors.dedup();
-        let score = row.counts.score(&all.weights);
+        let (score, query) = (row.counts.score(&all.weights), self.url("", &filter));
         Group {
             name: row.title.clone().unwrap_or_else(|| key_name(page, by, &row.key)),
             key: row
@@ -204,10 +225,12 @@ impl Selection {
                 .as_ref()
                 .filter(|it| **it != row.key && by != Dimension::OrgUnit)
                 .map(|_| row.key.clone()),
-            url: self.url("/statistics", &filter),
-            numbers: columns.iter().map(|it| self.number(&filter, *it, &row.counts)).collect(),
-            score: Number { text: score_text(score), url: self.url("/assessment", &filter) },
-            rank: score.unwrap_or(-1.0),
+            url: format!("/statistics{query}"),
+            numbers: columns
+                .iter()
+                .map(|it| Number::new(&query, (*it).into(), &row.counts))
+                .collect(),
+            score: Number { text: score_text(score), url: format!("/assessment{query}") },
         }
     }
 }
@@ -270,7 +293,6 @@ struct Group {
     url: String,
     numbers: Vec<Number>,
     score: Number,
-    rank: f64,
 }
 
 struct Plot {
@@ -340,6 +362,7 @@ struct StatisticsScreen<'a> {
     plots: Vec<Plot>,
     columns: Vec<Figure>,
     groups: Vec<Group>,
+    more_groups: Option<String>,
     rates: Vec<Line>,
     counts: Vec<Line>,
 }
@@ -401,12 +424,13 @@ async fn figures(visit: &Visit) -> Result<Response, Failure> {
         .filter(|it| by.applies_to(it.population()))
         .copied()
         .collect();
+    let (rows, more_groups) = page_of(visit, by, &now.rows)?;
     Ok(render(&StatisticsScreen {
+        more_groups,
         by,
         headline: lines(&HEADLINE.map(AnyFigure::from)),
         plots: PLOTTED.iter().filter(|_| labels.len() > 1).map(plot).collect(),
-        groups: now
-            .rows
+        groups: rows
             .iter()
             .map(|it| selection.group(&visit.page, by, it, &now, &columns))
             .collect(),
@@ -438,7 +462,8 @@ struct AssessmentScreen {
     lines: Vec<(Line, u32)>,
     counts: Vec<Line>,
     columns: Vec<Figure>,
-    rankings: Vec<(Dimension, Vec<Group>)>,
+    rankings: Vec<(Dimension, Vec<Group>, Option<String>)>,
+    has_too_many_officers: bool,
     policy_revision: u32,
     time: Timestamp,
     log_size: u64,
@@ -446,19 +471,26 @@ struct AssessmentScreen {
 
 pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
     let selection = Selection::of(&visit).await?;
-    let by_unit = selection.read(&visit, &selection.filter, Some(Dimension::OrgUnit)).await?;
-    let now = selection.read(&visit, &selection.filter, Some(Dimension::Officer)).await?;
+    let now = selection.read(&visit, &selection.filter, Some(Dimension::OrgUnit)).await?;
+    let by_officer = match selection.read(&visit, &selection.filter, Some(Dimension::Officer)).await
+    {
+        Err(failure) if failure.is(RejectionCode::LimitExceeded) => None,
+        found => Some(found?),
+    };
     let before = selection.read(&visit, &selection.previous(), None).await?;
     let line = |figure: AnyFigure| selection.line(figure, &now.total, &before.total);
     let columns: Vec<_> = now.weights.iter().map(|it| it.figure).collect();
-    let ranking = |(by, all): (Dimension, &Statistics)| {
-        let mut groups: Vec<_> =
-            all.rows.iter().map(|it| selection.group(&visit.page, by, it, all, &columns)).collect();
-        groups.sort_by(|a, b| b.rank.total_cmp(&a.rank));
-        (by, groups)
-    };
-    let rankings = [(Dimension::OrgUnit, &by_unit), (Dimension::Officer, &now)].map(ranking);
     let is_of_officer = !selection.field(Dimension::Officer).is_empty();
+    let mut rankings = Vec::new();
+    for (by, all) in [(Dimension::OrgUnit, Some(&now)), (Dimension::Officer, by_officer.as_ref())] {
+        let Some(all) = all.filter(|it| it.rows.len() > 1 && !is_of_officer) else { continue };
+        let mut ranked: Vec<_> =
+            all.rows.iter().map(|it| (it.counts.score(&all.weights).unwrap_or(-1.0), it)).collect();
+        ranked.sort_by(|a, b| b.0.total_cmp(&a.0));
+        let (rows, more) = page_of(&visit, by, &ranked)?;
+        let groups = rows.iter().map(|it| selection.group(&visit.page, by, it.1, all, &columns));
+        rankings.push((by, Vec::from_iter(groups), more));
+    }
     let others = [Figure::Hours, Figure::ReviewRate, Figure::MissingNotices, Figure::RecorderUse];
     Ok(render(&AssessmentScreen {
         score: score_text(now.total.score(&now.weights)),
@@ -474,10 +506,8 @@ pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
             .chain([AnyFigure::MissingNotes])
             .map(line)
             .collect(),
-        rankings: rankings
-            .into_iter()
-            .filter(|(_, groups)| groups.len() > 1 && !is_of_officer)
-            .collect(),
+        rankings,
+        has_too_many_officers: by_officer.is_none(),
         columns,
         policy_revision: now.policy_revision,
         time: now.time,
