@@ -15,6 +15,14 @@ const PAGE_MS_MAX = 200;
 const YEAR_MS_MAX = 1000;
 const INDEX_SECONDS_MAX = 3600;
 const KINDS_MAX = 150;
+/** A kind of page is given up once its requests have taken this many times its target for each round. */
+const PATIENCE = 1.5;
+/** Name, role and unit. The last one finds few of its own among the records of the agency. */
+const PEOPLE = [
+  ['officer-7', 'officer', ''],
+  ...['custodian', 'unit-head', 'auditor', 'administrator'].map((role) => [role, role, 'city']),
+  ['squad-head', 'unit-head', 'squad-7'],
+];
 
 const { positionals: [data], values: options } = parseArgs({
   allowPositionals: true,
@@ -41,6 +49,7 @@ const TYPED = [
   ['/log', '/log?person=administrator'],
   ['/log', '/log?kind=reviewed'],
   ['/statistics', `/statistics?${YEAR}`],
+  ['/statistics', `/statistics?${YEAR}&by=officer`],
   ['/statistics', `/assessment?${YEAR}`],
 ];
 
@@ -87,7 +96,7 @@ function kindOf(address) {
   const path = pathname.replace(/\/[^/]*\d[^/]*/g, '/ID');
   if (path === '/statistics/records') return path;
   const fields = [...searchParams].map(([name, value]) => (['kind', 'list'].includes(name) ? `${name}=${value}` : name));
-  return [path, ...new Set(fields.sort()), address.includes(YEAR) ? '(year)' : ''].join(' ').trim();
+  return [path, ...new Set(fields.sort()), address.includes(YEAR) || address.includes('period=this-year') ? '(year)' : ''].join(' ').trim();
 }
 
 /**
@@ -108,21 +117,23 @@ async function measure(person) {
     TYPED.filter(([page]) => page === kind).forEach(([, address]) => add(address));
     // The links of a filtered page only combine filters.
     if (kind.includes(' ') && kind !== '/case id') continue;
-    for (const [tag, address] of (await get(first)).text.matchAll(/<a [^>]*?href="(\/[^"#]*)[^>]*>/g)) {
-      if (!/ download|\.(csv|zip|crt|html)\b/.test(tag)) add(address.replaceAll(/&(amp|#38);/g, '&'));
+    for (const [tag, address] of (await get(first)).text.matchAll(/<a [^>]*?href="(\/[^"]*)[^>]*>/g)) {
+      if (!/ download|\.(csv|zip|crt|html)\b/.test(tag)) add(address.replaceAll(/&(amp|#38);/g, '&').split('#')[0]);
     }
   }
   let misses = 0;
   for (const [kind, [...addresses]] of kinds) {
     if (!new RegExp(options.only).test(`${person} ${kind}`)) continue;
     const [rounds, answers] = [Number(options.rounds), /** @type {{ ms: number, status: number }[]} */ ([])];
-    for (let round = 0; round < rounds; round++) {
+    const target = kind.endsWith('(year)') ? YEAR_MS_MAX : PAGE_MS_MAX;
+    const deadline = performance.now() + PATIENCE * rounds * target;
+    for (let round = 0; round < rounds && performance.now() < deadline; round++) {
       answers.push(await get(addresses[Math.floor((round * addresses.length) / rounds)]));
     }
     const times = answers.map((it) => it.ms).sort((a, b) => a - b);
-    const [p50, p95] = [0.5, 0.95].map((it) => Math.round(times[Math.ceil(it * rounds) - 1]));
+    const [p50, p95] = [0.5, 0.95].map((it) => Math.round(times[Math.ceil(it * times.length) - 1]));
     const failure = answers.find((it) => it.status !== 200);
-    const isSlow = p95 >= (kind.endsWith('(year)') ? YEAR_MS_MAX : PAGE_MS_MAX);
+    const isSlow = p95 >= target || answers.length < rounds;
     console.log([person, p50, p95, kind, failure ? `STATUS ${failure.status}` : isSlow ? 'SLOW' : ''].join('\t'));
     if (failure || isSlow) misses += 1;
   }
@@ -151,10 +162,10 @@ for (let seconds = 0; ; seconds += 5) {
 const endpoint = fs.readFileSync(`${data}/client.toml`, 'utf8').match(/https:[^"']+/)?.[0];
 console.log(['person', 'p50 ms', 'p95 ms', 'page and fields'].join('\t'));
 let misses = 0;
-for (const person of ['officer-7', 'custodian', 'unit-head', 'auditor', 'administrator']) {
+for (const [person, role, unit] of PEOPLE) {
   const isKnown = await custos('client', `person show ${person}`).catch(() => '');
-  if (!isKnown) await custos('client', `person add ${person} --role=${person} --unit=city --clearance=privacy`);
-  await custos('client', `ca issue ${person} --role=${person.replace('-7', '')} --dir=${data}/tls --endpoint=${endpoint}`);
+  if (!isKnown) await custos('client', `person add ${person} --role=${role} --unit=${unit} --clearance=privacy`);
+  await custos('client', `ca issue ${person} --role=${role} --dir=${data}/tls --endpoint=${endpoint}`);
   misses += await measure(person);
 }
 console.log(`${misses} kinds of pages miss their target`);
