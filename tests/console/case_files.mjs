@@ -34,7 +34,7 @@ await step('the search selects by stage and media type', async () => {
 
 await step('the case shows the open gap, and leads to the details of its segment', async () => {
   await page.goto(`${origin}/case?id=2026-0417`);
-  await page.getByText('开头是否完整未知').waitFor();
+  await page.getByText('记录仪未标记录制的开始').waitFor();
   await inspect(page, 'case-with-gap');
   await page.getByRole('link', { name: '录制有未说明的中断：缺少结尾' }).click();
   for (const text of ['事后标记', '陈杰', '31.5,121', '末段 2']) await page.locator('#details').getByText(text).waitFor();

@@ -141,7 +141,9 @@ class RecordPicker extends HTMLElement {
     const { left, top, bottom, width } = this.#input.getBoundingClientRect();
     const { clientWidth, clientHeight } = document.documentElement;
     const [below, wide] = [clientHeight - bottom, Math.max(width, 240)];
-    const isAbove = below < Math.min(top, LIST_PIXELS_MAX / 2);
+    // The list must not cover the buttons of a dialog whose last field this is.
+    const buttons = this.closest('dialog')?.querySelector('footer')?.getBoundingClientRect().top ?? clientHeight;
+    const isAbove = Math.min(below, buttons - bottom) < Math.min(top, LIST_PIXELS_MAX / 2);
     Object.assign(this.#popup.style, {
       left: `${Math.min(left, clientWidth - wide - 8)}px`,
       width: `${wide}px`,

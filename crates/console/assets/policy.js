@@ -7,6 +7,10 @@ import { post } from './session.js';
 const form = find('#policy', HTMLFormElement);
 let added = 0;
 
+const retentionFields = () => [...form.querySelectorAll('input')].filter((it) => it.name.endsWith('.retention_days'));
+const retentions = () => retentionFields().map((it) => it.value).join();
+const retentionsBefore = retentions();
+
 /** @param {string} path of a value, or of a member that the rows of a list have */
 function reveal(path) {
   const names = [path, path.replace(/\.[^.]*$/, '')].map((it) => CSS.escape(it));
@@ -24,10 +28,15 @@ async function preview() {
   const values = new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]));
   const fields = { revision: form.dataset.revision, values: String(values) };
   const { html, problem, path } = await post('/policy/preview', fields);
-  showFailure(form, { message: problem ?? '' });
-  if (problem) return reveal(path);
   const shortest = find('[name=min_retention_days]', HTMLInputElement);
+  // The server names only the list that has a retention below the shortest, and not its row.
+  const wrong = retentionFields().find(({ name, value }) => name === path
+    || (name.startsWith(`${path}.`) && Number(value) > 0 && Number(value) < Number(shortest.value)));
+  const label = wrong?.labels?.[0].textContent;
+  showFailure(form, { message: label ? problem.replace(/^[^:：]*/, label) : problem ?? '' });
+  if (problem) return reveal(wrong?.name ?? path);
   find('#irreversible', HTMLElement).hidden = shortest.value === shortest.defaultValue;
+  find('#retroactive', HTMLElement).hidden = retentions() === retentionsBefore;
   find('#changes ul', HTMLElement).innerHTML = html;
   openDialog('changes', fields);
 }

@@ -26,7 +26,7 @@ pub(crate) fn of_code(code: Code) -> (&'static str, &'static str) {
         Code::CaseIncomplete => ("The case file is incomplete. Supply what the page of the case lists.", "案卷材料不齐。请按案件页面的提示补齐。"),
         Code::PolicyNotAllowed => ("The records rules do not allow this value. Choose another.", "此设置不符合规定。请修改后重试。"),
         Code::StageNotAllowed => ("The case cannot have this stage now. Choose another.", "该案件目前不适用此环节。请另选。"),
-        Code::CertificationRequired => ("This needs certified officers, and a case needs two. Check who is named.", "须由持证的执法人员办理，案件须有两名。请核对所填人员。"),
+        Code::CertificationRequired => ("A certified officer or a certificate number is missing. Check who is named; a case needs two.", "缺少持证的执法人员或执法证号。请核对所填人员，案件须有两名。"),
         Code::InvalidState => ("The rules do not allow this now. Reload the page to see the current state.", "按规定，当前状态下不允许此操作。请刷新页面查看最新状态。"),
         Code::UploadTakenOver => ("Another window is uploading this file. Let it finish there.", "另一个窗口正在上传此文件。请在该窗口完成。"),
         Code::UploadAborted => ("The upload was cancelled. Choose the file again.", "上传已取消。请重新选择文件。"),

@@ -3,7 +3,7 @@
 use std::{convert::Infallible, fmt::Display, str::FromStr};
 
 use axum::{extract::FromRequestParts, http::request::Parts};
-use custos_core::{Calendar, Period, Timestamp, when::Direction};
+use custos_core::{Calendar, Period, Timestamp, text, when::Direction};
 use custos_wire::WireError;
 
 use crate::failure::Failure;
@@ -29,6 +29,14 @@ impl Form {
 
     pub(crate) fn optional(&self, name: &str) -> Option<String> {
         self.all(name).next().map(str::to_owned)
+    }
+
+    /// Returns a new number or code without the full-width digits and letters of an input method.
+    pub(crate) fn code(&self, name: &str) -> Option<String> {
+        let narrow = |it: &str| {
+            if it.contains(char::is_alphanumeric) { text::narrow(it) } else { it.to_owned() }
+        };
+        Some(self.all(name).next()?.split_inclusive(|_: char| true).map(narrow).collect())
     }
 
     pub(crate) fn has(&self, name: &str) -> bool {

@@ -113,7 +113,7 @@ impl Page {
 
     pub(crate) fn missing(&self, item: &MissingItem) -> String {
         let text = match item.requirement {
-            Requirement::Evidence => self.t("Needs a record", "须有记录"),
+            Requirement::Evidence => self.t("Needs a record", "须有至少一份材料"),
             Requirement::AudioVisual if !item.names.is_empty() => {
                 self.t("Open gap in a recording: ", "录制有未说明的中断：")
             }

@@ -116,6 +116,11 @@ impl Wording {
         self.word("commands", command)
     }
 
+    /// Returns `None` for a command that nobody signs.
+    pub(crate) fn known_title(self, command: &str) -> Option<&'static str> {
+        self.find("commands", command)
+    }
+
     /// Says what an approver must check or know.
     pub(crate) fn warning(self, command: &str) -> Option<&'static str> {
         self.find("warnings", command)

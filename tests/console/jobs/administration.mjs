@@ -27,7 +27,7 @@ job('policy', (office) => office.aside(async () => {
     await page.getByText(text).waitFor();
   };
   await told('您还没有作任何修改');
-  for (const [days, text] of [['两年', '请填写不带符号和单位的整数'], ['100', '不能小于 365'], ['７３０', '改为：类型：视频；保存天数：730']]) {
+  for (const [days, text] of [['两年', '视频（天）：请填写不带符号和单位的整数'], ['100', '视频（天）：不能小于 365'], ['７３０', '改为：类型：视频；保存天数：730']]) {
     await page.getByLabel('视频（天）').fill(days);
     await told(text);
   }

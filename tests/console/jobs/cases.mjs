@@ -306,3 +306,12 @@ extra('whole-result', (office) => office.aside(async () => {
   await follow(page, /^调阅申请 G\d+, G\d+$/);
   await shows(page, 'main', '移送');
 }));
+
+extra('a new case number gets ordinary digits, and closing names what later stages lack', async (office) => {
+  const page = await office.as('officer', '/cases');
+  await click(page, '立案');
+  await page.getByRole('dialog').getByLabel('执法类别').selectOption('penalty');
+  await save(page, { 案号: '南城罚（２０２６）１９９号' }, '立案');
+  assert.equal(new URL(page.url()).searchParams.get('id'), '南城罚（2026）199号');
+  assert.match(await page.locator('#close-case .lacking').textContent(), /送达执行/);
+});

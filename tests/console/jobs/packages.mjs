@@ -47,7 +47,7 @@ job('package', async (office) => {
   const [video] = await office.upload('custodian', files, { case: id, stage: 'initiation' });
   await office.send('custodian', 'note', { evidence: video, text: '当事人到场' });
   const page = await office.as('custodian', `/case?id=${id}`);
-  await click(page, '导出');
+  await click(page, '申请导出');
   await submit(page, { 用途: '提交南城区法院' }, '提交申请');
   const head = await office.as('head', '/grants');
   await click(head.getByRole('row', { name: id }), '批准');

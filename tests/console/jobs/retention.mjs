@@ -44,6 +44,8 @@ async function filedLongAgo(office, names, days) {
 async function proposeAndApprove(office) {
   const page = await office.as('custodian', '/expiring');
   for (const box of await page.getByRole('row', { name: CASE }).getByRole('checkbox').all()) await box.check();
+  const warning = new RegExp(`仍在办理.*${CASE}`);
+  await page.getByText(warning).waitFor();
   await office.inspect(page, 'expired');
   await click(page, '申请销毁');
   await page.getByRole('dialog').getByLabel('理由').fill('保存期届满');
@@ -52,9 +54,12 @@ async function proposeAndApprove(office) {
   await page.getByText('须经部门负责人和审计员分别批准').waitFor();
   const path = new URL(page.url()).pathname;
   const head = await office.as('head', '/approvals');
+  await head.getByText(warning).waitFor();
   await click(head.locator('.request', { hasText: CASE }), '批准');
+  assert.match(await head.getByRole('dialog').innerText(), /共 2 份证据/);
   await submit(head, { 审批意见: '同意销毁' }, '批准');
   const auditor = await office.as('auditor', path);
+  await auditor.getByText(warning).waitFor();
   await office.inspect(auditor, 'disposition');
   await click(auditor, '批准');
   await submit(auditor, { 审批意见: '核对无误' }, '批准');
@@ -137,6 +142,8 @@ job('destroy', (office) => office.aside(async () => {
   await page.getByRole('row', { name: '到期录像.mp4' }).getByText('已销毁').waitFor();
   await page.getByRole('row', { name: '又被投诉.mp4' }).getByText('未销毁：已被保全').waitFor();
   await office.inspect(page, 'disposition-done');
+  await page.goto('/dispositions');
+  await page.getByText('未销毁：1').waitFor();
   await page.goto(`${path}/certificate`);
   assert.doesNotMatch(await page.locator('#certificate').innerText(), /又被投诉/);
   await assert.rejects(office.send('custodian', 'view', { evidence: destroyed.id, purpose: '核对' }), /was destroyed/);

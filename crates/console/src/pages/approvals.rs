@@ -20,7 +20,7 @@ use custos_core::{
 use custos_ledger::{audit::ListReleases, tokens::Permission};
 use serde_json::{Value, json};
 
-use super::{Visit, approval_keys, list};
+use super::{Visit, approval_keys, dispositions::warn_of_open_cases, grants, list};
 use crate::{
     Console,
     failure::Failure,
@@ -54,6 +54,8 @@ struct ApprovalsScreen {
     /// The changes that the viewer can approve together.
     changes: Vec<String>,
     has_more: bool,
+    /// Those for grants, which the viewer decides on another screen.
+    applications: usize,
 }
 
 impl ApprovalsScreen {
@@ -67,6 +69,7 @@ struct Waiting {
     id: String,
     title: String,
     warning: Option<&'static str>,
+    open_cases: Option<String>,
     proposed: Attribution,
     lines: Vec<Line>,
     /// The ID and a description of each item that is concerned.
@@ -98,6 +101,7 @@ impl Waiting {
             id: id.to_owned(),
             title: wording.title(command),
             warning: wording.warning(command),
+            open_cases: None,
             proposed: proposed.clone(),
             lines: Vec::new(),
             items: Vec::new(),
@@ -110,6 +114,19 @@ impl Waiting {
             request: Value::Null,
             approval: None,
         }
+    }
+
+    /// Repeats what a decision is about, in the dialog that covers the request.
+    fn summary(&self, page: &Page) -> String {
+        let count = (self.item_count > 1).then(|| {
+            page.t("{} items in all", "共 {} 份证据").replace("{}", &self.item_count.to_string())
+        });
+        let subject = match self.items.first() {
+            Some((_, name)) => vec![name.clone()],
+            None => self.lines.iter().map(|it| it.text.clone()).collect(),
+        };
+        let parts = subject.into_iter().chain(count).chain(self.warning.map(str::to_owned));
+        Vec::from_iter(parts).join(" · ")
     }
 
     fn needs_check_code(&self) -> bool {
@@ -137,6 +154,11 @@ impl Waiting {
         let Some(command) = self.approval.take() else { return self.describe_change(visit).await };
         let facts = Failure::unless_rejected(visit.console.facts(&visit.actor, &command).await)?;
         let mut facts = facts.flatten().unwrap_or_default();
+        if self.kind == RecordKind::Disposition {
+            let items = facts["items"].as_array().into_iter().flatten();
+            let cases = items.filter_map(|it| it["case"].as_str().map(str::to_owned)).collect();
+            self.open_cases = warn_of_open_cases(visit, cases).await?;
+        }
         for item in facts["items"].take().as_array().into_iter().flatten() {
             let id = item["evidence"].as_str().unwrap_or_default();
             let names = [
@@ -157,6 +179,9 @@ impl Waiting {
 
 async fn show(visit: Visit) -> Result<Response, Failure> {
     let mut screen = read(&visit).await?;
+    if visit.page.may(Permission::Decide) {
+        screen.applications = grants::to_decide(&visit).await?.len();
+    }
     let (wording, mut room) = (Wording(visit.page.language), ITEMS_MAX);
     for request in &mut screen.requests {
         if let Some(left) = room.checked_sub(request.item_count) {
@@ -203,7 +228,14 @@ async fn read(visit: &Visit) -> Result<ApprovalsScreen, Failure> {
         permissions.has(Permission::ConfirmClock)
             && (it.restored.is_some() || it.proposed_time.is_some() || it.unconfirmed_ms > 0)
     });
-    Ok(ApprovalsScreen { page: visit.page.clone(), clock, requests, changes, has_more })
+    Ok(ApprovalsScreen {
+        page: visit.page.clone(),
+        clock,
+        requests,
+        changes,
+        has_more,
+        applications: 0,
+    })
 }
 
 /// Returns the records of a list that wait. Those that can only be cancelled come last.

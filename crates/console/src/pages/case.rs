@@ -118,9 +118,9 @@ impl CaseScreen {
             (true, true) => {
                 self.page.t("The first and the last segment are stated", "已声明首段和末段")
             }
-            (true, false) => self.page.t("The end is unknown", "结尾是否完整未知"),
-            (false, true) => self.page.t("The start is unknown", "开头是否完整未知"),
-            (false, false) => self.page.t("The ends are unknown", "首尾是否完整未知"),
+            (true, false) => self.page.t("The end is unknown", "记录仪未标记录制的结束"),
+            (false, true) => self.page.t("The start is unknown", "记录仪未标记录制的开始"),
+            (false, false) => self.page.t("The ends are unknown", "记录仪未标记录制的开始和结束"),
         }
     }
 

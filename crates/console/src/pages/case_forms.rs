@@ -24,6 +24,7 @@ pub(super) async fn perform(
 ) -> Result<Response, Failure> {
     let Submission { visit: Visit { page, .. }, form } = &submission;
     let case: String = form.required(if form.has("id") { "id" } else { "case" })?;
+    let case = form.code("case").filter(|_| action == "open").unwrap_or(case);
     let next = case_url(&case);
     let commands = match action.as_str() {
         "edit" => edit(&submission, case).await?,

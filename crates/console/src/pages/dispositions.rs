@@ -5,10 +5,12 @@ use axum::{Router, extract::Path, response::Response, routing::get};
 use custos_core::{
     Timestamp,
     records::{
-        DestructionRecord, Disposition, DispositionState, ListPage, Record, RecordKind, RecordList,
+        CaseState, DestructionRecord, Disposition, DispositionState, ListPage, Record, RecordKind,
+        RecordList,
     },
 };
 use custos_ledger::{
+    finding::FindRecords,
     proofs::{DisposedItem, DisposedItems, GetDisposedItems},
     tokens::Permission,
 };
@@ -45,6 +47,7 @@ struct DispositionScreen {
     page: Page,
     it: Disposition,
     disposed: DisposedItems,
+    open_cases: Option<String>,
     may_approve: bool,
     may_cancel: bool,
 }
@@ -68,6 +71,9 @@ fn state_of(page: &Page, it: &Disposition) -> &'static str {
         DispositionState::Proposed => page.t("Waits for approval", "待审批"),
         DispositionState::Approved => page.t("In its grace period", "已批准，宽限期内"),
         DispositionState::Executing => page.t("Being destroyed", "正在销毁"),
+        DispositionState::Done if it.destroyed.is_empty() => {
+            page.t("Nothing was destroyed", "已结束，均未销毁")
+        }
         DispositionState::Done => page.t("Done", "已完成"),
         DispositionState::Cancelled => page.t("Cancelled", "已取消"),
     }
@@ -82,6 +88,27 @@ pub(super) fn reason<'a>(page: &Page, text: &'a str) -> &'a str {
     if text == WITHHELD { page.t(WITHHELD, "（涉密）") } else { text }
 }
 
+/// A retention can end while its case goes on. All who decide on the destruction must know that.
+pub(super) async fn warn_of_open_cases(
+    visit: &Visit,
+    ids: Vec<String>,
+) -> Result<Option<String>, Failure> {
+    if ids.is_empty() {
+        return Ok(None);
+    }
+    let found =
+        visit.find_records(FindRecords { ids, ..FindRecords::of(RecordKind::Case) }).await?;
+    let open = Vec::from_iter(found.items.into_iter().filter_map(|it| match it.record {
+        Record::Case(case) if case.state == CaseState::Open => Some(case.id),
+        _ => None,
+    }));
+    let warning = visit.page.t(
+        "These cases are still open, so check whether they need their evidence: ",
+        "以下案件仍在办理，请确认是否还需要其中的证据：",
+    );
+    Ok((!open.is_empty()).then(|| warning.to_owned() + &open.join(visit.page.t(", ", "、"))))
+}
+
 async fn show_list(visit: Visit) -> Result<Response, Failure> {
     check_upgraded(&visit).await?;
     let (kind, after) = (Some(RecordKind::Disposition), visit.query.optional("after"));
@@ -91,10 +118,12 @@ async fn show_list(visit: Visit) -> Result<Response, Failure> {
     let rows = found.items.iter().filter_map(|revision| {
         let Record::Disposition(it) = &revision.record else { return None };
         let url = format!("/dispositions/{}", it.id);
-        let tone = if it.state == DispositionState::Done { Tone::Good } else { Tone::Plain };
+        let tone = if has_certificate(it) { Tone::Good } else { Tone::Plain };
+        let kept = (!it.excluded.is_empty())
+            .then(|| format!("{}{}", page.t("Kept: ", "未销毁："), it.excluded.len()));
         let cells = [
             Cell::text(format!("{} · {}", it.id, reason(page, &it.proposed.reason))).link(&url),
-            Cell::text(it.evidence.len()),
+            Cell::text(it.evidence.len()).note(kept.unwrap_or_default()),
             Cell::text(page.person(&it.proposed.actor))
                 .note(it.org_unit.as_ref().map(|it| page.unit(it)).unwrap_or_default()),
             Cell::at(it.proposed.at),
@@ -143,7 +172,18 @@ async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure>
         && disposed.withheld == 0;
     let may_cancel = permissions.has(Permission::CancelDisposition)
         && matches!(it.state, DispositionState::Proposed | DispositionState::Approved);
-    Ok(render(&DispositionScreen { page: visit.page, it, disposed, may_approve, may_cancel }))
+    let items =
+        disposed.items.iter().filter(|_| it.authorized_at.is_none() && it.cancelled.is_none());
+    let cases = items.filter_map(|it| it.case.clone()).collect();
+    let open_cases = warn_of_open_cases(&visit, cases).await?;
+    Ok(render(&DispositionScreen {
+        page: visit.page,
+        it,
+        disposed,
+        open_cases,
+        may_approve,
+        may_cancel,
+    }))
 }
 
 impl DispositionScreen {

@@ -12,7 +12,13 @@ use custos_ledger::{GetRetentionStatus, tokens::Permission};
 use custos_wire::WireError;
 use futures::future::try_join_all;
 
-use super::{Visit, dispositions::check_upgraded, grants, item::Item, submission::Submission};
+use super::{
+    Visit,
+    dispositions::{check_upgraded, warn_of_open_cases},
+    grants,
+    item::Item,
+    submission::Submission,
+};
 use crate::{
     Console,
     failure::Failure,
@@ -33,6 +39,7 @@ struct ExpiringScreen {
     page: Page,
     expired: Vec<Item>,
     expired_count: u64,
+    open_cases: Option<String>,
     /// Finds all expired items on the screen of the search.
     search: String,
     more_expired: Option<String>,
@@ -89,12 +96,15 @@ async fn show(visit: Visit) -> Result<Response, Failure> {
     coming.refinement.expires_since = Some(visit.page.now);
     coming.search.after = visit.query.parse("after")?;
     let (expired, coming) = tokio::try_join!(find(&visit, expired), find(&visit, coming))?;
+    let items = Item::of_results(expired.results, &visit.page);
+    let cases = items.iter().filter_map(|it| it.case().map(ToOwned::to_owned)).collect();
     Ok(render(&ExpiringScreen {
+        open_cases: warn_of_open_cases(&visit, cases).await?,
         coming_count: coming.total_size.unwrap_or_default(),
         coming: table(&visit, coming).await?,
         expired_count: expired.total_size.unwrap_or_default(),
         more_expired: expired.next.map(|it| visit.query.with("expired_after", &it.to_string())),
-        expired: Item::of_results(expired.results, &visit.page),
+        expired: items,
         search,
         page: visit.page,
     }))

@@ -222,7 +222,12 @@ fn person(form: &Form) -> Result<Person, Failure> {
         title: form.optional("title"),
         role: form.required("role")?,
         org_unit: form.text("org_unit"),
-        certificate_no: form.optional("certificate_no"),
+        // Cases refer to an existing number as it was written.
+        certificate_no: if form.has("revision") {
+            form.optional("certificate_no")
+        } else {
+            form.code("certificate_no")
+        },
         clearance: form.required("clearance")?,
         active: form.parse("active")?.unwrap_or(true),
     })

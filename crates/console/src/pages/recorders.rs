@@ -91,10 +91,11 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Failure> {
 /// Each dialog changes its own fields, and keeps the others.
 pub(super) async fn save(sent: Submission) -> Result<Response, Failure> {
     let (form, id) = (&sent.form, sent.form.text("id"));
+    let id = if form.text("step") == "add" { text::narrow(&id) } else { id };
     let (model, org_unit) = (form.optional("model"), form.text("org_unit"));
     let recorder = match (&*form.text("step"), sent.existing(RecordKind::Recorder, &id).await?) {
         ("add", None) => {
-            let (id, issued_to) = (text::narrow(&id), form.optional("issued_to"));
+            let issued_to = form.optional("issued_to");
             let recorder =
                 Recorder { id, model, org_unit, signing_key: None, issued_to, active: true };
             return sent.save_all(vec![(UpdateRecorder { recorder }.into(), Some(0))]).await;

@@ -74,7 +74,11 @@ fn cells(page: &Page, zone: UtcOffset, Row { entry, words, subject, .. }: Row) -
         subject,
         words.detail,
         doubt.to_owned(),
-        entry.actor.unwrap_or_default(),
+        entry
+            .actor
+            .as_deref()
+            .map_or("", |it| it.rsplit_once(" (").map_or(it, |it| it.0))
+            .to_owned(),
         entry.evidence_id.map(|it| it.to_string()).unwrap_or_default(),
         Vec::from_iter(technical.into_iter().flatten()).join(" "),
     ]

@@ -19,6 +19,7 @@ use crate::{
     failure::{Failure, Problem},
     form::Form,
     page::{Page, render},
+    wording::Wording,
 };
 
 const PAGE_ITEMS: usize = 50;
@@ -65,6 +66,14 @@ impl Row {
         let mut words = EntryRow::new(page, &entry);
         if entry.action == CustodyAction::DirectoryChanged && parameter(Key::Active).is_some() {
             words.detail = directory_values(page, &entry);
+        }
+        let is_unspecific = entry.action == CustodyAction::Rejected
+            || entry.record.as_ref().is_some_and(|it| it.starts_with("change/"))
+            || entry.action == CustodyAction::DirectoryChanged && words.detail.is_empty();
+        let command = parameter(Key::Command).and_then(|it| Wording(page.language).known_title(it));
+        if let Some(title) = command.filter(|_| is_unspecific) {
+            let separator = if words.detail.is_empty() { "" } else { " · " };
+            words.detail = format!("{title}{separator}{}", words.detail);
         }
         Self { entry, words, subject, url }
     }
