@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import {
-  custos, custosProgram, entries, inspect, isLong, killServer, launch, origin, registerAgency, run, signIn, sparePort, startServer, step, until, words,
+  custos, custosProgram, entries, inspect, isLong, launch, origin, registerAgency, run, signIn, sparePort, startServer, step, until, words,
 } from './harness.mjs';
 
 const MIB = 1 << 20;
@@ -136,30 +136,8 @@ await step('a changed byte and a wrong receipt are detected', async () => {
   await page.unrouteAll();
 });
 
-// Returns the anonymous and shared memory of the processes below this one, in MiB, by program.
-async function memory() {
-  const all = (await run('ps', '-eo', 'pid=,ppid=,comm=')).toString().trim().split('\n').map((it) => it.trim().split(/\s+/));
-  const below = (parent) => all.filter((it) => it[1] === parent).flatMap((it) => [it, ...below(it[0])]);
-  const sums = { custosd: 0, chromium: 0 };
-  for (const [pid, , name] of below(String(process.pid)).filter((it) => it[2] in sums)) {
-    const status = await fs.promises.readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
-    for (const [, kib] of status.matchAll(/Rss(?:Anon|Shmem):\s+(\d+)/g)) sums[name] += kib / 1024;
-  }
-  return sums;
-}
-
-/** @param {() => Promise<unknown>} action must need less than 300 MiB more in the server and in the browser */
-async function expectLittleMemory(action) {
-  const [before, growth] = [await memory(), { custosd: 0, chromium: 0 }];
-  const done = action().then(() => true);
-  do {
-    for (const [name, now] of Object.entries(await memory())) growth[name] = Math.max(growth[name], Math.round(now - before[name]));
-  } while (!await Promise.race([done, page.waitForTimeout(500)]));
-  console.log('growth in MiB', growth);
-  assert(Object.keys(growth).every((name) => before[name] > 0 && growth[name] < 300));
-}
-
-if (isLong) await step('4 GiB need less than 300 MiB in the server and in the browser', async () => {
+// benches/large_file.mjs measures the memory that these two steps need.
+if (isLong) await step('a file of more than 4 GiB is sealed', async () => {
   fs.writeFileSync('huge.mp4', randomBytes(MIB));
   fs.truncateSync('huge.mp4', 4096 * MIB);
   fs.appendFileSync('huge.mp4', randomBytes(1000));
@@ -167,25 +145,19 @@ if (isLong) await step('4 GiB need less than 300 MiB in the server and in the br
   await page.locator('#sign-in button').click();
   await page.getByRole('link', { name: '上传', exact: true }).click();
   await page.waitForURL(/upload/);
-  await expectLittleMemory(async () => {
-    await upload('huge.mp4');
-    while (['chosen', 'queued', 'hashing', 'sending', 'sealing'].includes(await page.locator('#files > li').getAttribute('data-state'))) {
-      await page.waitForTimeout(500);
-    }
-  });
+  await upload('huge.mp4');
+  while (['chosen', 'queued', 'hashing', 'sending', 'sealing'].includes(await page.locator('#files > li').getAttribute('data-state'))) {
+    await page.waitForTimeout(500);
+  }
   assert.equal(await shown('huge', 'sha256'), (await run('sha256sum', 'huge.mp4')).toString().slice(0, 64));
 });
 
-if (isLong) await step('so does their package, which another program extracts', async () => {
+if (isLong) await step('another program extracts its package', async () => {
   const { id } = await custos('li.na', words(`grant apply --scope copy --purpose court --evidence ${await shown('huge', 'evidence_id')}`));
   await custos('wu.gang', words(`grant approve ${id} --reason due`));
-  // A new process has no buffers left over from the upload.
-  await killServer();
-  await startServer();
   await page.goto(`${origin}/grants/${id}`);
   const download = async (/** @type {string} */ name) => (await Promise.all([page.waitForEvent('download'), page.getByText(name).click()]))[0].path();
-  let zip = '';
-  await expectLittleMemory(async () => { zip = await download('下载证据包'); });
+  const zip = await download('下载证据包');
   await run('python3', '-m', 'zipfile', '-e', zip, 'court');
   fs.rmSync(zip);
   await run(custosProgram, 'verify', `court/证据包-${id}`, '--keys', await download('下载公钥文件'));
