@@ -130,7 +130,10 @@ export class Office {
   async #setUp(link) {
     const admin = await this.#enrol('admin', link);
     await admin.waitForURL(/first-steps$/);
-    if (isLong) await this.inspect(admin, 'first-steps-new');
+    if (isLong) {
+      // The agency has no name yet.
+      for (const name of ['people', 'units', 'log', 'first-steps']) await this.inspect(await this.as('admin', `/${name}`), `${name}-new`);
+    }
     await admin.getByLabel('单位名称').fill(AGENCY);
     await admin.getByLabel('时区').selectOption('480');
     await click(admin, '保存');
@@ -309,7 +312,7 @@ export class Office {
     await this.read(page, name);
     const size = page.viewportSize();
     if (isLong || screenshots) {
-      await inspect(page, `zh-${name}`).catch((error) => this.faults.push(`${error.message}: ${error.actual}`));
+      await inspect(page, `zh-${name}`).catch((error) => this.faults.push(error.message));
     } else {
       await page.setViewportSize({ width: 390, height: 844 });
       const width = await page.evaluate(() => document.documentElement.scrollWidth);

@@ -19,6 +19,7 @@ use crate::{
     failure::{Failure, Problem},
     form::Form,
     page::{Page, render},
+    wording::Wording,
 };
 
 const PAGE_ITEMS: usize = 50;
@@ -66,6 +67,14 @@ impl Row {
         if entry.action == CustodyAction::DirectoryChanged && parameter(Key::Active).is_some() {
             words.detail = directory_values(page, &entry);
         }
+        let is_unspecific = entry.action == CustodyAction::Rejected
+            || entry.record.as_ref().is_some_and(|it| it.starts_with("change/"))
+            || entry.action == CustodyAction::DirectoryChanged && words.detail.is_empty();
+        let command = parameter(Key::Command).and_then(|it| Wording(page.language).known_title(it));
+        if let Some(title) = command.filter(|_| is_unspecific) {
+            let separator = if words.detail.is_empty() { "" } else { " · " };
+            words.detail = format!("{title}{separator}{}", words.detail);
+        }
         Self { entry, words, subject, url }
     }
 
@@ -90,11 +99,17 @@ fn record_name(page: &Page, path: &str) -> String {
 /// Says what a change of the directory has set.
 fn directory_values(page: &Page, entry: &CustodyEntry) -> String {
     let parameters = &entry.parameters.0;
+    let id = entry.record.as_deref().and_then(|it| it.split_once('/')).map_or("", |it| it.1);
+    // The holder of a key need not be in the directory, and is then known only by name and role.
+    let holder = |name: &str| match parameters.iter().find(|it| it.0 == Key::Role) {
+        Some((_, role)) => page.person(format!("{name} ({role})")),
+        None => page.person(name),
+    };
     let values = parameters.iter().filter_map(|(key, value)| match key {
-        Key::Title => Some(value.clone()),
+        Key::Title => Some(page.language.unit_title(id, value).to_owned()),
         Key::Role | Key::Clearance => Some(page.name(value)),
         Key::OrgUnit => Some(page.unit(value)),
-        Key::Holder => Some(format!("{} {}", page.t("held by", "持有人"), page.person(value))),
+        Key::Holder => Some(format!("{} {}", page.t("held by", "持有人"), holder(value))),
         Key::Active if value == "false" => Some(page.t("inactive", "停用").to_owned()),
         _ => None,
     });
