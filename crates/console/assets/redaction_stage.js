@@ -11,6 +11,8 @@ import { announce, button, drag, span, text } from './redaction_workspace.js';
 /** @type {Record<string, number[]>} */
 const ARROWS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 const CORNERS = ['left top', 'right top', 'left bottom', 'right bottom'];
+// The player stops this close to the end of the copy.
+const END_MS = 100;
 // Shares of the picture.
 const STEP = 0.02;
 const FINE_STEP = 0.002;
@@ -96,10 +98,11 @@ export class Stage {
 
   #draw() {
     const { now, masks, chosen, screen, originalSize, from, until, root } = this.#work;
-    const current = masks.filter((it) => overlaps(it, now));
+    // At its end, the player still shows the last frame.
+    const current = masks.filter((it) => overlaps(it, now >= until && now <= until + END_MS ? until - END_MS : now, now));
     const isMuted = current.some((it) => it.kind === 'mute' && !it.off);
     screen.video.volume = isMuted ? 0 : 1;
-    const note = now < from || now > until + 100 ? 'outside' : isMuted ? 'muted' : root.dataset.kind === 'audio' && 'sound-only';
+    const note = now < from || now > until + END_MS ? 'outside' : isMuted ? 'muted' : root.dataset.kind === 'audio' && 'sound-only';
     this.#badge.dataset.label = note && screen.state === 'ready' ? text(note) : '';
 
     const gone = new Map(this.#boxes);

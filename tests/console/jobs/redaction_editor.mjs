@@ -53,6 +53,9 @@ extra('redact-photo', async (office) => {
   await office.inspect(recipient, 'redaction-photo-recipient');
   await saveShown(recipient, 'copy.png');
   assert.deepEqual(await Promise.all([[80, 130], [240, 130], [240, 246]].map((it) => isBlack('copy.png', 0, ...it))), [true, false, true]);
+  const auditor = await office.as('auditor', page.url());
+  await auditor.locator('#visible button').waitFor();
+  assert.equal(await auditor.locator('[data-has-proposals]').count(), 0, 'the page asks for nothing that the ledger would reject');
 });
 
 extra('redact-words', (office) => office.aside(async () => {
@@ -90,10 +93,19 @@ extra('redact-words', (office) => office.aside(async () => {
 
 extra('redact-viewing-copy', async (office) => {
   await ffmpeg(words('-f lavfi -i color=white:2560x1440:2:d=2 -c:v mpeg4 监控.avi'));
-  const page = await startRedaction(office, (await office.upload('officer', '监控.avi'))[0]);
+  const [[evidence], page] = [await office.upload('officer', '监控.avi'), await office.as('custodian')];
+  // The page learns of the sealed copy only after a mask was drawn on the preview.
+  await page.context().route('**/links/*/viewing-copy', (route) => route.fulfill({ json: { state: 'running', percent: 1 } }));
+  try {
+    await startRedaction(office, evidence);
+    await page.locator('.is-preview').waitFor();
+    await drag(page, '#stage', [0.25, 0.25], [0.5, 0.5]);
+  } finally {
+    await page.context().unroute('**/links/*/viewing-copy');
+  }
   await page.locator('.is-copy').waitFor(SLOW);
   await page.locator('#detection[data-state=none]').waitFor(SLOW);
-  await drag(page, '#stage', [0.5, 0.5], [0.75, 0.75]);
+  await drag(page, '#stage', [0.4, 0.4], [0.65, 0.65]);
   assert((await saved(page))[0].picture.width < 2560, 'the mask was drawn on a smaller picture');
   await renderAndWatch(page, 'copy.mp4');
   const width = await page.locator('video').evaluate((it) => it.videoWidth);
