@@ -141,6 +141,16 @@ impl Selection {
         Ok(*visit.read(GetStatistics { filter: filter.clone(), group_by }).await?)
     }
 
+    /// Returns the totals of the period before, and the groups of this one.
+    async fn read_with_previous(
+        &self,
+        visit: &Visit,
+        by: Dimension,
+    ) -> Result<(Statistics, Statistics), Failure> {
+        let now = self.read(visit, &self.filter, Some(by)).await?;
+        Ok((self.read(visit, &self.previous(), None).await?, now))
+    }
+
     fn previous(&self) -> StatisticsFilter {
         StatisticsFilter {
             period: self.calendar.previous(self.filter.period),
@@ -389,10 +399,12 @@ async fn figures(visit: &Visit) -> Result<Response, Failure> {
         true => (Dimension::Day, CalendarUnit::Day),
         false => (Dimension::Month, CalendarUnit::Month),
     };
-    // One after the other, because a ledger member runs only a few at a time.
-    let now = selection.read(visit, filter, Some(by)).await?;
-    let before = selection.read(visit, &selection.previous(), None).await?;
-    let over_time = selection.read(visit, filter, Some(step)).await?;
+    // Only two at once, because a ledger member runs only a few at a time.
+    let (now, before_and_over_time) = tokio::join!(
+        selection.read(visit, filter, Some(by)),
+        selection.read_with_previous(visit, step)
+    );
+    let (now, (before, over_time)) = (now?, before_and_over_time?);
     let steps =
         std::iter::successors(Some(calendar.around(unit, filter.period.since)), |last: &Period| {
             (last.until < filter.period.until).then(|| calendar.around(unit, last.until))
@@ -471,13 +483,15 @@ struct AssessmentScreen {
 
 pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
     let selection = Selection::of(&visit).await?;
-    let now = selection.read(&visit, &selection.filter, Some(Dimension::OrgUnit)).await?;
-    let by_officer = match selection.read(&visit, &selection.filter, Some(Dimension::Officer)).await
-    {
+    let (by_unit, by_officer) = tokio::join!(
+        selection.read_with_previous(&visit, Dimension::OrgUnit),
+        selection.read(&visit, &selection.filter, Some(Dimension::Officer))
+    );
+    let (before, now) = by_unit?;
+    let by_officer = match by_officer {
         Err(failure) if failure.is(RejectionCode::LimitExceeded) => None,
         found => Some(found?),
     };
-    let before = selection.read(&visit, &selection.previous(), None).await?;
     let line = |figure: AnyFigure| selection.line(figure, &now.total, &before.total);
     let columns: Vec<_> = now.weights.iter().map(|it| it.figure).collect();
     let is_of_officer = !selection.field(Dimension::Officer).is_empty();
