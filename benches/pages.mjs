@@ -165,7 +165,10 @@ let misses = 0;
 for (const [person, role, unit] of PEOPLE) {
   const isKnown = await custos('client', `person show ${person}`).catch(() => '');
   if (!isKnown) await custos('client', `person add ${person} --role=${role} --unit=${unit} --clearance=privacy`);
-  await custos('client', `ca issue ${person} --role=${role} --dir=${data}/tls --endpoint=${endpoint}`);
+  const config = `${data}/tls/${person}.toml`;
+  // An earlier run had another port.
+  if (fs.existsSync(config)) fs.writeFileSync(config, fs.readFileSync(config, 'utf8').replace(/https:[^"']+/, String(endpoint)));
+  else await custos('client', `ca issue ${person} --role=${role} --dir=${data}/tls --endpoint=${endpoint}`);
   misses += await measure(person);
 }
 console.log(`${misses} kinds of pages miss their target`);
