@@ -115,7 +115,7 @@ impl Comparison {
     }
 }
 
-/// As [`compare`], with the ffmpeg in `PATH`.
+/// As [`compare()`], with the ffmpeg in `PATH`.
 pub fn compare_files(original: &Path, copy: &Path, plan: &Plan) -> Result<Comparison> {
     let (ffmpeg, control) = (&Ffmpeg::new(Sandbox::detect()?, None)?, &Control::interactive());
     let open = |path: &Path| {

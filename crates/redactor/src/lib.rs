@@ -4,7 +4,7 @@
 //! original. Must not know evidence, the ledger or async code: every call blocks. Files are parsed only
 //! by the confined children of `custos-decoder`.
 //!
-//! Start with [`render`], then [`compare`] and [`FaceDetector`].
+//! Start with [`render()`], then [`compare()`] and [`FaceDetector`].
 
 mod compare;
 mod faces;

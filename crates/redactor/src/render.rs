@@ -56,7 +56,8 @@ fn check_masks(work: Work, size: Option<PictureSize>) -> Result<()> {
     for mask @ Mask { kind, start_ms, .. } in work.plan.masks.iter().filter(|it| !it.off) {
         let fault = match size {
             _ if *start_ms > end_ms => "is after the end of the original".to_owned(),
-            _ if *kind == MaskKind::Mute => continue,
+            _ if *kind == MaskKind::Mute && work.original.sound_format().is_some() => continue,
+            _ if *kind == MaskKind::Mute => "needs sound, but the original has none".to_owned(),
             None => "needs a picture, but the original has only sound".to_owned(),
             Some(size) if mask.covers(0, end_ms, size).is_some() => continue,
             Some(size) => {

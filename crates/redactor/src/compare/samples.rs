@@ -18,8 +18,8 @@ const SMEAR_SHARE: f64 = 0.02;
 const POWER_FLOOR: f64 = 64.0;
 /// A block with less than this share of its power is muted.
 const MUTED_SHARE: f64 = 0.05;
-/// The encoder fills its last packet with silence.
-const LENGTH_TOLERANCE: Duration = Duration::from_millis(130);
+/// Encoders fill their last packet up, and only some versions of ffmpeg remove that again.
+const LENGTH_TOLERANCE: Duration = Duration::from_millis(170);
 
 /// Means of squared samples in one channel of a block.
 #[derive(Clone, Copy, Default)]
@@ -64,7 +64,13 @@ pub(super) fn compare(
     loop {
         let (time, is_muted) = (original.time(), original.is_muted());
         let (expected, found) = (original.read()?, copy.read()?);
-        let channels = [0, 1].map(|it| powers([&expected, &found], format, it, &mut filters[it]));
+        expected_end = if expected.is_empty() { expected_end } else { time };
+        found_end = if found.is_empty() { found_end } else { time };
+        let blocks = match time <= expected_end.min(found_end) + LENGTH_TOLERANCE {
+            true => [&expected, &found].map(|it| &it[..expected.len().min(found.len())]),
+            false => [&expected[..], &found[..]],
+        };
+        let channels = [0, 1].map(|it| powers(blocks, format, it, &mut filters[it]));
         recent = [recent[1], recent[2], Block { time, is_muted, channels }];
         if let Some(kind) = [0, 1].into_iter().find_map(|channel| judge(&recent, channel)) {
             result.note(kind, recent[1].time, None);
@@ -72,8 +78,6 @@ pub(super) fn compare(
         if expected.is_empty() && found.is_empty() {
             break;
         }
-        expected_end = if expected.is_empty() { expected_end } else { time };
-        found_end = if found.is_empty() { found_end } else { time };
     }
     let lacking = expected_end.saturating_sub(found_end);
     if lacking.max(found_end.saturating_sub(expected_end.max(last_frame))) > LENGTH_TOLERANCE {

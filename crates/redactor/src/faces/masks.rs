@@ -57,7 +57,7 @@ pub(super) fn of_tracks(
         };
         Mask {
             start_ms: path[0].at_ms,
-            end_ms: path.last().map(|it| it.at_ms),
+            end_ms: path.last().map(|it| it.at_ms).filter(|it| it < span.end()),
             picture: Some(size),
             key_frames: corners(&path, tolerance).into_iter().map(key).collect(),
             doubtful_ms: doubts(sightings),

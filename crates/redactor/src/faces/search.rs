@@ -24,6 +24,9 @@ const TILE_OVERLAP_PIXELS: usize = 128;
 const LOOK_FACE_PIXELS: f32 = 32.0;
 /// A smaller face shows nobody, and cannot be followed.
 const FACE_PIXELS_MIN: f32 = 8.0;
+/// From this size on, a well-lit face has enough detail to reach this score without its colours.
+const DETAILED_PIXELS: f32 = 40.0;
+const DETAILED_SCORE: f32 = 0.45;
 
 /// The side of a closer look, in pixels.
 #[derive(Clone, Copy)]
@@ -69,7 +72,9 @@ impl Network {
         }));
         let seen = self.detect(&Picture::grey(view.size, Colours::Rgb, &brightness))?;
         let is_it = |it: &Face| face.is_same(&Face { area: view.locate(it.area), ..*it });
-        Ok(seen.iter().any(|it| it.score >= LIKELY && is_it(it)))
+        let is_detailed = face.area.size() >= DETAILED_PIXELS && !view.is_dark(picture);
+        let least = if is_detailed { DETAILED_SCORE } else { LIKELY };
+        Ok(seen.iter().any(|it| it.score >= least && is_it(it)))
     }
 
     fn in_view(&mut self, picture: &Picture, view: View) -> Result<Vec<Face>> {

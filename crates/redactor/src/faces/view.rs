@@ -55,6 +55,10 @@ impl View {
         Picture { width: self.size[0], height: self.size[1], colours: Colours::Rgb, bytes }
     }
 
+    pub(super) fn is_dark(self, picture: &Picture) -> bool {
+        gain(&self.levels(picture, 1.0)[1]) > NOISY_GAIN
+    }
+
     /// Returns red, green and blue. Each level is the mean of at least `blur` pixels in each direction.
     fn levels(self, picture: &Picture, blur: f32) -> [Vec<f32>; 3] {
         let mut planes = picture.planes().map(|it| self.scaled(picture, it, blur));

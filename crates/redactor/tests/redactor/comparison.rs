@@ -97,6 +97,7 @@ fn honest_copies_are_accepted() {
         let original = studio.open(name);
         let ms = original.probe().duration.as_millis() as u64;
         let mut plan = plan([mask(MaskKind::Mute, [ms / 2, ms * 2 / 3])]);
+        plan.masks.retain(|_| original.sound_format().is_some());
         (plan.start_ms, plan.label) = (ms / 3, Some("赢".repeat(40)));
         plan.masks
             .extend(original.probe().video.iter().map(|_| area([ms / 2, ms], [3, 5], [21, 9])));
