@@ -16,9 +16,11 @@ const CHUNKS_QUEUED_MAX: usize = 32;
 /// A child can announce more than it writes.
 const RESERVED_BYTES_MAX: usize = 16 << 20;
 
+type Chunks = Receiver<Vec<u8>>;
+
 /// The standard output of a child. Dropping it ends the child at its next output, and waits for that.
 pub struct Running {
-    child: Option<(Receiver<Vec<u8>>, JoinHandle<Result<()>>)>,
+    child: Option<(Chunks, JoinHandle<Result<()>>)>,
     chunk: Vec<u8>,
     taken: usize,
 }

@@ -42,6 +42,12 @@ fn r27_an_application_is_answered_with_a_copy_that_hides_a_face() {
     cluster.daemon.restart_with_media();
     let proposed = custodian.within(JOB_LIMIT).run_json_lines(&["redaction", "propose", &id]);
     assert!(proposed[0]["key_frames"][0]["width"].is_u64(), "{proposed:?}");
+    let mute = scratch.text_file("mute.json", r#"{"kind":"mute","reason":"witness"}"#);
+    redaction(custodian, &["set", "RD1", &mute.to_string_lossy()]);
+    let failed = custodian.within(JOB_LIMIT).run(["redaction", "render", "RD1", "--wait"]);
+    failed.expect_message(&["stay visible", "face-1", "needs sound"]);
+    assert_eq!(redaction(head, &["show", "RD1"])["doubts"][0]["cause"], "shown");
+
     // As PowerShell saves the output of a command.
     let lines: String = proposed.iter().map(|it| format!("{it}\r\n")).collect();
     let bytes =

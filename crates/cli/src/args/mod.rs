@@ -211,7 +211,7 @@ pub(crate) enum Command {
     /// Create a certificate authority, and issue, renew and revoke certificates with it
     #[command(subcommand)]
     Ca(CaCommand),
-    /// Install the models with which the media worker makes transcripts
+    /// Install the models with which the media worker makes transcripts and finds faces
     Model(ModelArgs),
     /// Create the offline recovery key, and recover evidence after a restore
     #[command(subcommand)]

@@ -30,7 +30,8 @@ use crate::{
 };
 
 pub(crate) async fn run(args: &CompareArgs, console: &Console) -> Result<()> {
-    check_is_file(&args.original)?;
+    check_is_file(&args.original)
+        .map_err(|it| it.with_advice("name the package first, and then the original"))?;
     let (comparison, verified) = match (&args.masks, &args.keys) {
         (Some(masks), _) => (compare_loose(args, masks, console).await?, None),
         (None, keys) => {

@@ -225,7 +225,12 @@ impl Counter<'_> {
                 .iter()
                 .filter(|it| grants::is_usable(it, page.now))
                 .count(),
-            Work::Applications => grants::to_decide(visit).await?.len(),
+            // Redactions have a list of their own.
+            Work::Applications => grants::to_decide(visit)
+                .await?
+                .iter()
+                .filter(|it| it.redaction.as_ref().is_none_or(|it| !it.state.is_open()))
+                .count(),
             Work::Approvals => return approvals::count(visit).await.map(Some),
             Work::Sampled => self.sampled().await?,
             Work::Unanswered => {

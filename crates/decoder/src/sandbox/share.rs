@@ -21,9 +21,9 @@ use rustix::{
 use super::program::BACKGROUND_NICENESS;
 
 /// Of one processor.
-const SHARE_MIN: f64 = 0.1;
+const SHARE_MIN: f64 = 0.04;
 /// How much processor time a child can be ahead of its share, or behind it.
-const LEAD_SECONDS_MAX: f64 = 0.1;
+const LEAD_SECONDS_MAX: f64 = 0.02;
 const NICENESS_MAX: i32 = 19;
 
 /// Leaving `SCHED_IDLE` needs the same right as returning to a niceness, which a spare thread tries.
@@ -49,7 +49,7 @@ impl Share {
     pub(super) fn of(child: &Child) -> Option<Self> {
         let threads = Dir::new(File::open(format!("/proc/{}/task", child.id())).ok()?).ok()?;
         let (checked_at, used) = (Instant::now(), Duration::ZERO);
-        IS_REVERSIBLE.then_some(Self { threads, lead_seconds: 0.0, checked_at, used })
+        IS_REVERSIBLE.then_some(Self { threads, lead_seconds: LEAD_SECONDS_MAX, checked_at, used })
     }
 
     /// Takes the processor time that the child has had so far.

@@ -20,7 +20,8 @@ fn parse(text: &str) -> Result<Vec<Mask>, String> {
         // A command that has failed leaves such a file.
         None => return Err("is empty; to remove all masks, write []".to_owned()),
         Some('[') => serde_json::from_str(text),
-        Some(_) => Deserializer::from_str(text).into_iter::<Mask>().collect(),
+        Some('{') => Deserializer::from_str(text).into_iter::<Mask>().collect(),
+        Some(_) => return Err("is not JSON; save proposals with --json".to_owned()),
     };
     let mut masks: Vec<Mask> = parsed.map_err(|it| it.to_string())?;
     let taken: BTreeSet<_> = masks.iter().map(|it| it.id.clone()).collect();
@@ -49,6 +50,7 @@ mod tests {
         assert_eq!([&masks[0].id, &masks[1].id], ["mask-2", "mask-1"]);
         assert_eq!(parse(&format!("\n[\n{MUTE},\n{named}\n]\n")), Ok(masks));
         assert!(parse("\n").is_err());
+        assert!(parse("MASK  KIND").is_err_and(|it| it.contains("--json")));
     }
 
     #[test]

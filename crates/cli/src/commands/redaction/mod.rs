@@ -10,7 +10,7 @@ use custos_core::{
     EvidenceId,
     derived::{Job, JobState},
     records::ApproveGrant,
-    redaction::{Draft, Redaction, RedactionDetails, RedactionState, RedactionStep},
+    redaction::{Draft, Mask, Redaction, RedactionDetails, RedactionState, RedactionStep},
 };
 use custos_wire::v1::GetGrantRequest;
 use futures::stream;
@@ -42,6 +42,7 @@ pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
                 let advice = "save masks with `custos redaction set`, or add --unmasked";
                 return invalid_id(format!("{} hides nothing; {advice}", found.redaction.id));
             }
+            let found = note_unmasked_faces(session, found).await?;
             let revision = Some(found.redaction.revision);
             let started = advance(session, &found, RedactionStep::Render { revision }).await?;
             if wait {
@@ -52,6 +53,10 @@ pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
         }
         Command::Submit { redaction, grant } => {
             let found = find(session, &redaction.id).await?;
+            if grant.is_none() && found.redaction.grant.is_none() {
+                let reason = "is required; first enter the application with `custos grant apply`";
+                return Err(CliError::Argument { argument: "--grant", reason: reason.to_owned() });
+            }
             advance(session, &found, RedactionStep::Submit { grant, revision: None }).await?
         }
         Command::Release(it) => release(session, &it.redaction.id, it.reason).await?,
@@ -139,6 +144,33 @@ async fn propose(session: &Session<'_>, id: &str, part: RedactionPart, retry: bo
         "the detector can miss faces; to use these masks, save them with --json, and run `custos redaction set {id} FILE`"
     ));
     Ok(())
+}
+
+/// Adds the proposed faces that the draft lacks as switched off, so that the second person sees them.
+async fn note_unmasked_faces(
+    session: &Session<'_>,
+    found: RedactionDetails,
+) -> Result<RedactionDetails> {
+    let Redaction { id, state, revision, detection, proposals, .. } = &found.redaction;
+    if *state != RedactionState::Draft || !found.may_edit || detection.is_none() {
+        return Ok(found);
+    }
+    if proposals.is_none() {
+        session.console.warn("the search for faces is not done, so only your own masks hide any");
+        return Ok(found);
+    }
+    let mut tracks = session.client.redaction_proposals(id).await?.tracks;
+    tracks.retain(|track| found.draft.masks.iter().all(|it| it.id != track.mask.id));
+    if tracks.is_empty() {
+        return Ok(found);
+    }
+    let names = joined(tracks.iter().map(|it| &it.mask.id), ", ");
+    session.console.warn(&format!(
+        "these detected faces stay visible, unless another mask covers them: {names}"
+    ));
+    let mut draft = found.draft.clone();
+    draft.masks.extend(tracks.into_iter().map(|it| Mask { off: true, ..it.mask }));
+    advance(session, &found, RedactionStep::Save { draft, revision: Some(*revision) }).await
 }
 
 /// Waits until a job of a redaction is done.

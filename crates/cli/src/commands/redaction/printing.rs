@@ -48,6 +48,9 @@ fn next_step(RedactionDetails { redaction, draft, .. }: &RedactionDetails) -> Op
     let copy = redaction.copy.as_ref().map(|it| it.id).or_dash();
     let watch = format!("`custos get {copy} --scope view -o FILE`");
     Some(match redaction.state {
+        RedactionState::Draft if redaction.rendering.is_some() => format!(
+            "remove the cause of the failure, such as with `custos redaction set {id} FILE`, and render again"
+        ),
         RedactionState::Draft if draft.masks.is_empty() => {
             format!(
                 "`custos redaction propose {id} --json > FILE`, then `custos redaction set {id} FILE`"
@@ -82,7 +85,9 @@ pub(super) fn summary(session: &Session<'_>, details: &RedactionDetails) -> Resu
 
 pub(super) fn details(session: &Session<'_>, details: &RedactionDetails) -> Result<()> {
     let RedactionDetails { redaction: it, draft, application, reasons, .. } = details;
-    let job = |it: &Job| format!("{} {}", derived::state_of(it), it.detail).trim_end().to_owned();
+    let job = |it: &Job| {
+        format!("{}: {}", derived::state_of(it), it.detail).trim_end_matches(": ").to_owned()
+    };
     let by = |it: &Attribution| format!("by {} at {}: {}", it.actor, it.at, it.reason);
     let (application, doubts) = (application.as_ref(), draft.doubts(it));
     let fields = [

@@ -37,8 +37,9 @@ impl Withheld {
         let in_copy = |ms: u64| ms.saturating_sub(plan.start_ms).min(length);
         let mut counts = BTreeMap::new();
         for Mask { start_ms, end_ms, kind, reason, .. } in &plan.masks {
-            let seconds =
-                (in_copy(*start_ms) / 1000, end_ms.map_or(length, in_copy).div_ceil(1000));
+            // The editor shows tenths of a second, so 0:20.0 must not become 0:21.
+            let end = (end_ms.map_or(length, in_copy) / 100).div_ceil(10);
+            let seconds = (in_copy(*start_ms) / 1000, end);
             *counts.entry((seconds, *kind, *reason)).or_insert(0) += 1;
         }
         let rows = counts.into_iter().map(|(((start, end), kind, reason), count)| Row {

@@ -77,8 +77,8 @@ fn hindrance(job: &Job) -> Texts {
             "The policy does not let the server process evidence of this classification. Two administrators can change that.",
             "管理规则不允许服务器处理该密级的证据，须由两名管理员修改规则。"),
         "mask-outside" => (
-            "A mask is never inside the picture, or starts after the end. Move or delete it.",
-            "有遮挡始终位于画面之外，或起点晚于记录结尾。请调整或删除。"),
+            "A mask is never inside the picture, starts after the end, or mutes a recording without sound. Move or delete it.",
+            "有遮挡始终位于画面之外、起点晚于记录结尾，或对没有声音的记录作了消音。请调整或删除。"),
         "missing-font" => (
             "The server lacks the font for the name in the picture. Empty that field, or ask an administrator.",
             "服务器缺少画面标注所需的字体。请清空“画面标注”，或联系管理员安装。"),
