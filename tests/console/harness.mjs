@@ -233,11 +233,10 @@ export async function inspect(page, name) {
   for (const [width, height] of [[390, 844], [1280, 800]]) {
     for (const colorScheme of ['dark', 'light']) {
       // Each check takes a second.
-      const isChecked = (width === 390) === (colorScheme === 'dark');
-      if (!screenshots && !isChecked) continue;
+      if (!screenshots && (width === 390) !== (colorScheme === 'dark')) continue;
       await Promise.all([page.setViewportSize({ width, height }), page.emulateMedia({ colorScheme })]);
       if (screenshots) await savePicture(page, `${screenshots}/${name}-${width}-${colorScheme}`);
-      if (isChecked) faults.push(...(await faultsOf(page, width)).map((it) => `at ${width}, ${colorScheme}: ${it}`));
+      faults.push(...(await faultsOf(page, width)).map((it) => `at ${width}, ${colorScheme}: ${it}`));
     }
   }
   assert(faults.length === 0, [`${name} has faults`, ...faults].join('\n  '));

@@ -4,7 +4,10 @@
 //! replaces them with what the viewer may read in the directory. Each request has its own random
 //! mark, so that no stored text can pass for a placeholder.
 
-use std::{collections::HashMap, fmt::Display};
+use std::{
+    collections::{HashMap, HashSet},
+    fmt::Display,
+};
 
 use askama::filters::{Html, escape};
 use axum::{
@@ -14,11 +17,11 @@ use axum::{
 };
 use custos_core::{
     derived::WORKER_PREFIX,
-    limits::PAGE_ITEMS_MAX,
+    limits::{PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX},
     records::{Record, RecordKind},
     text::printable,
 };
-use custos_ledger::finding::FindRecords;
+use custos_ledger::{accounts::ListAccounts, finding::FindRecords};
 use parking_lot::Mutex;
 
 use crate::{Console, failure::Failure, page::Page};
@@ -165,6 +168,19 @@ impl Console {
                 let found = Failure::unless_rejected(found.map_err(Failure::from))?;
                 records.extend(found.into_iter().flat_map(|it| it.items).map(|it| it.record));
             }
+        }
+        // Somebody who is only invited has a name, but is not in the directory yet.
+        let known: HashSet<_> = records.iter().map(Record::id).collect();
+        let mut names = page.placeholders.ids(RecordKind::Person);
+        names.retain(|id| !known.contains(id.as_str()));
+        names.truncate(PAGE_ITEMS_DEFAULT);
+        if page.is_for_administrator() && !names.is_empty() {
+            let query = ListAccounts { limit: names.len(), names, ..ListAccounts::default() };
+            let found = self.gateway.account_page(&viewer.actor, query).await;
+            let found = Failure::unless_rejected(found.map_err(Failure::from))?;
+            records.extend(
+                found.into_iter().flat_map(|it| it.accounts).map(|it| Record::Person(it.person)),
+            );
         }
         for record in &mut records {
             if let Record::OrgUnit(unit) = record {

@@ -30,6 +30,7 @@ job('add-person', async (office) => {
   await click(page, '关闭');
   await row(page, /钱伟.*已邀请/).waitFor();
   await office.inspect(page, 'people');
+  await (await office.as('admin2', '/log')).getByRole('row', { name: /邀请.*钱伟/ }).waitFor();
   const desk = await office.visitor();
   const account = await enrol(desk, link, { method: 'passkey' });
   assert.equal(await desk.innerText('#inviter'), '王飞');

@@ -33,7 +33,8 @@ fn r27_an_application_is_answered_with_a_copy_that_hides_a_face() {
     let apply = ["grant", "apply", "--scope=copy", "--purpose=hearing", "--for=魏明"];
     custodian.run_json(&[&apply[..], &["--relationship=party", "--evidence", &id]].concat());
     officer.expect_rejected(&["redaction", "start", &id], "R23", "role");
-    custodian.expect_rejected(&["redaction", "start", &id, "--clip=9:00-9:10"], "R19", "start_ms");
+    let beyond = custodian.run(["redaction", "start", &id, "--clip=9:00-9:10"]);
+    beyond.expect_exit(2).expect_message(&["ends at 4004 ms"]);
     let started = redaction(custodian, &["start", &id, "--grant=G1", "--clip=0:01-0:03"]);
     assert_eq!(started["detection"]["code"], "no-worker");
     head.expect_rejected(&["grant", "approve", "G1", "--reason=party"], "R19", "grant");

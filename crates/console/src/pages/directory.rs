@@ -22,7 +22,8 @@ use crate::{
 const PAGES_MAX: usize = 100;
 /// Rows of a page of people or recorders.
 pub(super) const PAGE_ITEMS: usize = 100;
-const NAMED_CHANGES_MAX: u32 = 5;
+const NAMED_CHANGES_MAX: usize = 5;
+const READ_CHANGES_MAX: u32 = 200;
 
 impl Visit {
     pub(super) async fn every(&self, kind: RecordKind) -> Result<Vec<Revision>, Failure> {
@@ -95,17 +96,22 @@ pub(super) fn subject_of(change: &Record) -> Option<(RecordName, String)> {
 pub(super) struct Pending(pub(super) Vec<String>);
 
 impl Pending {
-    pub(super) async fn read(visit: &Visit) -> Result<Self, Failure> {
+    /// Reads the changes of these kinds of records. Those without a subject count as the policy's.
+    pub(super) async fn read(visit: &Visit, kinds: &[RecordKind]) -> Result<Self, Failure> {
         if !visit.page.may(Permission::Register) {
             return Ok(Self(Vec::new()));
         }
-        let found = visit.read(list(RecordList::ChangesPending, NAMED_CHANGES_MAX)).await?;
-        let names = found.items.iter().filter_map(|it| {
+        let found = visit.read(list(RecordList::ChangesPending, READ_CHANGES_MAX)).await?;
+        let mut names = found.items.iter().filter_map(|it| {
             let Record::Change(change) = &it.record else { return None };
             let title = || Wording(visit.page.language).title(&change.proposed.reason);
-            Some(subject_of(&it.record).map_or_else(title, |it| it.1))
+            let subject = subject_of(&it.record);
+            let kind = subject.as_ref().map_or(RecordKind::Policy, |it| it.0.kind);
+            kinds.contains(&kind).then(|| subject.map_or_else(title, |it| it.1))
         });
-        Ok(Self(names.chain(found.next.map(|_| "…".to_owned())).collect()))
+        let mut shown = Vec::from_iter(names.by_ref().take(NAMED_CHANGES_MAX));
+        shown.extend((names.next().is_some() || found.next.is_some()).then(|| "…".to_owned()));
+        Ok(Self(shown))
     }
 }
 

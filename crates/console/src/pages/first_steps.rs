@@ -61,7 +61,7 @@ impl FirstSteps {
             Member::newcomers(&visit),
             first_members(&visit),
             Stations::read(&visit),
-            Pending::read(&visit),
+            Pending::read(&visit, RecordKind::ALL),
         )?;
         let agency = Agency::read(&visit, &units).await?;
         let mode = visit.console.gateway.signing_context().await?.mode;

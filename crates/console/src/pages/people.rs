@@ -193,7 +193,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         Units::read(&visit),
         visit.find_page(wanted.clone()),
         Member::newcomers(&visit),
-        Pending::read(&visit)
+        Pending::read(&visit, &[RecordKind::Person])
     )?;
     members.retain(|it| it.matches(&units, &wanted));
     let total = found.total + members.len() as u64;

@@ -175,8 +175,11 @@ impl StationsScreen {
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     visit.console.gateway.check_has_filing().await?;
-    let (stations, units, pending) =
-        tokio::try_join!(Stations::read(&visit), Units::read(&visit), Pending::read(&visit))?;
+    let (stations, units, pending) = tokio::try_join!(
+        Stations::read(&visit),
+        Units::read(&visit),
+        Pending::read(&visit, &[RecordKind::Station])
+    )?;
     let before = visit.query.parse("before")?;
     let dispatch =
         visit.read(ListRules { before, limit: RULES_MAX, ..ListRules::default() }).await?;

@@ -98,7 +98,8 @@ fn table(page: &Page, units: &Units, staffing: &Staffing) -> Table {
             .with("active", unit.active);
         let people = Cell::number(people.get(&unit.id).unwrap_or(&0))
             .link(link("/people", "unit", &unit.id));
-        let name = Cell::text(&unit.title).id(if unit.id == unit.title { "" } else { &unit.id });
+        let id = format!("{} {}", page.t("ID", "编号"), unit.id);
+        let name = Cell::text(&unit.title).id(if unit.id == unit.title { "" } else { &id });
         ([name, Cell::text(units.title(parent)), people, state], vec![edit])
     };
     let headings = [
@@ -113,7 +114,10 @@ fn table(page: &Page, units: &Units, staffing: &Staffing) -> Table {
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     visit.require(Permission::Register)?;
     let units = Units::read(&visit).await?;
-    let (agency, pending) = (Agency::read(&visit, &units).await?, Pending::read(&visit).await?);
+    let (agency, pending) = (
+        Agency::read(&visit, &units).await?,
+        Pending::read(&visit, &[RecordKind::OrgUnit, RecordKind::Policy]).await?,
+    );
     let table = table(&visit.page, &units, &visit.staffing().await?);
     Ok(render(&UnitsScreen { page: visit.page, units, agency, table, pending }))
 }

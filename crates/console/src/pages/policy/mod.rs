@@ -121,8 +121,11 @@ impl Current {
 }
 
 pub(super) async fn show(visit: Visit) -> Result<Response, Failure> {
-    let (Current { revision, mut values, .. }, units, pending) =
-        tokio::try_join!(Current::read(&visit), Units::read(&visit), Pending::read(&visit))?;
+    let (Current { revision, mut values, .. }, units, pending) = tokio::try_join!(
+        Current::read(&visit),
+        Units::read(&visit),
+        Pending::read(&visit, &[RecordKind::Policy])
+    )?;
     let fields = Fields { page: &visit.page, units: units.options() };
     let mut left = values.as_object_mut().map(std::mem::take).unwrap_or_default();
     let field = |(name, value): (String, Value)| fields.field(&name, &value).to_string();
