@@ -128,6 +128,6 @@ async fn items_of(
     ids.sort_unstable();
     ids.dedup();
     let next = (ids.len() > PAGE_ITEMS).then(|| ids[PAGE_ITEMS - 1]);
-    let found = ids.into_iter().take(PAGE_ITEMS).map(|id| grants::readable(visit, Some(id)));
+    let found = ids.into_iter().take(PAGE_ITEMS).map(|id| grants::shown(visit, Some(id)));
     Ok((try_join_all(found).await?.into_iter().flatten().collect(), next))
 }

@@ -156,7 +156,7 @@ pub(super) async fn rows(visit: &Visit, grants: Vec<Grant>) -> Result<Vec<GrantR
     let mut rows = Vec::new();
     let only = |it: &Grant| it.evidence.first().copied().filter(|_| it.evidence.len() == 1);
     let ids = Vec::from_iter(grants.iter().map(only));
-    let items = try_join_all(ids.into_iter().map(|id| readable(visit, id))).await?;
+    let items = try_join_all(ids.into_iter().map(|id| shown(visit, id))).await?;
     let redactions = redaction::of_grants(visit, &grants).await?;
     for ((grant, item), redaction) in grants.into_iter().zip(items).zip(redactions) {
         if !by_unit.contains_key(&grant.org_unit) {
@@ -204,6 +204,28 @@ pub(super) async fn readable(
 ) -> Result<Option<EvidenceSummary>, Failure> {
     let Some(id) = id else { return Ok(None) };
     Ok(Failure::unless_rejected(visit.read(GetEvidenceSummary(id)).await)?.flatten().map(|it| *it))
+}
+
+/// Like [`readable`], but a derived file gets the name of its original, with its kind.
+pub(super) async fn shown(
+    visit: &Visit,
+    id: Option<EvidenceId>,
+) -> Result<Option<EvidenceSummary>, Failure> {
+    let Some(mut item) = readable(visit, id).await? else { return Ok(None) };
+    // Every derived file has a source, but so can evidence.
+    if item.descriptor.source.is_some() {
+        let found =
+            visit.console.gateway.derivatives(&visit.actor, &[item.evidence_id], None).await?;
+        let file = found.into_iter().flat_map(|it| it.files).find(|it| it.id == item.evidence_id);
+        if let Some(file) = file
+            && let Some(original) = readable(visit, Some(file.original)).await?
+        {
+            let (name, kind) =
+                (name_of(&visit.page, &original), visit.page.name(file.derivation.kind));
+            item.descriptor.file_name = Some(format!("{name} · {kind}"));
+        }
+    }
+    Ok(Some(item))
 }
 
 /// Names evidence as its download is named.
