@@ -56,7 +56,7 @@ async function proposeAndApprove(office) {
   const head = await office.as('head', '/approvals');
   await head.getByText(warning).waitFor();
   await click(head.locator('.request', { hasText: CASE }), '批准');
-  assert.match(await head.getByRole('dialog').innerText(), /共 2 份证据/);
+  assert.match(await head.getByRole('dialog').innerText(), /共 2 份证据.*仍在办理/s);
   await submit(head, { 审批意见: '同意销毁' }, '批准');
   const auditor = await office.as('auditor', path);
   await auditor.getByText(warning).waitFor();

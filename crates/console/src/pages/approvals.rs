@@ -126,7 +126,7 @@ impl Waiting {
             None => self.lines.iter().map(|it| it.text.clone()).collect(),
         };
         let parts = subject.into_iter().chain(count).chain(self.warning.map(str::to_owned));
-        Vec::from_iter(parts).join(" · ")
+        Vec::from_iter(parts.chain(self.open_cases.clone())).join(" · ")
     }
 
     fn needs_check_code(&self) -> bool {
