@@ -34,6 +34,9 @@ async function filedLongAgo(office, names, days) {
   }
   await passTo(office, DAYS.start);
   await passTo(office, days);
+  // A gateway can keep its estimate of the time for a second after the step.
+  const isListed = async () => (await office.as('custodian', '/expiring')).getByRole('row', { name: CASE }).count();
+  if (items.length > 0) await until('the evidence is listed as expiring', isListed);
   return items;
 }
 
