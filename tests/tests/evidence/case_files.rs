@@ -249,6 +249,30 @@ fn r15_r17_search_has_stage_volume_media_type_and_consent_and_notes_are_counted(
 }
 
 #[test]
+fn r11_i8_a_custodian_requests_a_release_and_counts_as_none_of_those_who_release() {
+    let office = Office::open();
+    let Agency { auditor, custodian, head, officer, .. } = &office.agency;
+    let is_released = |hold: Value| !hold["released"].is_null();
+    office.run("hold place --reason complaint --case C-1");
+    rejected(officer, "hold request-release H1 --reason over", "R23", "role");
+    assert!(!is_released(run(custodian, "hold request-release H1 --reason over")));
+    rejected(custodian, "hold request-release H1 --reason again", "R11", "hold");
+    rejected(custodian, "hold release H1 --reason over", "R23", "role");
+    assert!(is_released(run(head, "hold release H1 --reason agreed")));
+    rejected(custodian, "hold request-release H1 --reason late", "R11", "hold");
+
+    office.run("hold place --reason litigation --case C-1");
+    run(custodian, "hold request-release H2 --reason over");
+    assert!(!is_released(run(head, "hold release H2 --reason agreed")));
+    rejected(head, "hold release H2 --reason again", "I8", "actor");
+    rejected(custodian, "hold request-release H2 --reason again", "R11", "hold");
+    assert!(is_released(run(auditor, "hold release H2 --reason agreed")));
+
+    run(auditor, "hold place --reason complaint --case C-1");
+    rejected(custodian, "hold request-release H3 --reason over", "R11", "actor");
+}
+
+#[test]
 fn r11_r27_a_hold_is_reviewed_and_a_deadline_runs_from_the_arrival() {
     let office = Office::open();
     let Agency { auditor, custodian, head, officer, .. } = &office.agency;

@@ -113,6 +113,9 @@ fn request(to: Option<Classification>, request: Option<&Attribution>) -> String 
 fn hold(hold: &Hold) -> String {
     match (&hold.released, &hold.release_requested) {
         (Some(released), _) => format!("released by {}", released.actor),
+        (None, Some(request)) if request.role == custos_core::Role::Custodian => {
+            format!("release requested by {}, needs a unit head or an auditor", request.actor)
+        }
         (None, Some(request)) => {
             format!("release requested by {}, needs a second person", request.actor)
         }

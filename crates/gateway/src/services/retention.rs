@@ -83,6 +83,13 @@ impl RetentionService for Api {
         self.execute(request).await
     }
 
+    async fn request_hold_release(
+        &self,
+        request: Request<v1::RequestHoldReleaseRequest>,
+    ) -> Reply<v1::RequestHoldReleaseResponse> {
+        self.execute(request).await
+    }
+
     async fn release_hold(
         &self,
         request: Request<ReleaseHoldRequest>,

@@ -44,7 +44,7 @@ proto_message!(DisclosedEntries => v1::DiscloseEntriesResponse { text });
 proto_message!(GetDisposedItems => internal::GetDisposedItems { disposition });
 proto_message!(DisposedItems => internal::DisposedItems { items, withheld });
 proto_message!(DisposedItem => internal::DisposedItem { evidence, file_name, case, size, destruction }
-    renamed { sealed_at as sealed_at_ms });
+    renamed { sealed_at as sealed_at_ms, retained_until as retained_until_ms });
 proto_message!(GetRelease => v1::GetReleaseRequest { evidence, log_index, log_size });
 proto_message!(FoundRelease => v1::GetReleaseResponse { release });
 proto_message!(Release => v1::ReleaseProof { extension, text, masks });

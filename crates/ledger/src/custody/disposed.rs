@@ -10,10 +10,10 @@ use custos_verify::entry::HISTORY_ENTRIES_MAX;
 use crate::{
     KvRead,
     access::reading::Reader,
-    apply::context::{find_disposition, known},
+    apply::context::{find_disposition, known, metadata_of},
     custody,
     proofs::{DisposedItem, DisposedItems, GetDisposedItems},
-    retention::queries::destruction_record,
+    retention::{queries::destruction_record, retention_status},
     stored::{
         custody_log,
         evidence::{self, EvidenceLifecycle},
@@ -44,10 +44,13 @@ pub(super) fn items(
 }
 
 fn describe(kv: &impl KvRead, evidence: EvidenceId) -> Option<DisposedItem> {
-    let (seal, size, destruction) = match evidence::load(kv, evidence)? {
-        EvidenceLifecycle::Sealed(it) => (it.seal_index, it.parts.size, None),
+    let (seal, size, retained_until, destruction) = match evidence::load(kv, evidence)? {
+        EvidenceLifecycle::Sealed(it) => {
+            let (until, _) = retention_status::retain_until(kv, &it, &metadata_of(kv, &it));
+            (it.seal_index, it.parts.size, Some(until), None)
+        }
         EvidenceLifecycle::Destroyed(it) => {
-            (it.seal_index, it.size, destruction_record(kv, evidence, None).ok())
+            (it.seal_index, it.size, it.retained_until, destruction_record(kv, evidence, None).ok())
         }
         _ => return None,
     };
@@ -58,6 +61,7 @@ fn describe(kv: &impl KvRead, evidence: EvidenceId) -> Option<DisposedItem> {
         case: assigned_case(kv, evidence, seal).or(sealed.case),
         size,
         sealed_at: custody::leaf_at(kv, seal).time,
+        retained_until,
         destruction,
     })
 }

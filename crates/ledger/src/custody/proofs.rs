@@ -385,6 +385,8 @@ pub struct DisposedItem {
     pub size: u64,
     /// The time of the entry of its seal.
     pub sealed_at: Timestamp,
+    /// The end of its retention. It is unknown for some destroyed evidence, such as that of 0.1.0.
+    pub retained_until: Option<Timestamp>,
     /// Present if this or another disposition has destroyed it.
     pub destruction: Option<DestructionRecord>,
 }

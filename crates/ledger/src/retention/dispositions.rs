@@ -24,8 +24,9 @@ use crate::{
     },
     custody,
     derived::files,
+    maintenance::PROTOCOL_2,
     stored::{
-        data_key,
+        cluster, data_key,
         derived::DerivedState,
         evidence::{self, DestroyedEvidence, EvidenceLifecycle},
         group_items,
@@ -293,6 +294,9 @@ fn complete_destruction(
     let action = context.action;
     let log_index = context.enter(kv, action, Some(evidence_id), Some(name), parameters, 0);
     let classification = effective_classification(kv, &metadata);
+    // A policy that came after the authorization gives a later end, which never applied to this item.
+    let retained_until = Some(retention_status::retain_until(kv, &record, &metadata).0)
+        .filter(|it| *it <= context.now && cluster::protocol(kv) >= PROTOCOL_2);
     delete_records(kv, &record, &metadata);
     custody::destroyed::add(kv, evidence_id);
     let destroyed = DestroyedEvidence {
@@ -308,6 +312,7 @@ fn complete_destruction(
         destruction_index: log_index,
         classification,
         org_unit: metadata.org_unit,
+        retained_until,
     };
     files::destroy(kv, evidence_id, &destroyed);
     evidence::save(kv, evidence_id, &EvidenceLifecycle::Destroyed(Box::new(destroyed)));

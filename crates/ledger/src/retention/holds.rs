@@ -3,7 +3,8 @@
 use custos_core::{
     CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{
-        CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind, ReleaseHold, ReviewHold,
+        CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind, ReleaseHold,
+        RequestHoldRelease, ReviewHold,
     },
     reference::ReferenceKind,
 };
@@ -13,6 +14,7 @@ use crate::{
     Kv, KvRead, Outcome,
     access::{
         keys::{self, Credential},
+        permissions::Permission,
         single_server,
     },
     apply::{
@@ -31,6 +33,7 @@ use crate::{
 handlers! {
     CreateHold => create,
     ReviewHold => review,
+    RequestHoldRelease => request_release,
     ReleaseHold => release,
 }
 
@@ -204,6 +207,23 @@ fn check_changeable(
     Ok(())
 }
 
+fn request_release(
+    kv: &mut impl Kv,
+    context: &RecordsContext<'_>,
+    RequestHoldRelease { hold: id, reason }: &RequestHoldRelease,
+) -> Result<Outcome, Rejection> {
+    let hold = known(find_hold(kv, id), Rule::R11, "hold", RecordKind::Hold, id)?;
+    context.check_permission(kv, hold.org_unit.as_deref())?;
+    check_reason(reason)?;
+    check_changeable(context, &hold, "ask to release")?;
+    if let Some(request) = hold.release_requested.filter(|it| !keys::is_withdrawn(kv, it)) {
+        let reason = format!("{} has already requested the release of {id}", request.actor);
+        return reject(RejectionCode::InvalidState, Rule::R11, "hold", reason);
+    }
+    let hold = Hold { release_requested: Some(context.attribution(reason)), ..hold };
+    context.save(kv, Parameters::default().with(ParameterKey::Reason, reason), Record::Hold(hold))
+}
+
 fn release(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
@@ -215,6 +235,8 @@ fn release(
     check_changeable(context, &hold, "release")?;
     let needs_two = context.policy.dual_approval_reasons.contains(&hold.reason);
     hold.release_requested.take_if(|it| keys::is_withdrawn(kv, it));
+    // Both persons must have the authority to release, which a custodian who asks has not.
+    hold.release_requested.take_if(|it| needs_two && !Permission::Release.is_held_by(it.role));
     let is_in_browser = keys::check(kv, context.principal.actor)? != Credential::Certificate
         && !single_server::sessions_sign(kv);
     let action = match &hold.release_requested {

@@ -48,6 +48,8 @@ pub(crate) struct DestroyedEvidence {
     /// custody log.
     pub(crate) classification: Classification,
     pub(crate) org_unit: Option<String>,
+    /// When its retention ended. Protocol 1 does not record that.
+    pub(crate) retained_until: Option<Timestamp>,
 }
 
 proto_message!(AbortedUpload => proto::AbortedUpload {
@@ -56,7 +58,7 @@ proto_message!(AbortedUpload => proto::AbortedUpload {
 proto_message!(DestroyedEvidence => proto::DestroyedEvidence {
     size, blake3, sha256, seal_index, disposition, authorization_index, destruction_index, org_unit,
 } required { actor, classification }
-  renamed { sealed_at as sealed_at_ms, destroyed_at as destroyed_at_ms });
+  renamed { sealed_at as sealed_at_ms, destroyed_at as destroyed_at_ms, retained_until as retained_until_ms });
 proto_oneof!(EvidenceLifecycle => proto::evidence_lifecycle::Lifecycle {
     Open, Sealed, Derived, Aborted, Destroyed,
 });

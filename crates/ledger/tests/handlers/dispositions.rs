@@ -190,3 +190,21 @@ fn r19_a_certificate_names_the_last_case_and_keeps_file_names_from_bystanders() 
     }
     assert_eq!(read(harbour_auditor()).map_err(|it| it.rule), Err(Rule::R23));
 }
+
+#[test]
+fn r10_the_end_of_the_retention_outlives_the_evidence_from_protocol_2_on() {
+    for is_upgraded in [false, true] {
+        let mut agency = Agency::new();
+        agency.create_case("C-1");
+        let id = agency.put(&station(), photo("C-1")).evidence_id;
+        agency.pass_days(3700);
+        let end = ask(&agency.kv, GetRetentionStatus(id)).retain_until;
+        if is_upgraded {
+            crate::references::upgrade(&mut agency);
+        }
+        agency.destroyed(&[id]);
+        let query = GetDisposedItems { disposition: "D1".to_owned() };
+        let found = ask(&agency.kv, ReadAs { reader: custodian(), query });
+        assert_eq!(found.items[0].retained_until, is_upgraded.then_some(end));
+    }
+}

@@ -13,7 +13,7 @@ use crate::{
     world::{ask, developer, station, try_ask},
 };
 
-fn upgrade(agency: &mut Agency) {
+pub(crate) fn upgrade(agency: &mut Agency) {
     let time = agency.now;
     let report = ProcessReport {
         time,

@@ -348,6 +348,8 @@ command!(UpdateEvidenceDetails(UpdateEvidenceDetailsRequest [etag]) -> UpdateEvi
 
 proto_message!(ReviewHold => v1::ReviewHoldRequest { hold, review_at, reason } header { request_id, etag });
 command!(ReviewHold(ReviewHoldRequest [etag]) -> ReviewHoldResponse { hold: Hold });
+proto_message!(RequestHoldRelease => v1::RequestHoldReleaseRequest { hold, reason } header { request_id, etag });
+command!(RequestHoldRelease(RequestHoldReleaseRequest [etag]) -> RequestHoldReleaseResponse { hold: Hold });
 
 proto_message!(RecordGrantArrival => v1::RecordGrantArrivalRequest {
     grant,

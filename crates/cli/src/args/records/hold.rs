@@ -13,6 +13,7 @@ const HELP: &str = help!(
     "custos hold ls",
     "custos retention show 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20",
     "custos hold review H1 --reason \"the appeal is pending\" --review-at 90d",
+    "custos hold request-release H1 --reason \"the appeal is decided\"",
     "custos hold release H1 --reason \"the complaint was withdrawn\"",
 );
 
@@ -31,6 +32,9 @@ pub(crate) enum HoldCommand {
         #[arg(long, value_name = "TIME", value_parser = when::deadline, visible_alias = "next")]
         review_at: Option<Timestamp>,
     },
+    /// Ask a unit head or an auditor to release a hold
+    #[command(after_help = HELP)]
+    RequestRelease(ReasonedArgs),
     /// Release a hold, or request it if a second person must agree
     #[command(after_help = HELP)]
     Release(ReasonedArgs),

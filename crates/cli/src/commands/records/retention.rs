@@ -3,7 +3,7 @@ use custos_core::{
     records::{
         ApproveDisposition, CancelDisposition, CreateDisposition, CreateHold, DeclineHold,
         DestructionRecord, DispositionState, EvidenceFilter, ExecuteDisposition, ExtendRetention,
-        Record, RecordKind, ReleaseHold, RetentionStatus, ReviewHold, Revision,
+        Record, RecordKind, ReleaseHold, RequestHoldRelease, RetentionStatus, ReviewHold, Revision,
     },
     reference::Reference,
     search::SearchFilter,
@@ -79,6 +79,9 @@ pub(super) async fn hold(session: &Session<'_>, command: HoldCommand) -> Result<
         }
         HoldCommand::Review { hold, review_at } => {
             session.execute(ReviewHold { hold: hold.id, review_at, reason: hold.reason }).await
+        }
+        HoldCommand::RequestRelease(args) => {
+            session.execute(RequestHoldRelease { hold: args.id, reason: args.reason }).await
         }
         HoldCommand::Release(args) => {
             session.execute(ReleaseHold { hold: args.id, reason: args.reason }).await

@@ -94,6 +94,19 @@ topic! {
         subject: Subject::record(RecordKind::Hold, &it.hold),
     }
 
+    /// Asks those who may release a hold to do so. The hold stays until they have.
+    RequestHoldRelease = "request_hold_release" {
+        hold: String,
+        reason: String,
+    } => |it| {
+        permission: ReviewHold,
+        signature: Signature::CertificateOrBrowser,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        action: CustodyAction::HoldReleaseRequested,
+        subject: Subject::record(RecordKind::Hold, &it.hold),
+    }
+
     /// Records when an application has arrived. Its deadline runs from then (rule R27).
     RecordGrantArrival = "record_grant_arrival" {
         grant: String,
