@@ -14,6 +14,8 @@ import { parseArgs, promisify } from 'node:util';
 const PAGE_MS_MAX = 200;
 const YEAR_MS_MAX = 1000;
 const INDEX_SECONDS_MAX = 3600;
+/** The last day that the generator has filled. */
+const DAYS_AHEAD = 375;
 const KINDS_MAX = 150;
 /** A kind of page is given up once its requests have taken this many times its target for each round. */
 const PATIENCE = 1.5;
@@ -38,6 +40,7 @@ if (!programs || !fs.existsSync(`${data}/ledger`)) {
 /** @param {number} days */
 const day = (days) => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
 const YEAR = `period=${day(-1)}..${day(364)}`;
+const MONTH = `period=${day(330)}..${day(360)}`;
 
 // What people type, and no link leads to. Each is requested by the roles that have the page in front.
 const TYPED = [
@@ -48,9 +51,8 @@ const TYPED = [
   ['/people', '/people?name=王'],
   ['/log', '/log?person=administrator'],
   ['/log', '/log?kind=reviewed'],
-  ['/statistics', `/statistics?${YEAR}`],
-  ['/statistics', `/statistics?${YEAR}&by=officer`],
-  ['/statistics', `/assessment?${YEAR}`],
+  ...[YEAR, MONTH].flatMap((period) =>
+    [`/statistics?${period}`, `/statistics?${period}&by=officer`, `/assessment?${period}`].map((it) => ['/statistics', it])),
 ];
 
 /**
@@ -70,7 +72,7 @@ async function signIn(person) {
   const link = new URL(JSON.parse(await custos(`tls/${person}`, 'login')).url);
   const { publicKey, privateKey } = crypto.generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const proof = () => {
-    const time = Date.now() + 365 * 86_400_000;
+    const time = Date.now() + DAYS_AHEAD * 86_400_000;
     const signature = crypto.sign('sha256', Buffer.from(`custos session ${time}`), { key: privateKey, dsaEncoding: 'ieee-p1363' });
     return `${time}.${signature.toString('hex')}`;
   };
@@ -96,7 +98,8 @@ function kindOf(address) {
   const path = pathname.replace(/\/[^/]*\d[^/]*/g, '/ID');
   if (path === '/statistics/records') return path;
   const fields = [...searchParams].map(([name, value]) => (['kind', 'list'].includes(name) ? `${name}=${value}` : name));
-  return [path, ...new Set(fields.sort()), address.includes(YEAR) || address.includes('period=this-year') ? '(year)' : ''].join(' ').trim();
+  const period = address.includes(YEAR) || /period=(this|last)-year/.test(address) ? '(year)' : address.includes(MONTH) ? '(month)' : '';
+  return [path, ...new Set(fields.sort()), period].join(' ').trim();
 }
 
 /**
@@ -116,7 +119,7 @@ async function measure(person) {
     if (kinds.size > KINDS_MAX) throw new Error(`the links lead to more than ${KINDS_MAX} kinds of pages`);
     TYPED.filter(([page]) => page === kind).forEach(([, address]) => add(address));
     // The links of a filtered page only combine filters.
-    if (kind.includes(' ') && kind !== '/case id') continue;
+    if (kind.includes(' ') && !['/case id', '/statistics period (month)'].includes(kind)) continue;
     for (const [tag, address] of (await get(first)).text.matchAll(/<a [^>]*?href="(\/[^"]*)[^>]*>/g)) {
       if (!/ download|\.(csv|zip|crt|html)\b/.test(tag)) add(address.replaceAll(/&(amp|#38);/g, '&').split('#')[0]);
     }
@@ -140,7 +143,7 @@ async function measure(person) {
   return misses;
 }
 
-const start = ['dev', '--data', data, '--days-ahead=365', '--listen=127.0.0.1:0', '--console=127.0.0.1:0'];
+const start = ['dev', '--data', data, `--days-ahead=${DAYS_AHEAD}`, '--listen=127.0.0.1:0', '--console=127.0.0.1:0'];
 const server = spawn(`${programs}/custosd`, start, {
   stdio: ['ignore', 'pipe', fs.openSync(`${data}/custosd.log`, 'w')],
   env: { ...process.env, CUSTOS_MEDIA: 'off' },

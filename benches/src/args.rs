@@ -521,7 +521,7 @@ pub struct StatisticsArgs {
     /// Keep the export in this new directory, with the custody log as log.jsonl
     #[arg(long, value_name = "DIR")]
     pub(crate) export: Option<PathBuf>,
-    /// Only generate the year, as this new data directory of `custosd dev --days-ahead 365`
+    /// Only generate the year and open work, as this new data directory of `custosd dev --days-ahead 375`
     #[arg(long, value_name = "DIR", conflicts_with_all = ["export", "dir"])]
     pub(crate) generate: Option<PathBuf>,
 }

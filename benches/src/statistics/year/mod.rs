@@ -1,5 +1,7 @@
 //! Generates a year of an agency, with the faults and changes that statistics must cope with.
 
+mod backlog;
+
 use std::{cell::RefCell, path::Path, sync::Arc, time::Instant};
 
 use anyhow::{Context, Result};
@@ -65,8 +67,9 @@ pub(super) async fn fill(
 ) -> Result<Counts> {
     let (pending, expected) = (RefCell::default(), RefCell::default());
     let (days, officers) = (args.days as u32, args.officers as usize);
-    for number in 0..days {
-        let now = start.plus_days(number * 365 / days);
+    let (has_backlog, mut to_dispose) = (args.generate.is_some(), Vec::new());
+    for number in 0..days + u32::from(has_backlog) {
+        let now = start.plus_days(if number < days { number * 365 / days } else { backlog::DAY });
         // Only a new leader takes a clock that has jumped.
         let ledger =
             LocalLedger::open_with(dir, SNAPSHOT_ENTRIES, Arc::new(SetClock(now, Instant::now())))
@@ -90,6 +93,11 @@ pub(super) async fn fill(
             day.reorganize().await?;
         }
         day.submit(Actor::system(), Command::AdvanceClock).await?;
+        if has_backlog && number == 0 {
+            to_dispose = day.put_to_dispose(&mut r).await?;
+        } else if number == days {
+            day.leave_backlog(&to_dispose, &mut r).await?;
+        }
         for _ in 0..officers.div_ceil(100) {
             let (officer, holder) = (r.usize(..officers), r.usize(..officers));
             day.execute(person(officer, r.usize(..day.squads))).await?;
@@ -160,9 +168,17 @@ impl Day<'_> {
     }
 
     async fn execute(&self, command: impl Into<AnyCommand>) -> Result<Option<Record>> {
+        self.execute_as(actor("generator", Role::Developer), command).await
+    }
+
+    async fn execute_as(
+        &self,
+        actor: Actor,
+        command: impl Into<AnyCommand>,
+    ) -> Result<Option<Record>> {
         let command =
             Command::Records { command: Box::new(command.into()), expected_revision: None };
-        match self.submit(actor("generator", Role::Developer), command).await? {
+        match self.submit(actor, command).await? {
             Outcome::RecordsChanged { record, .. } => Ok(record.map(|it| it.record)),
             _ => Ok(None),
         }
