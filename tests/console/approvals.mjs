@@ -120,7 +120,7 @@ async function destroy() {
     assert.match(await signOutside(pages[name], keys[name]), /D1.*expired.*south-gate\.txt/s);
   }
   await zheng.getByText('销毁时间不早于').waitFor();
-  await fillIn(zheng, 'reject-disposition', { reason: '收到投诉' });
+  await fillIn(zheng, 'cancel-disposition', { reason: '收到投诉' });
   await zheng.getByText('没有待审批的事项').waitFor();
 }
 

@@ -98,6 +98,9 @@ const invited = await step('alone, the administrator adds a unit and invites a c
   await admin.getByRole('link', { name: '一中队' }).waitFor();
   await missingRole(admin, 'Custodian').getByText('No case can be opened').waitFor();
   await click(admin, 'Invite a person');
+  const unit = admin.locator('#invite [name=org_unit]');
+  assert.equal(await unit.inputValue(), '', 'nobody lands in the top unit by oversight');
+  await unit.selectOption('agency');
   return enrol(custodian, await invite(admin, '李娜', 'li.na'));
 });
 
@@ -182,6 +185,7 @@ await step('an error is in Chinese, and keeps what was typed', async () => {
   await click(admin, '邀请人员');
   const dialog = admin.getByRole('dialog');
   await dialog.getByLabel('姓名').fill('赵敏');
+  await dialog.locator('[name=org_unit]').selectOption('一中队');
   for (const [id, message] of [['li.na', '已被使用'], ['zhao min', '不能有空格'], ['zhao.min', '须填写执法证号']]) {
     await dialog.getByLabel('用户名').fill(id);
     await click(dialog, '生成链接');

@@ -5,11 +5,12 @@ import { notify, refresh, send, showFailure } from './forms.js';
 import { request } from './session.js';
 
 /**
- * @typedef {{ id: string, title: string, unit: string }} Item
+ * @typedef {{ id: string, title: string, unit: string, case?: string }} Item
  * @typedef {{ failed: Record<string, string>, notice?: string, record?: { kind: string, id: string, name: string } }} Outcome
  */
 
 const SELECTED_MAX = 100_000;
+const CASES_MAX = 256;
 const GRANTS_OF_PAGE_MAX = 100;
 const table = find('#selection', HTMLFormElement);
 const report = find('#bulk-report', HTMLDialogElement);
@@ -28,7 +29,7 @@ const link = (href, textContent) => Object.assign(document.createElement('a'), {
 
 /** @type {(box: HTMLInputElement, isSelected: boolean) => void} */
 function select(box, isSelected) {
-  if (isSelected) selected.set(box.value, { id: box.value, title: box.dataset.title ?? '', unit: box.closest('tr')?.dataset.unit ?? '' });
+  if (isSelected) selected.set(box.value, { id: box.value, title: box.dataset.title ?? '', case: box.dataset.case, unit: box.closest('tr')?.dataset.unit ?? '' });
   else selected.delete(box.value);
 }
 
@@ -71,6 +72,13 @@ async function selectResult({ search, total }) {
   }
   isListing = false;
   showSelection();
+}
+
+async function warnOfOpenCases() {
+  part('open-cases').textContent = '';
+  const cases = [...new Set([...selected.values()].flatMap((it) => it.case || []))].slice(0, CASES_MAX);
+  const { warning } = await send('/bulk/open-cases', cases.map((it) => ['case', it])).catch((failure) => ({ warning: failure.message }));
+  part('open-cases').textContent = warning;
 }
 
 /** One action on the selection. A batch keeps its request ID, so that sending it again has no second effect. */
@@ -173,6 +181,7 @@ class Run {
 
 table.addEventListener('click', ({ target, shiftKey }) => {
   if (target instanceof HTMLElement && target.id === 'select-result' && !isListing) selectResult(target.dataset);
+  if (target instanceof HTMLElement && target.dataset.opens === 'bulk-destroy') warnOfOpenCases();
   if (!(target instanceof HTMLInputElement)) return;
   let changed = boxes();
   if (target.id === 'select-page') {

@@ -114,7 +114,9 @@ class RecordPicker extends HTMLElement {
 
   async #suggest() {
     const [turn, typed] = [++this.#turn, this.#typed];
-    const { choices, summary } = await this.#ask([['text', typed]]);
+    const followed = this.#input.form?.elements.namedItem(this.dataset.follows ?? '');
+    const filter = followed instanceof HTMLInputElement ? [[followed.name, followed.value]] : [];
+    const { choices, summary } = await this.#ask([['text', typed], ...filter]);
     if (turn !== this.#turn || typed !== this.#typed) return;
     this.#offered = choices.filter(({ value }) => !this.#chips || this.#chosen.every((it) => it.value !== value));
     const exact = this.#offered.filter((it) => it.is_exact);

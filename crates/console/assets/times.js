@@ -45,8 +45,10 @@ export function localize(root) {
   for (const element of root.querySelectorAll('time[datetime]:not([title])')) {
     const date = new Date(element.dateTime);
     element.title = element.dateTime;
-    if (Number.isNaN(date.getTime()) || date.getTimezoneOffset() === 0) continue;
-    const [local, utc] = [localTime(date), element.textContent];
+    if (Number.isNaN(date.getTime())) continue;
+    const [local, utc] = [localTime(date), `${element.dateTime.slice(0, 19).replace('T', ' ')} UTC`];
+    element.textContent = utc;
+    if (date.getTimezoneOffset() === 0) continue;
     const original = document.createElement('small');
     original.textContent = `(${utc.slice(utc.startsWith(local.slice(0, 10)) ? 11 : 5)})`;
     element.replaceChildren(local, otherZone(date), ' ', original);

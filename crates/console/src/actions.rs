@@ -14,7 +14,7 @@ use custos_core::{
         CloseFinding, ConfirmClock, CreateFinding, CreateGrant, CreateHold, CreateLegalReview,
         CreateNote, CreateReview, CreateSample, DeclineHold, DenyGrant, DismissMatch,
         EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, RecordGrantArrival,
-        RejectChange, ReleaseHold, ReplyToFinding, ReviewHold, RevokeGrant,
+        RejectChange, ReleaseHold, ReplyToFinding, RequestHoldRelease, ReviewHold, RevokeGrant,
     },
     search::{Search, SearchFilter},
     when::Direction,
@@ -174,6 +174,7 @@ fn command(
             let time = time.ok_or_else(|| WireError::invalid("arrived_at", "is required"))?;
             RecordGrantArrival { grant, arrived_at: time.since }.into()
         }
+        "request-release" => RequestHoldRelease { hold: form.text("hold"), reason }.into(),
         "release" => ReleaseHold { hold: form.text("hold"), reason }.into(),
         "approve-disposition" => {
             ApproveDisposition { disposition: form.text("disposition"), reason }.into()
@@ -257,6 +258,10 @@ fn confirmation(page: &Page, action: &str, record: &Record) -> Option<String> {
     let text = match record {
         _ if action == "review-hold" => page.t("The review of hold {} is recorded.", "已记录保全 {} 的复核。"),
         _ if action == "arrival" => page.t("The deadline of {} runs from its arrival.", "申请 {} 的期限已自收到时起算。"),
+        _ if action == "request-release" => page.t(
+            "The release of hold {} is requested. A unit head or an auditor decides under Approvals.",
+            "已申请解除保全 {}，等待部门负责人或审计员审批。",
+        ),
         _ if action == "keep-hold" => page.t("Hold {} stays in place.", "保全 {} 继续有效。"),
         Record::Disposition(it) if it.cancelled.is_some() => {
             page.t("Destruction {} is cancelled.", "销毁 {} 已取消。")

@@ -144,11 +144,13 @@ impl Page {
         format!("/assets/{}/{name}", *assets::VERSION)
     }
 
-    /// Writes a time in UTC, as it is recorded. A script shows it in the zone of the viewer.
+    /// Writes a time in the zone of the agency, or else in UTC. A script shows it in that of the viewer.
     pub(crate) fn time(&self, time: &Timestamp) -> Safe<String> {
-        let text = time.to_string();
+        let offset_ms = i64::from(self.utc_offset_minutes.unwrap_or(0)) * 60_000;
+        let text = Timestamp::from_millis(time.as_millis().saturating_add(offset_ms)).to_string();
+        let zone = if offset_ms == 0 { " UTC" } else { "" };
         let shown = text.get(..19).unwrap_or(&text).replace('T', " ");
-        Safe(format!("<time datetime=\"{text}\">{shown} UTC</time>"))
+        Safe(format!("<time datetime=\"{time}\">{shown}{zone}</time>"))
     }
 
     /// Marks the time of an entry, if the clock of the ledger was wrong or unconfirmed then.
@@ -172,6 +174,20 @@ impl Page {
     /// Writes a part of a recording in whole seconds that include it.
     pub(crate) fn interval(&self, start_ms: &u64, end_ms: &u64) -> String {
         format!("{} – {}", self.position(start_ms), self.position(&end_ms.saturating_add(999)))
+    }
+
+    /// Names a format as players do, such as `MP4 · video H.264 · sound AAC`.
+    pub(crate) fn format(
+        &self,
+        container: impl Display,
+        video: &Option<String>,
+        audio: &Option<String>,
+    ) -> String {
+        let tracks = [(self.t("video", "视频"), video), (self.t("sound", "音频"), audio)];
+        let tracks = tracks.into_iter().filter_map(|(kind, codec)| {
+            Some(format!(" · {kind} {}", codec.as_ref()?.to_uppercase().replace("H26", "H.26")))
+        });
+        container.to_string().to_uppercase() + &String::from_iter(tracks)
     }
 
     pub(crate) fn size(&self, bytes: &u64) -> String {

@@ -315,3 +315,22 @@ extra('a new case number gets ordinary digits, and closing names what later stag
   assert.equal(new URL(page.url()).searchParams.get('id'), '南城罚（2026）199号');
   assert.match(await page.locator('#close-case .lacking').textContent(), /送达执行/);
 });
+
+extra('a case is offered only the custodians who can keep it', async (office) => {
+  const page = await office.as('custodian', '/cases');
+  await click(page, '立案');
+  const custodian = page.getByRole('combobox', { name: '保管员' });
+  await custodian.click();
+  await page.getByRole('option', { name: '李娜' }).waitFor();
+  await page.locator('#open-case [name=org_unit]').evaluate((/** @type {HTMLInputElement} */ it) => { it.value = 'agency'; });
+  await custodian.click();
+  await shows(page, '#open-case', '该部门及其上级都没有保管员');
+});
+
+extra('an item shows its file name, its format, and local times without a script', async (office) => {
+  const [id] = await office.upload('officer', office.video('巡查.mp4'), { location: '东门', captured_at: '2020-03-01T09:00' });
+  const page = await office.as('officer');
+  assert.match(await (await page.goto(`/evidence/${id}`)).text(), /"2020-03-01T01:00:00[.0]*Z">2020-03-01 09:00:00</);
+  assert.equal(await page.innerText('h1'), '东门 · 巡查.mp4');
+  await shows(page, '#details', 'MP4 · 视频 H.264');
+});

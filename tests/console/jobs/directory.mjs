@@ -54,7 +54,7 @@ job('add-person', async (office) => {
 
 bug(14, async (office) => {
   const page = await open(office, '人员');
-  await fillIn(page, 'invite', { title: '冯军', id: 'feng.jun' });
+  await fillIn(page, 'invite', { title: '冯军', id: 'feng.jun', org_unit: UNIT });
   await page.locator('#invite').getByText('须填写执法证号').waitFor();
   assert.equal(await page.inputValue('#invite [name=title]'), '冯军');
   const person = { id: 'feng.jun', title: '冯军', role: 'officer', org_unit: UNIT, clearance: 'ordinary' };

@@ -50,21 +50,25 @@ async function proposeAndApprove(office) {
   const warning = new RegExp(`仍在办理.*${CASE}`);
   await page.getByText(warning).waitFor();
   await office.inspect(page, 'expired');
+  assert.match(await page.getByRole('row', { name: CASE }).first().innerText(), /保存期届满于 \d{4}-/);
   await click(page, '申请销毁');
+  await page.getByRole('dialog').getByText(warning).waitFor();
   await page.getByRole('dialog').getByLabel('理由').fill('保存期届满');
   await click(page.getByRole('dialog'), '确认');
   await page.locator('#bulk-links a').click();
   await page.getByText('须经部门负责人和审计员分别批准').waitFor();
+  await page.locator('main').getByText('7 天宽限期').waitFor();
   const path = new URL(page.url()).pathname;
   const head = await office.as('head', '/approvals');
   await head.getByText(warning).waitFor();
   await click(head.locator('.request', { hasText: CASE }), '批准');
-  assert.match(await head.getByRole('dialog').innerText(), /共 2 份证据.*仍在办理/s);
+  assert.match(await head.getByRole('dialog').innerText(), /共 2 份证据.*仍在办理.*7 天宽限期/s);
   await submit(head, { 审批意见: '同意销毁' }, '批准');
   const auditor = await office.as('auditor', path);
-  await auditor.getByText(warning).waitFor();
+  await auditor.locator('main').getByText(warning).waitFor();
   await office.inspect(auditor, 'disposition');
   await click(auditor, '批准');
+  await auditor.getByRole('dialog').getByText(warning).waitFor();
   await submit(auditor, { 审批意见: '核对无误' }, '批准');
   await auditor.getByText('已批准，宽限期内', { exact: true }).waitFor();
   return path;
@@ -86,8 +90,18 @@ job('hold', async (office) => {
   await tab(page, '保全');
   const row = page.getByRole('row', { name: '投诉现场.mp4' });
   assert.match(await row.innerText(), /投诉举报.*当事人来电.*李娜/s);
-  assert.deepEqual(await row.getByRole('button').allInnerTexts(), ['继续保全']);
+  assert.deepEqual(await row.getByRole('button').allInnerTexts(), ['继续保全', '申请解除']);
   await office.inspect(page, 'holds-of-custodian');
+  await click(row, '申请解除');
+  await submit(page, { 解除的理由: '投诉已撤回' }, '提交申请');
+  await row.getByText('李娜 已申请解除').waitFor();
+  const head = await office.as('head', '/approvals');
+  const request = head.locator('.request', { hasText: '投诉已撤回' });
+  await click(request, '批准');
+  await submit(head, { 审批意见: '同意' }, '批准');
+  await request.waitFor({ state: 'detached' });
+  await page.reload();
+  assert.equal(await row.count(), 0);
 });
 
 job('release', async (office) => {
@@ -135,6 +149,18 @@ extra('what a step of the clock keeps longer is not counted as expiring', (offic
   assert.match(await page.innerText('#coming'), /\(0\).*没有证据到期/s);
 }));
 
+extra('a destruction is cancelled under the same name on both pages', (office) => office.aside(async () => {
+  await filedLongAgo(office, ['甲.mp4', '乙.mp4'], DAYS.expired);
+  const path = await proposeAndApprove(office);
+  await (await office.as('head', '/approvals')).getByRole('button', { name: '取消销毁' }).waitFor();
+  const page = await office.as('custodian', path);
+  await click(page, '取消销毁');
+  await office.inspect(page, 'cancel-destruction');
+  await submit(page, { 理由: '收到投诉' }, '取消销毁');
+  await page.getByRole('heading', { name: '已取消' }).waitFor();
+  assert.equal(await (await office.as('custodian', '/expiring')).getByRole('row', { name: CASE }).count(), 2);
+}));
+
 job('destroy', (office) => office.aside(async () => {
   const [destroyed, kept] = await filedLongAgo(office, ['到期录像.mp4', '又被投诉.mp4'], DAYS.expired);
   const path = await proposeAndApprove(office);
@@ -167,6 +193,7 @@ job('certificate', (office) => office.aside(async () => {
   for (const text of [AGENCY, CASE, '李娜', '吴刚', '同意销毁', '郑义', '核对无误', ...names, ...items.flatMap(Object.values)]) {
     assert(printed.includes(text), text);
   }
+  assert.equal(printed.match(/保存期届满于\s+\d{4}-/g).length, 2);
   assert.doesNotMatch(printed, /打印|检索|返回/);
   assert.match((await page.pdf({ format: 'A4', path: 'certificate.pdf' })).toString('latin1'), /\/Count 1\b/, 'one sheet');
 }));

@@ -54,6 +54,7 @@ struct ApprovalsScreen {
     /// The changes that the viewer can approve together.
     changes: Vec<String>,
     has_more: bool,
+    grace_days: u32,
     /// Those for grants, which the viewer decides on another screen.
     applications: usize,
 }
@@ -234,6 +235,7 @@ async fn read(visit: &Visit) -> Result<ApprovalsScreen, Failure> {
         requests,
         changes,
         has_more,
+        grace_days: policy.grace_days,
         applications: 0,
     })
 }
@@ -299,7 +301,7 @@ async fn release(
     request: &Attribution,
 ) -> Result<Waiting, Failure> {
     let permissions = visit.permissions_in(hold.org_unit.clone()).await?;
-    let may_decide = hold.placed.role != Role::Auditor || visit.actor.role == Role::Auditor;
+    let may_decide = visit.page.may_change(hold);
     let needs_another =
         request.actor == visit.actor.name && policy.dual_approval_reasons.contains(&hold.reason);
     let command = AnyCommand::from(ReleaseHold { hold: hold.id.clone(), reason: String::new() });

@@ -11,6 +11,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
+use bytes::Bytes;
 use custos_core::{
     EvidenceId, RejectionCode,
     limits::PAGE_ITEMS_MAX,
@@ -23,7 +24,10 @@ use custos_ledger::{GetRetentionStatus, tokens::Permission};
 use futures::{StreamExt, stream};
 use serde_json::json;
 
-use super::{Visit, corrections, item::Item, search, submission::Submission};
+use super::{
+    Visit, corrections, dispositions::warn_of_open_cases, item::Item, search,
+    submission::Submission,
+};
 use crate::{
     Console,
     failure::Failure,
@@ -35,13 +39,19 @@ use crate::{
 
 /// A batch has a signature for each item: 512 KiB.
 const BODY_BYTES_MAX: usize = 512 << 10;
+/// Cases of a selection that are checked beforehand. The page of each disposition checks all of its own.
+const CASES_MAX: usize = 256;
 /// The fields of the dialogs, as rejections name them.
 const FIELDS: [&str; 7] =
     ["case", "stage", "reason", "text", "reference", "classification", "purpose"];
 
 pub(crate) fn routes() -> Router<Console> {
     let perform = post(perform).layer(DefaultBodyLimit::max(BODY_BYTES_MAX));
-    Router::new().route("/bulk", get(list)).route("/bulk/{action}", perform)
+    let warn = post(warn).layer(DefaultBodyLimit::max(BODY_BYTES_MAX));
+    Router::new()
+        .route("/bulk", get(list))
+        .route("/bulk/open-cases", warn)
+        .route("/bulk/{action}", perform)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,24 +100,23 @@ impl Item {
     pub(super) fn org_unit(&self) -> &str {
         self.metadata.as_ref().and_then(|it| it.org_unit.as_deref()).unwrap_or_default()
     }
-
-    /// Tells the items of one place apart.
-    pub(super) fn long_title(&self) -> String {
-        match (&self.descriptor.location, &self.descriptor.file_name) {
-            (Some(location), Some(name)) => format!("{location} · {name}"),
-            _ => self.title(),
-        }
-    }
 }
 
 /// Returns a page of the result of a search.
 async fn list(visit: Visit) -> Result<Response, Failure> {
     let found = search::find(&visit, &visit.query, PAGE_ITEMS_MAX).await?;
     let items = Item::of_results(found.results, &visit.page).into_iter().map(
-        |it| json!({ "id": it.evidence.evidence_id, "title": it.long_title(), "unit": it.org_unit() }),
+        |it| json!({ "id": it.evidence.evidence_id, "title": it.title(), "unit": it.org_unit(), "case": it.case() }),
     );
     let next = found.next.map(|it| it.to_string());
     Ok(to_json(&json!({ "items": Vec::from_iter(items), "next": next })))
+}
+
+/// Tells the dialog of a destruction which cases of the selection are still open.
+async fn warn(visit: Visit, body: Bytes) -> Result<Response, Failure> {
+    visit.require(Permission::Propose)?;
+    let cases = Form::decode(&body).all("case").take(CASES_MAX).map(str::to_owned).collect();
+    Ok(to_json(&json!({ "warning": warn_of_open_cases(&visit, cases).await? })))
 }
 
 async fn perform(Path(name): Path<String>, submission: Submission) -> Result<Response, Failure> {

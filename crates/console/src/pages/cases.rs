@@ -8,9 +8,7 @@ use axum::{
 };
 use custos_core::{
     Role,
-    records::{
-        Case, CaseState, CaseType, Classification, Record, RecordKind, RecordName, Revision,
-    },
+    records::{Case, CaseState, CaseType, Classification, Record, RecordKind, Revision},
 };
 use custos_ledger::{finding::FindRecords, tokens::Permission};
 
@@ -77,7 +75,8 @@ async fn show(visit: Visit) -> Result<Response, Failure> {
     let (org_unit, officers, custodian) = match visit.own_record().await? {
         Some(own) if own.role == Role::Custodian => (own.org_unit, Vec::new(), own.id),
         Some(own) if page.may(Permission::RunCase) => {
-            let custodian = custodian_of(&visit, &own.org_unit).await?;
+            let nearest = visit.custodians_for(&own.org_unit, "").await?.into_iter().next();
+            let custodian = nearest.map(|it| it.record.id().to_owned()).unwrap_or_default();
             let number = own.certificate_no.filter(|_| own.role == Role::Officer);
             (own.org_unit, Vec::from_iter(number), custodian)
         }
@@ -85,26 +84,6 @@ async fn show(visit: Visit) -> Result<Response, Failure> {
     };
     let (Visit { page, query, .. }, total) = (visit, found.total);
     Ok(render(&CasesScreen { page, query, problem, total, table, org_unit, officers, custodian }))
-}
-
-/// Returns a custodian of a unit or of the nearest one above it, or an empty text.
-async fn custodian_of(visit: &Visit, unit: &str) -> Result<String, Failure> {
-    let (role, all) = (Some(Role::Custodian), FindRecords::of(RecordKind::Person));
-    let found =
-        visit.find_records(FindRecords { role, active_only: true, limit: 1000, ..all }).await?;
-    let mut next = Some(unit.to_owned());
-    while let Some(id) = next.take() {
-        let is_here =
-            |it: &&Revision| matches!(&it.record, Record::Person(it) if it.org_unit == id);
-        if let Some(custodian) = found.items.iter().find(is_here) {
-            return Ok(custodian.record.id().to_owned());
-        }
-        let unit = visit.read(RecordName { kind: RecordKind::OrgUnit, id }).await?;
-        if let Some(Record::OrgUnit(unit)) = unit.map(|it| it.record) {
-            next = unit.parent;
-        }
-    }
-    Ok(String::new())
 }
 
 /// Returns the stage of an open case, and the state of another.

@@ -50,6 +50,7 @@ struct DispositionScreen {
     open_cases: Option<String>,
     may_approve: bool,
     may_cancel: bool,
+    grace_days: u32,
 }
 
 #[derive(Template)]
@@ -88,11 +89,24 @@ pub(super) fn reason<'a>(page: &Page, text: &'a str) -> &'a str {
     if text == WITHHELD { page.t(WITHHELD, "（涉密）") } else { text }
 }
 
+impl Page {
+    /// Says what follows the approvals.
+    pub(super) fn grace_period(&self, days: &u32) -> String {
+        let text = self.t(
+            "The second approval starts a grace period (days: {}), during which the destruction can still be cancelled.",
+            "两人都批准后有 {} 天宽限期，其间仍可取消销毁。",
+        );
+        text.replace("{}", &days.to_string())
+    }
+}
+
 /// A retention can end while its case goes on. All who decide on the destruction must know that.
 pub(super) async fn warn_of_open_cases(
     visit: &Visit,
-    ids: Vec<String>,
+    mut ids: Vec<String>,
 ) -> Result<Option<String>, Failure> {
+    ids.sort_unstable();
+    ids.dedup();
     if ids.is_empty() {
         return Ok(None);
     }
@@ -177,6 +191,7 @@ async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure>
     let cases = items.filter_map(|it| it.case.clone()).collect();
     let open_cases = warn_of_open_cases(&visit, cases).await?;
     Ok(render(&DispositionScreen {
+        grace_days: visit.console.policy(&visit.actor).await?.grace_days,
         page: visit.page,
         it,
         disposed,

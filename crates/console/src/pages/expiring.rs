@@ -4,7 +4,7 @@ use askama::Template;
 use axum::{Router, response::Response, routing::get};
 use custos_core::{
     Role,
-    records::{ExtendRetention, Record, RecordKind, RecordName},
+    records::{ExtendRetention, Record, RecordKind, RecordName, RetentionStatus},
     search::{RefinedSearch, SearchPage},
     when::Direction,
 };
@@ -62,13 +62,13 @@ async fn search_for_all(visit: &Visit) -> Result<RefinedSearch, Failure> {
     Ok(all)
 }
 
-/// Counts the items of this screen. There are none during an upgrade.
-pub(super) async fn count(visit: &Visit) -> Result<u64, Failure> {
+/// Counts the items of this screen, exactly up to `limit`. There are none during an upgrade.
+pub(super) async fn count(visit: &Visit, limit: usize) -> Result<u64, Failure> {
     if visit.console.gateway.settings().await?.is_none() {
         return Ok(0);
     }
     let mut all = search_for_all(visit).await?;
-    all.search.limit = 1;
+    all.search.limit = limit;
     Ok(find(visit, all).await?.total_size.unwrap_or_default())
 }
 
@@ -96,7 +96,11 @@ async fn show(visit: Visit) -> Result<Response, Failure> {
     coming.refinement.expires_since = Some(visit.page.now);
     coming.search.after = visit.query.parse("after")?;
     let (expired, coming) = tokio::try_join!(find(&visit, expired), find(&visit, coming))?;
-    let items = Item::of_results(expired.results, &visit.page);
+    let statuses = statuses(&visit, &expired).await?;
+    let mut items = Item::of_results(expired.results, &visit.page);
+    for (item, status) in items.iter_mut().zip(statuses) {
+        item.expired_at = Some(status.retain_until);
+    }
     let cases = items.iter().filter_map(|it| it.case().map(ToOwned::to_owned)).collect();
     Ok(render(&ExpiringScreen {
         open_cases: warn_of_open_cases(&visit, cases).await?,
@@ -110,11 +114,14 @@ async fn show(visit: Visit) -> Result<Response, Failure> {
     }))
 }
 
+async fn statuses(visit: &Visit, found: &SearchPage) -> Result<Vec<RetentionStatus>, Failure> {
+    let ids = Vec::from_iter(found.results.iter().map(|it| it.evidence.evidence_id));
+    try_join_all(ids.into_iter().map(|id| visit.read(GetRetentionStatus(id)))).await
+}
+
 async fn table(visit: &Visit, found: SearchPage) -> Result<Table, Failure> {
     let page = &visit.page;
-    let ids = Vec::from_iter(found.results.iter().map(|it| it.evidence.evidence_id));
-    let statuses =
-        try_join_all(ids.into_iter().map(|id| visit.read(GetRetentionStatus(id)))).await?;
+    let statuses = statuses(visit, &found).await?;
     let rows = found.results.iter().zip(statuses).map(|(result, status)| {
         let name = grants::name_of(page, &result.evidence);
         let cells = [

@@ -43,6 +43,13 @@ struct HoldRow {
     may_release: bool,
 }
 
+impl Page {
+    /// Only an auditor may change the hold of an auditor.
+    pub(super) fn may_change(&self, hold: &Hold) -> bool {
+        hold.placed.role != Role::Auditor || self.role() == Some(Role::Auditor)
+    }
+}
+
 async fn show(visit: Visit) -> Result<Response, Failure> {
     let query = ListPage {
         after: visit.query.optional("after"),
@@ -72,7 +79,7 @@ async fn row(visit: &Visit, policy: &RecordsPolicy, hold: Hold) -> Result<HoldRo
             Some((name.to_owned(), format!("/search?hold={}", hold.id)))
         }
     };
-    let may_change = hold.placed.role != Role::Auditor || visit.actor.role == Role::Auditor;
+    let may_change = page.may_change(&hold);
     let needs_another = policy.dual_approval_reasons.contains(&hold.reason)
         && hold.release_requested.as_ref().is_some_and(|it| it.actor == visit.actor.name);
     Ok(HoldRow {

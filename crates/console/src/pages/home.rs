@@ -76,7 +76,7 @@ fn due(page: &Page) -> Vec<Row> {
     vec![
         (Work::Records(RecordList::ArchiveDue), page.t("Cases to archive", "待归档的案件"), page.may(Permission::Triage)),
         (Work::Records(RecordList::HoldsToReview), page.t("Holds to review within 30 days", "30 天内须复核的保全"), keeps),
-        (Work::Expiring, page.t("Evidence that expires within 30 days", "已到期或 30 天内到期的证据"), keeps),
+        (Work::Expiring, page.t("Evidence that has expired, or will within 30 days", "已到期或 30 天内到期的证据"), keeps),
         (Work::Records(RecordList::DispositionsPending), page.t("Dispositions under way", "办理中的销毁申请"), keeps),
     ]
 }
@@ -210,7 +210,7 @@ impl Counter<'_> {
             Work::Unassigned => {
                 return Ok(search::count(visit, &self.in_unit("unassigned=1")).await);
             }
-            Work::Expiring => return expiring::count(visit).await.map(Some),
+            Work::Expiring => return expiring::count(visit, COUNTED_MAX as usize).await.map(Some),
             Work::OwnCases => {
                 let query = FindRecords {
                     mine: true,

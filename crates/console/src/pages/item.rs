@@ -18,6 +18,8 @@ pub(super) struct Item {
     pub(super) metadata: Option<EvidenceMetadata>,
     pub(super) officers: String,
     pub(super) findings: Vec<Finding>,
+    /// The end of its retention, in the list of expired evidence.
+    pub(super) expired_at: Option<Timestamp>,
 }
 
 impl Item {
@@ -28,7 +30,7 @@ impl Item {
             _ => None,
         };
         let officers = page.officers(&descriptor.officers);
-        Self { evidence, descriptor, metadata, officers, findings: Vec::new() }
+        Self { evidence, descriptor, metadata, officers, findings: Vec::new(), expired_at: None }
     }
 
     pub(super) fn of_results(results: Vec<SearchResult>, page: &Page) -> Vec<Self> {
@@ -37,10 +39,13 @@ impl Item {
         results.into_iter().map(item).collect()
     }
 
+    /// The place says more than a recorder's file name, which tells the items of one place apart.
     pub(super) fn title(&self) -> String {
-        let Descriptor { location, file_name, .. } = &self.descriptor;
-        let title = location.clone().or(file_name.clone());
-        title.unwrap_or_else(|| self.evidence.evidence_id.to_string())
+        match (&self.descriptor.location, &self.descriptor.file_name) {
+            (Some(location), Some(name)) => format!("{location} · {name}"),
+            (Some(only), None) | (None, Some(only)) => only.clone(),
+            (None, None) => self.evidence.evidence_id.to_string(),
+        }
     }
 
     /// By the descriptor, or else by the file.
@@ -170,10 +175,9 @@ impl Screen {
         }
     }
 
-    /// Returns container and codecs, such as `mp4, h264, aac`.
-    pub(super) fn format(&self) -> String {
+    /// Returns container and codecs in words.
+    pub(super) fn format(&self, page: &Page) -> String {
         let Some(media) = &self.evidence.media else { return String::new() };
-        let codecs = media.video_codec.iter().chain(&media.audio_codec);
-        codecs.fold(media.container.to_string(), |text, codec| format!("{text}, {codec}"))
+        page.format(media.container, &media.video_codec, &media.audio_codec)
     }
 }

@@ -1,12 +1,12 @@
 //! Answers `picker.js`: the records that fit a `text`, or the names of each `value`.
 //!
 //! `role` selects persons, `own` selects the viewer's unit and those below it, and `all` includes
-//! inactive records and archived cases.
+//! inactive records and archived cases. With `org_unit`, custodians are those who can keep its cases.
 
 use axum::response::Response;
 use custos_core::{
     Role,
-    records::{Person, Record, RecordKind, RecordName},
+    records::{Person, Record, RecordKind, RecordName, Revision},
     reference::{ReferenceKind, is_alike},
 };
 use custos_ledger::finding::{FindRecords, FoundRecords};
@@ -20,6 +20,34 @@ const CHOICES_MAX: usize = 20;
 impl Visit {
     pub(super) async fn find_records(&self, query: FindRecords) -> Result<FoundRecords, Failure> {
         Ok(self.console.gateway.find_records(&self.actor, query).await?)
+    }
+
+    /// Returns the custodians of a unit and of those above it who fit a text, the nearest first.
+    pub(super) async fn custodians_for(
+        &self,
+        unit: &str,
+        text: &str,
+    ) -> Result<Vec<Revision>, Failure> {
+        let wanted = FindRecords {
+            text: text.to_owned(),
+            role: Some(Role::Custodian),
+            active_only: true,
+            limit: 1000,
+            ..FindRecords::of(RecordKind::Person)
+        };
+        let mut all = self.find_records(wanted).await?.items;
+        let (mut found, mut next) = (Vec::new(), Some(unit.to_owned()));
+        while let Some(id) = next.take() {
+            found.extend(all.extract_if(
+                ..,
+                |it| matches!(&it.record, Record::Person(it) if it.org_unit == id),
+            ));
+            let unit = self.read(RecordName { kind: RecordKind::OrgUnit, id }).await?;
+            if let Some(Record::OrgUnit(unit)) = unit.map(|it| it.record) {
+                next = unit.parent;
+            }
+        }
+        Ok(found)
     }
 
     /// A developer, and an administrator during the setup, have no record.
@@ -44,6 +72,10 @@ pub(super) async fn suggest(visit: Visit) -> Result<Response, Failure> {
     let text = query.text("text");
     let choices = found.items.iter().filter_map(|it| choice(page, kind, &it.record, &text));
     let summary = match found.total {
+        0 if query.has("org_unit") && text.is_empty() => page.t(
+            "This unit has no custodian, and neither has any above it. Ask an administrator to add one.",
+            "该部门及其上级都没有保管员，请联系管理员添加。",
+        ),
         0 => page.t("Nothing matches.", "没有匹配项。"),
         total if total > found.items.len() as u64 => {
             page.t("Matches: {}. Type more to narrow them.", "共 {} 项，继续输入可缩小范围。")
@@ -70,6 +102,12 @@ async fn matches(
         limit: CHOICES_MAX,
         ..all
     };
+    if let (Some(Role::Custodian), Some(unit)) = (wanted.role, query.optional("org_unit")) {
+        let mut items = visit.custodians_for(&unit, &wanted.text).await?;
+        let total = items.len() as u64;
+        items.truncate(CHOICES_MAX);
+        return Ok(FoundRecords { items, total });
+    }
     if query.has("text") {
         return visit.find_records(wanted).await;
     }

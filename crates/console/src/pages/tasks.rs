@@ -108,7 +108,7 @@ async fn overview(visit: Visit) -> Result<Response, Failure> {
     lists.retain(|it| !it.tasks.is_empty());
     lists.extend(cases.into_iter().chain(others.into_iter().flatten()));
     let expiring = match visit.page.may(Permission::ReviewHold) {
-        true => expiring::count(&visit).await.unwrap_or(0),
+        true => expiring::count(&visit, 100).await.unwrap_or(0),
         false => 0,
     };
     Ok(render(&TasksScreen { page: visit.page, unit: None, lists, expiring, items }))
