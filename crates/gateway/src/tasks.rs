@@ -28,9 +28,13 @@ fn search_for(query: &ListTasks) -> Option<RefinedSearch> {
     match query.list {
         WorkList::Undescribed => refinement.undescribed = true,
         WorkList::EvidenceToDeclassify => refinement.declassifying = true,
-        // Most of the results have a copy.
+        // Most of the results have a copy, so a page needs more of them than it has tasks.
         WorkList::HeldWithoutCopy => {
-            (search.filter.held, search.limit) = (Some(true), PAGE_ITEMS_MAX)
+            search.filter.held = Some(true);
+            search.limit = match query.limit {
+                0 => PAGE_ITEMS_MAX,
+                limit => limit.saturating_mul(10).clamp(100, PAGE_ITEMS_MAX),
+            };
         }
         _ => return None,
     }

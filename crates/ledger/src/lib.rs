@@ -51,6 +51,7 @@ pub use evidence::duplicates::{MergeScope, Recognition};
 pub use evidence::holdings;
 pub use evidence::inspections;
 pub use kv::{Kv, KvRead, MemoryKv};
+pub use query::records::TO_DECIDE;
 pub use query::types::{
     ClusterInfo, ConsistencyProof, DamagePage, DamageRecord, EntryPage, EvidencePage,
     GetCheckpoint, GetCluster, GetClusterMap, GetDestructionRecord, GetEvidence,

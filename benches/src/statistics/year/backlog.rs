@@ -1,7 +1,9 @@
 //! The holds, grants, samples and dispositions that fill the lists of the console after the year.
 
 use anyhow::{Context, Result};
-use custos_core::{Descriptor, EvidenceId, EvidenceKind, Role, Stage, records::*, statistics::Counts};
+use custos_core::{
+    Descriptor, EvidenceId, EvidenceKind, Role, Stage, records::*, statistics::Counts,
+};
 use fastrand::Rng;
 use futures::{StreamExt, TryStreamExt, stream};
 

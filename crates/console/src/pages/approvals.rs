@@ -17,7 +17,8 @@ use custos_core::{
     },
     text,
 };
-use custos_ledger::{audit::ListReleases, tokens::Permission};
+use custos_ledger::{TO_DECIDE, audit::ListReleases, tokens::Permission};
+use futures::future::try_join_all;
 use serde_json::{Value, json};
 
 use super::{Visit, approval_keys, dispositions::warn_of_open_cases, grants, list};
@@ -35,6 +36,8 @@ use crate::{
 const SHOWN_MAX: usize = 50;
 /// Most items of dispositions that the screen names. Further dispositions link to their own page.
 const ITEMS_MAX: usize = 256;
+/// The screen shows no further dispositions when it has those of this many items.
+const DISPOSED_MAX: usize = 1024;
 
 pub(crate) fn routes() -> Router<Console> {
     let signatures = DefaultBodyLimit::max(SHOWN_MAX * custos_verify::approval::BYTES_MAX);
@@ -55,11 +58,29 @@ struct ApprovalsScreen {
     changes: Vec<String>,
     has_more: bool,
     grace_days: u32,
-    /// Those for grants, which the viewer decides on another screen.
-    applications: usize,
+    /// The number of those for grants, which the viewer decides on another screen.
+    applications: Option<String>,
 }
 
 impl ApprovalsScreen {
+    /// Adds the items and reasons, which the list leaves out.
+    async fn read_dispositions(&mut self, visit: &Visit) -> Result<(), Failure> {
+        let mut items = 0;
+        for request in std::mem::take(&mut self.requests) {
+            if request.kind != RecordKind::Disposition {
+                self.requests.push(request);
+            } else if items >= DISPOSED_MAX {
+                self.has_more = true;
+            } else if let Record::Disposition(it) =
+                visit.console.gateway.record(&visit.actor, request.kind, &request.id).await?.record
+            {
+                items += it.evidence.len();
+                self.requests.push(destruction(visit, &it).await?);
+            }
+        }
+        Ok(())
+    }
+
     fn has_id(&self, line: &Line) -> bool {
         Wording(self.page.language).has_id(line)
     }
@@ -180,19 +201,22 @@ impl Waiting {
 
 async fn show(visit: Visit) -> Result<Response, Failure> {
     let mut screen = read(&visit).await?;
-    if visit.page.may(Permission::Decide) {
-        screen.applications = grants::to_decide(&visit).await?.len();
-    }
+    let (applications, has_more) = grants::to_decide(&visit).await?;
+    screen.applications = (!applications.is_empty())
+        .then(|| format!("{}{}", applications.len(), if has_more { "+" } else { "" }));
+    screen.read_dispositions(&visit).await?;
+    let mut descriptions = Vec::new();
     let (wording, mut room) = (Wording(visit.page.language), ITEMS_MAX);
     for request in &mut screen.requests {
         if let Some(left) = room.checked_sub(request.item_count) {
             room = left;
-            request.describe(&visit).await?;
+            descriptions.push(request.describe(&visit));
         } else {
             request.lines = wording
                 .lines(&json!({ "requested_because": request.proposed.reason }), &Value::Null);
         }
     }
+    try_join_all(descriptions).await?;
     Ok(render(&screen))
 }
 
@@ -236,7 +260,7 @@ async fn read(visit: &Visit) -> Result<ApprovalsScreen, Failure> {
         changes,
         has_more,
         grace_days: policy.grace_days,
-        applications: 0,
+        applications: None,
     })
 }
 
@@ -254,10 +278,15 @@ async fn waiting_in(visit: &Visit, name: RecordList) -> Result<Vec<Record>, Fail
     }
     let (mut undecided, mut approved, mut after) = (Vec::new(), Vec::new(), None);
     loop {
-        let page = visit.read(ListPage { after, ..list(name, 1000) }).await?;
+        let prefix = (name == RecordList::DispositionsPending).then(|| TO_DECIDE.to_owned());
+        let page = visit.read(ListPage { after, prefix, ..list(name, 1000) }).await?;
         for record in page.items.into_iter().map(|it| it.record) {
             match &record {
-                Record::Disposition(it) if it.state == DispositionState::Approved => {
+                Record::Disposition(it)
+                    if it.state == DispositionState::Approved
+                        || (it.state == DispositionState::Proposed
+                            && it.approvals.iter().any(|it| it.role == visit.actor.role)) =>
+                {
                     approved.push(record)
                 }
                 Record::Disposition(it) if it.state != DispositionState::Proposed => {}

@@ -10,7 +10,7 @@ use custos_core::{
     redaction::Redaction,
 };
 use custos_ledger::{
-    GetEvidenceSummary,
+    GetEvidenceSummary, TO_DECIDE,
     tokens::{Link, ListLinks, Permission, TokenKind},
 };
 use futures::future::try_join_all;
@@ -22,6 +22,8 @@ use crate::{
 };
 
 const PAGE_ITEMS: u32 = 25;
+/// Applications that wait for the viewer. The others move up as these are decided.
+const PENDING_MAX: u32 = 100;
 const EXCESS_MS_MAX: u64 = 5000;
 
 #[derive(Template)]
@@ -29,6 +31,7 @@ const EXCESS_MS_MAX: u64 = 5000;
 struct GrantsScreen {
     page: Page,
     to_decide: Vec<GrantRow>,
+    has_more_to_decide: bool,
     own: Vec<GrantRow>,
     others: Vec<GrantRow>,
     next: Option<String>,
@@ -97,7 +100,7 @@ impl GrantRow {
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     let after = visit.query.optional("after");
-    let (to_decide, own, newest, links) = tokio::try_join!(
+    let ((pending, has_more_to_decide), own, newest, links) = tokio::try_join!(
         to_decide(&visit),
         own(&visit),
         visit.read(ListPage { after, ..list(RecordList::GrantsNewest, PAGE_ITEMS) }),
@@ -110,10 +113,13 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         TokenKind::Link(link) => Some(LinkRow { id: token.id, link, expires_at: token.expires_at }),
         _ => None,
     });
+    let mut to_decide = rows(&visit, pending).await?;
+    to_decide.retain(|it| it.may_decide);
     let own = rows(&visit, own).await?;
     Ok(render(&GrantsScreen {
         page: visit.page,
         to_decide,
+        has_more_to_decide,
         own,
         others,
         next,
@@ -121,12 +127,17 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     }))
 }
 
-/// Returns the applications about which the viewer may decide.
-pub(super) async fn to_decide(visit: &Visit) -> Result<Vec<GrantRow>, Failure> {
-    let pending = visit.read(list(RecordList::GrantsPending, 200)).await?;
-    let mut rows = rows(visit, grants_of(pending)).await?;
-    rows.retain(|it| it.may_decide);
-    Ok(rows)
+/// Returns the first applications about which the viewer may decide, and whether more can follow.
+pub(super) async fn to_decide(visit: &Visit) -> Result<(Vec<Grant>, bool), Failure> {
+    if !visit.page.may(Permission::Decide) {
+        return Ok((Vec::new(), false));
+    }
+    let prefix = Some(TO_DECIDE.to_owned());
+    let found =
+        visit.read(ListPage { prefix, ..list(RecordList::GrantsPending, PENDING_MAX) }).await?;
+    let (has_more, mut pending) = (found.next.is_some(), grants_of(found));
+    pending.retain(|it| it.holder != visit.actor.name);
+    Ok((pending, has_more))
 }
 
 /// Returns the newest grants of the viewer.

@@ -14,7 +14,7 @@ use custos_core::{
     station::StationState,
     tasks::WorkList,
 };
-use custos_ledger::{finding::FindRecords, tasks::ListTasks, tokens::Permission};
+use custos_ledger::{TO_DECIDE, finding::FindRecords, tasks::ListTasks, tokens::Permission};
 use futures::future::{join_all, try_join_all};
 
 use super::{Visit, approvals, cluster, expiring, first_steps, grants, list, redaction, search};
@@ -226,10 +226,10 @@ impl Counter<'_> {
                 .filter(|it| grants::is_usable(it, page.now))
                 .count(),
             // Redactions have a list of their own.
-            Work::Applications => grants::to_decide(visit)
+            Work::Applications => redaction::of_grants(visit, &grants::to_decide(visit).await?.0)
                 .await?
                 .iter()
-                .filter(|it| it.redaction.as_ref().is_none_or(|it| !it.state.is_open()))
+                .filter(|it| it.as_ref().is_none_or(|it| !it.state.is_open()))
                 .count(),
             Work::Approvals => return approvals::count(visit).await.map(Some),
             Work::Sampled => self.sampled().await?,
@@ -254,8 +254,14 @@ impl Counter<'_> {
                 .filter(|it| it.0.severity == Severity::Error)
                 .count(),
             Work::Records(name) => {
+                let prefix =
+                    (name == RecordList::DispositionsPending).then(|| TO_DECIDE.to_owned());
                 let found = visit
-                    .read(ListPage { org_unit: self.unit.clone(), ..list(name, COUNTED_MAX) })
+                    .read(ListPage {
+                        prefix,
+                        org_unit: self.unit.clone(),
+                        ..list(name, COUNTED_MAX)
+                    })
                     .await?;
                 found.items.iter().filter(|it| !can_wait(&it.record, page.now)).count()
             }

@@ -271,7 +271,7 @@ async fn task(visit: &Visit, list: RecordList, revision: Revision) -> Result<Tas
             let time =
                 if list == RecordList::Unassigned { evidence.sealed_at } else { it.retain_until };
             let item = Item::new(evidence, &visit.page);
-            let detail = item.descriptor.file_name.clone().unwrap_or_default();
+            let detail = item.officers.clone();
             let task = plain(detail, item.evidence.uploaded_by.clone(), time);
             Task { title: item.title(), url: Some(format!("/evidence/{id}")), ..task }
         }

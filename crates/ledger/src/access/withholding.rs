@@ -5,7 +5,7 @@
 
 use custos_core::{
     EvidenceId,
-    records::{AnyCommand, Attribution, Classification, EvidenceFilter, Record},
+    records::{AnyCommand, Attribution, Classification, EvidenceFilter, Record, RecordKind},
 };
 
 use super::principal::Principal;
@@ -16,6 +16,7 @@ use crate::{
     stored::{
         evidence::{self, EvidenceLifecycle},
         listing::{self, Listing},
+        revisions,
     },
 };
 
@@ -53,6 +54,11 @@ fn highest(kv: &impl KvRead, items: &[EvidenceId]) -> Classification {
 }
 
 fn of_evidence(kv: &impl KvRead, id: EvidenceId) -> Classification {
+    // Only sealed evidence has metadata, and most has. This saves reading its much larger record.
+    let metadata = revisions::load(kv, RecordKind::Evidence, &id.to_string());
+    if let Some(Record::Evidence(it)) = metadata.map(|it| it.record) {
+        return effective_classification(kv, &it);
+    }
     match evidence::load(kv, id) {
         Some(EvidenceLifecycle::Sealed(it)) => effective_classification(kv, &metadata_of(kv, &it)),
         Some(EvidenceLifecycle::Destroyed(it)) => it.classification,
@@ -65,6 +71,11 @@ pub(crate) fn withhold(kv: &impl KvRead, clearance: Classification, record: &mut
     if clearance == Classification::StateSecret || classification(kv, record) <= clearance {
         return;
     }
+    keep_only(record, |id| of_evidence(kv, *id) <= clearance);
+}
+
+/// Removes the free texts of a hold or disposition, the target of a hold, and the other items.
+pub(crate) fn keep_only(record: &mut Record, is_kept: impl Fn(&EvidenceId) -> bool) {
     let withhold_reason = |step: &mut Attribution| WITHHELD.clone_into(&mut step.reason);
     match record {
         Record::Hold(it) => {
@@ -73,7 +84,7 @@ pub(crate) fn withhold(kv: &impl KvRead, clearance: Classification, record: &mut
             it.release_requested.iter_mut().chain(&mut it.released).for_each(withhold_reason);
         }
         Record::Disposition(it) => {
-            it.evidence.retain(|id| of_evidence(kv, *id) <= clearance);
+            it.evidence.retain(is_kept);
             it.destroyed.retain(|id| it.evidence.contains(id));
             it.excluded.retain(|excluded| it.evidence.contains(&excluded.evidence));
             withhold_reason(&mut it.proposed);

@@ -21,7 +21,10 @@ use prost::Message;
 use super::{PAGE_BYTES_MAX, encoded_bytes, page_items, records::READ_MAX};
 use crate::{
     EntryPage, KvRead, ListEntries,
-    access::reading::Reader,
+    access::{
+        permissions::Permission,
+        reading::{Reader, unit_of_record},
+    },
     apply::checks::reject,
     convert::field,
     custody::{self, queries::check_entries},
@@ -175,6 +178,11 @@ impl LogSummary {
             bytes += encoded_bytes(it);
             bytes <= PAGE_BYTES_MAX
         }));
+        // A screen shows only the first ones, so those of other units must not crowd out the reader's.
+        items.sort_by_cached_key(|it| {
+            unit_of_record(&it.record)
+                .is_some_and(|it| !reader.may_in(kv, Permission::ReviewHold, it))
+        });
         reader.withhold(kv, &mut items);
         Ok(RecordPage { items, next: None })
     }

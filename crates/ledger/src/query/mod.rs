@@ -9,6 +9,7 @@ pub mod feed;
 pub mod finding;
 pub mod preview;
 pub(crate) mod records;
+mod remembered;
 pub mod staffing;
 pub mod tasks;
 pub(crate) mod types;
@@ -61,6 +62,7 @@ pub const PAGE_BYTES_MAX: usize = 1 << 20;
 /// # Panics
 /// If a stored value does not decode.
 pub fn query<K: KvRead>(kv: &K, query: &Query) -> Result<QueryResponse, Rejection> {
+    let kv = &remembered::Remembered::new(kv);
     match query {
         Query::By { reader, query } => respond(kv, query, Some(&Reader::new(kv, reader)?)),
         _ => respond(kv, query, None),

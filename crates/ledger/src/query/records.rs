@@ -16,7 +16,9 @@ use crate::{
     KvRead,
     access::{
         approvals,
+        permissions::Permission,
         reading::{Reader, unit_of_record},
+        withholding,
     },
     apply::{
         checks::{check_count, reject},
@@ -39,6 +41,9 @@ use crate::{
 /// Most records that are read for one page. If few of them match, the page is short or empty, but
 /// has a next page.
 pub(crate) const READ_MAX: usize = 10_000;
+/// As the prefix of the pending grants or dispositions, it selects those of the units in which the
+/// reader decides. Dispositions then lack their items and reasons, whose clearance is slow to check.
+pub const TO_DECIDE: &str = "to-decide";
 const DAY_MS: i64 = 86_400_000;
 
 /// Answers a query of `reader`, or of the store itself, which may read everything.
@@ -140,6 +145,12 @@ fn list(
     reader: Option<&Reader<'_>>,
 ) -> Result<RecordPage, Rejection> {
     reader.map_or(Ok(()), |reader| reader.check_reads(kv))?;
+    let needed = match page.list {
+        _ if page.prefix.as_deref() != Some(TO_DECIDE) => None,
+        RecordList::GrantsPending => Some(Permission::Decide),
+        RecordList::DispositionsPending => Some(Permission::CancelDisposition),
+        _ => None,
+    };
     let mut within = BTreeMap::new();
     let mut is_shown = |it: &Revision| {
         let is_of_unit = page.org_unit.as_deref().is_none_or(|above| {
@@ -147,7 +158,12 @@ fn list(
                 *within.entry(unit.to_owned()).or_insert_with(|| is_within(kv, unit, above))
             })
         });
-        is_of_unit && reader.is_none_or(|reader| reader.check_record(kv, &it.record).is_ok())
+        is_of_unit
+            && reader.is_none_or(|reader| {
+                let in_unit = needed.zip(unit_of_record(&it.record));
+                in_unit.is_none_or(|(needed, unit)| reader.may_in(kv, needed, unit))
+                    && reader.check_record(kv, &it.record).is_ok()
+            })
     };
     let limit = page_items(page.limit as usize);
     let mut items = Vec::new();
@@ -164,7 +180,13 @@ fn list(
             }
             read += 1;
             after = Some(position);
-            items.extend(record.filter(&mut is_shown).inspect(|it| bytes += encoded_bytes(it)));
+            if let Some(mut shown) = record.filter(&mut is_shown) {
+                if needed.is_some() {
+                    withholding::keep_only(&mut shown.record, |_| false);
+                }
+                bytes += encoded_bytes(&shown);
+                items.push(shown);
+            }
         }
         if is_last {
             return Ok(RecordPage { items, next: None });

@@ -231,6 +231,11 @@ fn number(kind: RecordKind) -> u8 {
     }
 }
 
+/// Returns whether a key is that of a current revision of this kind.
+pub(crate) fn is_key(kind: RecordKind, key: &[u8]) -> bool {
+    key.starts_with(&[prefix::REVISION, number(kind)])
+}
+
 fn key(kind: RecordKind, id: &str) -> Vec<u8> {
     keyed(prefix::REVISION, kind, id)
 }

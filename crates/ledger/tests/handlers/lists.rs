@@ -9,13 +9,13 @@ use custos_core::{
         UpdateOrgUnit, UpdateRecorder,
     },
 };
-use custos_ledger::MemoryKv;
+use custos_ledger::{MemoryKv, ReadAs, TO_DECIDE};
 
 use crate::{
     agency::{
         Agency, HOUR_MS, RECORDER, administrator, application, close, custodian, descriptor_of,
-        new_case, new_hold, note, of_case, officer, org_unit, photo, plus, proposal, recorder_of,
-        traffic_custodian, traffic_officer,
+        head, new_case, new_hold, note, of_case, officer, org_unit, photo, plus, proposal,
+        recorder_of, traffic_custodian, traffic_head, traffic_officer,
     },
     world::{ask, complete, developer, id, open, station, try_ask},
 };
@@ -354,4 +354,24 @@ fn i10_the_pending_dispositions_of_some_items_are_listed_without_the_others() {
         let list = ListPage { prefix, ..page_of(RecordList::DispositionsPending) };
         assert_listed(&agency, &list, expected);
     }
+}
+
+#[test]
+fn r19_r23_the_lists_to_decide_leave_out_other_units_and_what_needs_a_clearance() {
+    let mut agency = Agency::new();
+    agency.expired("C-1", 2);
+    agency.done(&custodian(), proposal(&[id(1)]));
+    agency.done(&officer(), application(id(2)));
+    let read = |reader, list, prefix: Option<&str>| {
+        let query = ListPage { prefix: prefix.map(str::to_owned), ..page_of(list) };
+        ask(&agency.kv, ReadAs { reader, query }).items
+    };
+    for list in [RecordList::GrantsPending, RecordList::DispositionsPending] {
+        assert_eq!(read(head(), list, Some(TO_DECIDE)).len(), 1);
+        assert_eq!(read(traffic_head(), list, Some(TO_DECIDE)), []);
+        assert_eq!(read(traffic_head(), list, None).len(), 1);
+    }
+    let found = read(head(), RecordList::DispositionsPending, Some(TO_DECIDE));
+    let Record::Disposition(it) = &found[0].record else { panic!("{found:?}") };
+    assert_eq!((it.evidence.len(), it.proposed.reason.as_str()), (0, "(classified)"));
 }
