@@ -204,8 +204,8 @@ export function startForms() {
   document.addEventListener('click', (event) => {
     const button = event.target.closest('button');
     const { opens, prints, closes, copies, daysAgo, days, language, ...values } = button?.dataset ?? {};
-    if (opens) openDialog(opens, values);
     if (closes !== undefined) button.closest('dialog').close();
+    if (opens) openDialog(opens, values);
     if (prints !== undefined) print();
     if (event.target.closest('[data-back]')) history.back();
     if (event.target.closest('time:not(a *, button *), [data-utc]')) document.body.classList.toggle('utc');

@@ -37,6 +37,7 @@ class RecordPicker extends HTMLElement {
     input.setAttribute('aria-controls', this.#list.id);
     this.#observer.observe(this.#field, { attributes: true });
     input.form?.addEventListener('reset', () => { this.#field.value = initial; });
+    input.form?.addEventListener('submit', (event) => this.#onSubmit(event), true);
     input.oninput = () => this.#onInput();
     input.onkeydown = (event) => this.#onKey(event);
     input.onblur = () => this.#close();
@@ -112,6 +113,19 @@ class RecordPicker extends HTMLElement {
     setTimeout(() => turn === this.#turn && this.#suggest(), PAUSE_MS);
   }
 
+  /**
+   * Holds a form back until a name that was just typed is looked up.
+   * @param {SubmitEvent} event
+   */
+  async #onSubmit(event) {
+    if (!this.#typed || !this.#list.hasAttribute('aria-busy')) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+    await this.#suggest();
+    const isAbandoned = this.#list.hasAttribute('aria-busy') || this.closest('dialog:not([open])');
+    if (!isAbandoned) this.#input.form?.requestSubmit(event.submitter);
+  }
+
   async #suggest() {
     const [turn, typed] = [++this.#turn, this.#typed];
     const followed = this.#input.form?.elements.namedItem(this.dataset.follows ?? '');
@@ -151,7 +165,7 @@ class RecordPicker extends HTMLElement {
       width: `${wide}px`,
       top: isAbove ? '' : `${bottom}px`,
       bottom: isAbove ? `${clientHeight - top}px` : '',
-      maxHeight: `${Math.min(LIST_PIXELS_MAX, (isAbove ? top : below) - 8)}px`,
+      maxHeight: `${Math.min(LIST_PIXELS_MAX, (isAbove ? top : Math.min(below, buttons - bottom)) - 8)}px`,
     });
   }
 

@@ -278,8 +278,8 @@ fn confirmation(page: &Page, action: &str, record: &Record) -> Option<String> {
             page.t("Hold {} is released.", "保全 {} 已解除。")
         }
         Record::Hold(it) if it.release_requested.is_some() => page.t(
-            "The release of hold {} is requested. It must be confirmed under Approvals, by a second person if the policy says so.",
-            "已申请解除保全 {}，还须在“审批”中确认；规则要求时须由第二人确认。",
+            "Your decision is recorded. Hold {} stays until its release is confirmed once more under Approvals; for reasons such as a lawsuit, by another unit head or auditor.",
+            "已记录您同意解除保全 {}。再经一次审批才会解除；诉讼等事由须由另一位部门负责人或审计员批准。",
         ),
         Record::Hold(_) => page.t("Hold {} is placed.", "已设置保全 {}。"),
         Record::Grant(it) if it.decided.is_none() && it.revoked.is_none() => page.t(

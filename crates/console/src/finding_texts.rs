@@ -42,7 +42,7 @@ fn in_chinese(finding: &Finding) -> String {
         (_, FindingKind::ClockJump) if is_negative => "记录仪的时钟被调慢",
         (_, FindingKind::ClockJump) => "记录仪的时钟被调快",
         (_, FindingKind::OutOfOrder) => "片段的上传顺序与编号不一致",
-        (_, FindingKind::LateUpload) => "从拍摄到上传的间隔超过时限",
+        (_, FindingKind::LateUpload) => "未在时限内上传",
         (_, FindingKind::ClockOffset) if is_negative => "设备的时钟比服务器慢",
         (_, FindingKind::ClockOffset) => "设备的时钟比服务器快",
         (_, FindingKind::NoCaptureTime) => "拍摄的起止时间缺失或前后颠倒",
@@ -59,6 +59,9 @@ fn in_chinese(finding: &Finding) -> String {
     });
     match Vec::from_iter(numbers.into_iter().chain(finding.duration_ms.map(length))) {
         facts if facts.is_empty() => text.to_owned(),
+        facts if finding.kind == FindingKind::LateUpload => {
+            format!("{text}（拍摄后 {}才上传）", facts.join("，"))
+        }
         facts => format!("{text}（{}）", facts.join("，")),
     }
 }

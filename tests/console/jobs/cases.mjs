@@ -101,6 +101,8 @@ job('open-case', async (office) => {
   await click(page, '进入调查取证');
   await click(dialog, '确认');
   await dialog.getByText('案件须有两名执法人员').waitFor();
+  await click(dialog, '添加执法人员');
+  await dialog.getByRole('heading', { name: '修改案件' }).waitFor();
   await page.goto('/cases?mine=on&text=魏鸣');
   await shows(page, 'tbody', '无证经营');
 });

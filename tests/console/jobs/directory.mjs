@@ -7,7 +7,7 @@ import { enrol, signIn } from '../accounts.mjs';
 import { closed, fillIn } from '../approving.mjs';
 import { custosProgram, run, submit, until, words } from '../harness.mjs';
 import { pick } from '../picking.mjs';
-import { bug, job } from './list.mjs';
+import { bug, extra, job } from './list.mjs';
 import { AGENCY, UNIT, click, tab } from './office.mjs';
 
 /** @typedef {import('./office.mjs').Page} Page */
@@ -85,11 +85,12 @@ job('add-recorder', async (office) => {
   const page = await open(office, '记录仪');
   await click(page, '添加记录仪');
   await page.selectOption('#add-recorder [name=org_unit]', UNIT);
+  await page.selectOption('#add-recorder [name=org_unit]', UNIT);
   await pick(page.locator('#add-recorder'), 'issued_to', '孙丽');
   await submit(page, { 设备编号: 'DSJ-00701', 型号: 'DSJ-A7' }, '添加');
   await row(page, /DSJ-00701.*孙丽.*一中队.*已领用/).waitFor();
   await office.inspect(page, 'recorders');
-  await fillIn(page, 'add-recorder', { id: 'DSJ-00701' });
+  await fillIn(page, 'add-recorder', { id: 'DSJ-00701', org_unit: UNIT });
   await page.getByText('此记录仪已登记').waitFor();
 });
 
@@ -165,3 +166,15 @@ job('offline-stations', (office) => office.aside(async () => {
   assert.match(await page.innerText('#stations tbody'), /dock-73.*dock-72/s);
   await office.inspect(page, 'stations-offline');
 }));
+
+extra('a name is accepted when its form is sent before the suggestions come', async (office) => {
+  await office.send('admin', '/recorders', { step: 'add', id: 'DSJ-00950', org_unit: UNIT });
+  const page = await open(office, '记录仪');
+  await row(page, 'DSJ-00950').locator('[data-opens=hand-over]').click();
+  await page.getByRole('combobox', { name: '交给' }).evaluate((/** @type {HTMLInputElement} */ it) => {
+    it.value = '孙丽';
+    it.dispatchEvent(new Event('input'));
+    it.form?.requestSubmit();
+  });
+  await row(page, /DSJ-00950.*孙丽/).waitFor();
+});

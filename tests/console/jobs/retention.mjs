@@ -125,6 +125,21 @@ job('release', async (office) => {
   await last.waitFor({ state: 'detached' });
 });
 
+extra('the request of a custodian stays visible after the first of two approvals', async (office) => {
+  const lawsuit = '南城罚〔2026〕61号';
+  await office.openCase(lawsuit);
+  await office.send('custodian', 'hold', { case: lawsuit, reason: 'litigation' });
+  const hold = await (await office.as('custodian', '/holds')).getByRole('row', { name: lawsuit }).getAttribute('id');
+  await office.send('custodian', 'request-release', { hold, reason: '原告撤诉' });
+  await office.send('head', 'release', { hold, reason: '情况属实' });
+  const auditor = await office.as('auditor', '/approvals');
+  assert.match(await auditor.innerText(`#${hold}`), /提出人 李娜.*原告撤诉.*已批准\s+吴刚.*情况属实/s);
+  await office.inspect(auditor, 'approvals-release');
+  assert.match(await (await office.as('custodian', '/holds')).innerText(`#${hold}`), /李娜 已申请解除.*原告撤诉.*吴刚 已批准/s);
+  await office.send('auditor', 'release', { hold, reason: '同意' });
+  await (await office.as('auditor', '/log?kind=hold-released')).getByRole('link', { name: `${hold} · ${lawsuit}` }).waitFor();
+});
+
 job('expiring', (office) => office.aside(async () => {
   const [, held] = await filedLongAgo(office, ['即将到期.mp4', '已被保全.mp4'], DAYS.soon);
   await office.send('custodian', 'hold', { evidence: held.id, reason: 'complaint' });
@@ -158,6 +173,8 @@ extra('a destruction is cancelled under the same name on both pages', (office) =
   await office.inspect(page, 'cancel-destruction');
   await submit(page, { 理由: '收到投诉' }, '取消销毁');
   await page.getByRole('heading', { name: '已取消' }).waitFor();
+  await (await office.as('custodian', '/')).getByRole('row', { name: /已取消.*李娜.*收到投诉/ }).waitFor();
+  await office.inspect(page, 'home-with-proposal');
   assert.equal(await (await office.as('custodian', '/expiring')).getByRole('row', { name: CASE }).count(), 2);
 }));
 

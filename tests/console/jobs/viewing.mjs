@@ -29,6 +29,12 @@ job('find-by-thumbnail', withWorker('on', async (office) => {
   await office.inspect(page, 'posters');
   await page.locator('canvas.poster').click();
   await page.waitForURL(`**/evidence/${evidence}`);
+  const auditor = await office.as('auditor', '/log?person=li.na');
+  const shown = auditor.getByRole('row', { name: /查看缩略图.*夜市\.mp4 · 共 1 份证据/ });
+  assert.equal(await shown.count(), 0);
+  await click(auditor, /展开/);
+  await shown.first().waitFor();
+  await office.inspect(auditor, 'log-thumbnails');
 }));
 
 for (const [name, file, options] of [

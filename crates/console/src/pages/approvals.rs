@@ -21,7 +21,7 @@ use custos_ledger::{TO_DECIDE, audit::ListReleases, tokens::Permission};
 use futures::future::try_join_all;
 use serde_json::{Value, json};
 
-use super::{Visit, approval_keys, dispositions::warn_of_open_cases, grants, list};
+use super::{Visit, approval_keys, dispositions::warn_of_open_cases, grants, holds, list};
 use crate::{
     Console,
     failure::Failure,
@@ -190,6 +190,9 @@ impl Waiting {
             self.items
                 .push((id.to_owned(), Vec::from_iter(names.into_iter().flatten()).join(" · ")));
         }
+        if let Some(reason) = facts.get_mut("requested_because") {
+            *reason = self.proposed.reason.clone().into();
+        }
         for shown_otherwise in ["/requested_by", "/placed_at", "/target/evidence"] {
             facts.pointer_mut(shown_otherwise).map(Value::take);
         }
@@ -334,10 +337,18 @@ async fn release(
     let needs_another =
         request.actor == visit.actor.name && policy.dual_approval_reasons.contains(&hold.reason);
     let command = AnyCommand::from(ReleaseHold { hold: hold.id.clone(), reason: String::new() });
+    let first = holds::first_request(visit, hold).await?;
     let waiting = Waiting {
+        approved_by: Vec::from_iter(first.is_some().then(|| request.clone())),
         may_approve: may_decide && permissions.has(Permission::Release) && !needs_another,
         may_reject: may_decide && permissions.has(Permission::ReviewHold),
-        ..Waiting::new(visit, RecordKind::Hold, &hold.id, command.name(), request)
+        ..Waiting::new(
+            visit,
+            RecordKind::Hold,
+            &hold.id,
+            command.name(),
+            first.as_ref().unwrap_or(request),
+        )
     };
     Ok(Waiting { approval: Some(command), ..waiting })
 }

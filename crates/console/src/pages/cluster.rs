@@ -85,6 +85,13 @@ impl ClusterScreen {
     }
 }
 
+impl Page {
+    /// Translates the names that a server gives its disks, such as `disk 0` and `custos-1/disk 0`.
+    fn disk(&self, name: &str) -> String {
+        name.replace("disk ", self.t("disk ", "磁盘 "))
+    }
+}
+
 /// Returns the status and all issues, errors first.
 pub(super) async fn read(console: &Console) -> Result<(ClusterStatus, Vec<Issue>), Failure> {
     let (status, shared) = console.gateway.cluster_status_with_shared_disks().await?;

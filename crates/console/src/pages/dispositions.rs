@@ -6,7 +6,7 @@ use custos_core::{
     Timestamp,
     records::{
         CaseState, DestructionRecord, Disposition, DispositionState, ListPage, Record, RecordKind,
-        RecordList,
+        RecordList, Revision,
     },
 };
 use custos_ledger::{
@@ -26,6 +26,8 @@ use crate::{
 
 /// The ledger checks the clearance for each of up to 256 items of a disposition.
 const PAGE_ITEMS: u32 = 15;
+const OWN_MAX: u32 = 3;
+const OWN_DAYS: u32 = 30;
 
 pub(crate) fn routes() -> Router<Console> {
     Router::new()
@@ -128,20 +130,41 @@ async fn show_list(visit: Visit) -> Result<Response, Failure> {
     let (kind, after) = (Some(RecordKind::Disposition), visit.query.optional("after"));
     let found =
         visit.read(ListPage { kind, after, ..list(RecordList::GrantsNewest, PAGE_ITEMS) }).await?;
-    let page = &visit.page;
-    let rows = found.items.iter().filter_map(|revision| {
+    let table = table(&visit.page, &found.items)
+        .if_empty(visit.page.t("Nothing was proposed for destruction yet.", "还没有销毁申请。"))
+        .more(found.next.map(|it| visit.query.with("after", &it)));
+    Ok(render(&ListScreen { page: visit.page, table }))
+}
+
+/// Returns the viewer's last proposals that have changed lately, so that the viewer learns how they end.
+pub(super) async fn own(visit: &Visit) -> Option<Table> {
+    visit.require(Permission::Propose).ok()?;
+    check_upgraded(visit).await.ok()?;
+    let (kind, prefix) = (Some(RecordKind::Disposition), Some(visit.actor.name.clone()));
+    let query = ListPage { kind, prefix, ..list(RecordList::GrantsNewest, OWN_MAX) };
+    let mut found = visit.read(query).await.ok()?.items;
+    found.retain(|it| it.changed_at.plus_days(OWN_DAYS) > visit.page.now);
+    (!found.is_empty()).then(|| table(&visit.page, &found))
+}
+
+fn table(page: &Page, dispositions: &[Revision]) -> Table {
+    let rows = dispositions.iter().filter_map(|revision| {
         let Record::Disposition(it) = &revision.record else { return None };
         let url = format!("/dispositions/{}", it.id);
         let tone = if has_certificate(it) { Tone::Good } else { Tone::Plain };
         let kept = (!it.excluded.is_empty())
             .then(|| format!("{}{}", page.t("Kept: ", "未销毁："), it.excluded.len()));
+        let cancelled = it
+            .cancelled
+            .as_ref()
+            .map(|by| format!("{} · {}", page.person(&by.actor), reason(page, &by.reason)));
         let cells = [
             Cell::text(format!("{} · {}", it.id, reason(page, &it.proposed.reason))).link(&url),
             Cell::text(it.evidence.len()).note(kept.unwrap_or_default()),
             Cell::text(page.person(&it.proposed.actor))
                 .note(it.org_unit.as_ref().map(|it| page.unit(it)).unwrap_or_default()),
             Cell::at(it.proposed.at),
-            Cell::tag(tone, state_of(page, it)),
+            Cell::tag(tone, state_of(page, it)).note(cancelled.unwrap_or_default()),
         ];
         let button = Button::link(format!("{url}/certificate"), page.t("Certificate", "销毁证明"));
         Some((cells, Vec::from_iter(has_certificate(it).then_some(button))))
@@ -153,10 +176,7 @@ async fn show_list(visit: Visit) -> Result<Response, Failure> {
         page.t("Proposed", "申请时间"),
         page.t("State", "状态"),
     ];
-    let table = Table::new(page, headings, rows)
-        .if_empty(page.t("Nothing was proposed for destruction yet.", "还没有销毁申请。"))
-        .more(found.next.map(|it| visit.query.with("after", &it)));
-    Ok(render(&ListScreen { page: visit.page, table }))
+    Table::new(page, headings, rows)
 }
 
 /// Older members of the ledger do not know the queries of these screens.

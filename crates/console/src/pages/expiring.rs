@@ -14,7 +14,7 @@ use futures::future::try_join_all;
 
 use super::{
     Visit,
-    dispositions::{check_upgraded, warn_of_open_cases},
+    dispositions::{self, check_upgraded, warn_of_open_cases},
     grants,
     item::Item,
     submission::Submission,
@@ -43,6 +43,7 @@ struct ExpiringScreen {
     /// Finds all expired items on the screen of the search.
     search: String,
     more_expired: Option<String>,
+    proposals: Option<Table>,
     coming: Table,
     coming_count: u64,
 }
@@ -104,6 +105,7 @@ async fn show(visit: Visit) -> Result<Response, Failure> {
     let cases = items.iter().filter_map(|it| it.case().map(ToOwned::to_owned)).collect();
     Ok(render(&ExpiringScreen {
         open_cases: warn_of_open_cases(&visit, cases).await?,
+        proposals: dispositions::own(&visit).await,
         coming_count: coming.total_size.unwrap_or_default(),
         coming: table(&visit, coming).await?,
         expired_count: expired.total_size.unwrap_or_default(),

@@ -4,7 +4,10 @@ use askama::Template;
 use axum::{Router, response::Response, routing::get};
 use custos_core::{
     Role,
-    records::{EvidenceFilter, Hold, ListPage, Record, RecordList, RecordsPolicy, ReleaseHold},
+    records::{
+        Attribution, EvidenceFilter, HistoryPage, Hold, ListPage, Record, RecordKind, RecordList,
+        RecordsPolicy, ReleaseHold,
+    },
 };
 use custos_ledger::tokens::Permission;
 use futures::future::try_join_all;
@@ -39,6 +42,7 @@ struct HoldRow {
     hold: Hold,
     /// The name and the URL of what it covers. `None` if that is classified above the viewer.
     subject: Option<(String, String)>,
+    first_request: Option<Attribution>,
     may_review: bool,
     may_release: bool,
 }
@@ -84,9 +88,28 @@ async fn row(visit: &Visit, policy: &RecordsPolicy, hold: Hold) -> Result<HoldRo
         && hold.release_requested.as_ref().is_some_and(|it| it.actor == visit.actor.name);
     Ok(HoldRow {
         subject,
+        first_request: first_request(visit, &hold).await?,
         may_review: may_change && permissions.has(Permission::ReviewHold),
         may_release: may_change && permissions.has(Permission::Release) && !needs_another,
         hold,
+    })
+}
+
+/// Returns the request of a custodian whose place in the hold the first of two approvals has taken.
+pub(super) async fn first_request(
+    visit: &Visit,
+    hold: &Hold,
+) -> Result<Option<Attribution>, Failure> {
+    if hold.release_requested.as_ref().is_none_or(|it| it.role == Role::Custodian) {
+        return Ok(None);
+    }
+    let (kind, id) = (RecordKind::Hold, hold.id.clone());
+    let after =
+        visit.console.gateway.record(&visit.actor, kind, &id).await?.version.saturating_sub(2);
+    let previous = visit.read(HistoryPage { kind, id, after, limit: 1 }).await?.items.pop();
+    Ok(match previous.map(|it| it.record) {
+        Some(Record::Hold(it)) => it.release_requested.filter(|it| it.role == Role::Custodian),
+        _ => None,
     })
 }
 

@@ -15,9 +15,11 @@ use custos_core::{
     tasks::WorkList,
 };
 use custos_ledger::{TO_DECIDE, finding::FindRecords, tasks::ListTasks, tokens::Permission};
-use futures::future::{join_all, try_join_all};
+use futures::future::join_all;
 
-use super::{Visit, approvals, cluster, expiring, first_steps, grants, list, redaction, search};
+use super::{
+    Visit, approvals, cluster, dispositions, expiring, first_steps, grants, list, redaction, search,
+};
 use crate::{
     failure::Failure,
     page::{Page, render},
@@ -108,6 +110,7 @@ struct HomeScreen {
     unit: Option<String>,
     sections: Vec<Section>,
     redactions: Option<Table>,
+    proposals: Option<Table>,
 }
 
 struct Section {
@@ -153,10 +156,11 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         counter.section(page.t("Yours", "我的工作"), "", own(page)),
     ]);
     let redactions = redaction::waiting(&visit, counter.unit.clone());
-    let (sections, redactions) =
-        tokio::join!(sections, tokio::time::timeout(COUNT_WAIT, redactions));
-    let redactions = redactions.ok().flatten();
-    Ok(render(&HomeScreen { page: visit.page, unit, sections, redactions }))
+    let proposals = tokio::time::timeout(COUNT_WAIT, dispositions::own(&visit));
+    let (sections, redactions, proposals) =
+        tokio::join!(sections, tokio::time::timeout(COUNT_WAIT, redactions), proposals);
+    let [redactions, proposals] = [redactions, proposals].map(|it| it.ok().flatten());
+    Ok(render(&HomeScreen { page: visit.page, unit, sections, redactions, proposals }))
 }
 
 /// Counts in the search index or in short lists, so that the amount of evidence does not matter.
@@ -279,10 +283,15 @@ impl Counter<'_> {
 
     async fn sampled(&self) -> Result<usize, Failure> {
         let samples = self.visit.read(list(RecordList::SamplesNewest, SAMPLES_MAX)).await?.items;
-        let reports = samples
-            .iter()
-            .map(|it| self.visit.read(SampleName { sample: it.record.id().to_owned() }));
-        Ok(try_join_all(reports).await?.iter().map(|it| it.count(SampleItemState::Waiting)).sum())
+        let mut waiting = 0;
+        for it in samples {
+            if waiting >= COUNTED_MAX as usize {
+                break;
+            }
+            let report = self.visit.read(SampleName { sample: it.record.id().to_owned() }).await?;
+            waiting += report.count(SampleItemState::Waiting);
+        }
+        Ok(waiting)
     }
 }
 

@@ -84,24 +84,26 @@ fn table(page: &Page, units: &Units, staffing: &Staffing) -> Table {
             *people.entry(&unit.id).or_insert(0) += group.people;
         }
     }
-    let row = |(unit, revision): &(OrgUnit, u32)| {
-        let parent = unit.parent.as_deref().unwrap_or_default();
-        let state = match unit.active {
-            true => Cell::tag(Tone::Good, page.t("Active", "启用")),
-            false => inactive(page),
+    let row =
+        |(unit, revision): &(OrgUnit, u32)| {
+            let parent = unit.parent.as_deref().unwrap_or_default();
+            let state = match unit.active {
+                true => Cell::tag(Tone::Good, page.t("Active", "启用")),
+                false => inactive(page),
+            };
+            let edit = Button::opens("edit-unit", page.t("Edit", "编辑"))
+                .with("id", &unit.id)
+                .with("revision", revision)
+                .with("parent", parent)
+                .with("title", &unit.title)
+                .with("active", unit.active);
+            let people = Cell::number(people.get(&unit.id).unwrap_or(&0))
+                .link(link("/people", "unit", &unit.id));
+            let id = format!("{} {}", page.t("ID", "编号"), unit.id);
+            let name = Cell::text(&unit.title)
+                .id(if unit.id == unit.title || unit.id == FIRST_UNIT { "" } else { &id });
+            ([name, Cell::text(units.title(parent)), people, state], vec![edit])
         };
-        let edit = Button::opens("edit-unit", page.t("Edit", "编辑"))
-            .with("id", &unit.id)
-            .with("revision", revision)
-            .with("parent", parent)
-            .with("title", &unit.title)
-            .with("active", unit.active);
-        let people = Cell::number(people.get(&unit.id).unwrap_or(&0))
-            .link(link("/people", "unit", &unit.id));
-        let id = format!("{} {}", page.t("ID", "编号"), unit.id);
-        let name = Cell::text(&unit.title).id(if unit.id == unit.title { "" } else { &id });
-        ([name, Cell::text(units.title(parent)), people, state], vec![edit])
-    };
     let headings = [
         page.t("Unit", "部门"),
         page.t("Part of", "上级"),

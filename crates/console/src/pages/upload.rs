@@ -4,7 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use custos_core::{
     EvidenceKind, Stage,
-    records::{Classification, RecordsPolicy},
+    records::{Classification, IncompleteDescriptor, RecordsPolicy},
 };
 use custos_ledger::tokens::Permission;
 
@@ -25,14 +25,35 @@ struct UploadScreen {
     own_number: Vec<String>,
     /// The written records that the policy names.
     documents: Vec<String>,
+    demands_location: bool,
+}
+
+impl UploadScreen {
+    fn location_hint(&self) -> &'static str {
+        match self.demands_location {
+            true => self.page.t("Video and audio need it.", "录像、录音必填。"),
+            false => {
+                self.page.t("You can leave it empty, and add it later.", "可以先不填，事后补填。")
+            }
+        }
+    }
 }
 
 pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     visit.require(Permission::Upload)?;
     let own_number = Vec::from_iter(visit.own_record().await?.and_then(|it| it.certificate_no));
     let Visit { console, page, actor, query } = visit;
-    let documents = documents(console.policy(&actor).await?);
-    Ok(render(&UploadScreen { page, query, person: actor.name, own_number, documents }))
+    let policy = console.policy(&actor).await?;
+    let demands_location = policy.incomplete_descriptor == IncompleteDescriptor::Reject;
+    let documents = documents(policy);
+    Ok(render(&UploadScreen {
+        page,
+        query,
+        person: actor.name,
+        own_number,
+        documents,
+        demands_location,
+    }))
 }
 
 /// Returns the written records that a policy names.

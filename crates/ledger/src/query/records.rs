@@ -44,6 +44,8 @@ pub(crate) const READ_MAX: usize = 10_000;
 /// As the prefix of the pending grants or dispositions, it selects those of the units in which the
 /// reader decides. Dispositions then lack their items and reasons, whose clearance is slow to check.
 pub const TO_DECIDE: &str = "to-decide";
+/// Dispositions are large, so those of one proposer are sought only among this many newest ones.
+const RECENT_DISPOSITIONS: usize = 200;
 const DAY_MS: i64 = 86_400_000;
 
 /// Answers a query of `reader`, or of the store itself, which may read everything.
@@ -257,12 +259,17 @@ fn candidates(
             };
             let is_shown = |it: &Revision| match (&it.record, &page.prefix) {
                 (Record::Grant(grant), Some(holder)) => grant.holder == *holder,
+                (Record::Disposition(it), Some(proposer)) => it.proposed.actor == *proposer,
                 _ => true,
             };
             let candidate = |(number, id): (u64, String)| Candidate {
                 position: number.to_string(),
                 record: revisions::load(kv, kind, &id).filter(is_shown),
             };
+            if kind == RecordKind::Disposition && page.prefix.is_some() {
+                let recent = revisions::ids_before(kv, kind, u64::MAX).take(RECENT_DISPOSITIONS);
+                return Ok(recent.filter(|it| it.0 < end).take(wanted).map(candidate).collect());
+            }
             let ids = revisions::ids_before(kv, kind, end);
             Ok(ids.take(wanted).map(candidate).collect())
         }

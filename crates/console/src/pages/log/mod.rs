@@ -8,7 +8,8 @@ use askama::Template;
 use axum::response::Response;
 use custos_core::{
     Calendar, CustodyAction, CustodyEntry, EvidenceId, LogIndex, ParameterKey as Key,
-    records::RecordKind,
+    derived::DerivedKind,
+    records::{Record, RecordKind, RecordName},
     search::{Search, SearchFilter, SearchResult},
 };
 use custos_ledger::{EntryPage, GetEvidenceSummary, audit::FindEntries, finding::FindRecords};
@@ -41,6 +42,8 @@ struct LogScreen {
     choices: Vec<SearchResult>,
     /// `None` if the filter is not complete.
     rows: Option<Vec<Row>>,
+    /// Entries of this page that are folded away, because a list has only shown its thumbnails.
+    folded: usize,
     next: Option<String>,
 }
 
@@ -60,6 +63,13 @@ impl Row {
                 Some(name) => (name.clone(), Some(format!("/evidence/{id}"))),
                 None => (page.t("Evidence", "证据").to_owned(), None),
             },
+            (_, None) if listed(&entry).next().is_some() => {
+                let first = listed(&entry).next().and_then(|it| files.get(&it));
+                let count = page
+                    .t("Items: {}", "共 {} 份证据")
+                    .replace("{}", &listed(&entry).count().to_string());
+                (first.map_or(count.clone(), |name| format!("{name} · {count}")), None)
+            }
             (_, Some(path)) => (record_name(page, path), path.strip_prefix("case/").map(case_url)),
             _ => (parameter(Key::Person).map(|it| page.person(it)).unwrap_or_default(), None),
         };
@@ -83,6 +93,19 @@ impl Row {
         let item = self.entry.evidence_id.map(|id| format!("/log?evidence={id}"));
         item.or_else(|| Some(link("/log", "record", self.entry.record.as_ref()?)))
     }
+}
+
+/// Returns the items of an entry that is about several.
+fn listed(entry: &CustodyEntry) -> impl Iterator<Item = EvidenceId> {
+    entry.parameters.0.iter().filter(|it| it.0 == Key::Evidence).filter_map(|it| it.1.parse().ok())
+}
+
+fn is_about_thumbnails(entry: &CustodyEntry) -> bool {
+    let values =
+        |key| entry.parameters.0.iter().filter(move |it| it.0 == key).map(|it| it.1.as_str());
+    entry.action == CustodyAction::RecordsExported
+        && values(Key::Command).eq(["read_derived_files"])
+        && !values(Key::Kind).filter_map(DerivedKind::from_name).any(DerivedKind::is_text)
 }
 
 fn record_name(page: &Page, path: &str) -> String {
@@ -135,9 +158,31 @@ async fn file_names(
 }
 
 async fn rows(visit: &Visit, entries: Vec<CustodyEntry>) -> Result<Vec<Row>, Failure> {
-    let ids = entries.iter().filter_map(|it| it.evidence_id).collect();
+    let ids =
+        entries.iter().filter_map(|it| it.evidence_id.or_else(|| listed(it).next())).collect();
     let files = file_names(visit, ids).await?;
-    Ok(entries.into_iter().map(|it| Row::new(&visit.page, it, &files)).collect())
+    let mut rows = Vec::from_iter(entries.into_iter().map(|it| Row::new(&visit.page, it, &files)));
+    for row in rows.iter_mut().filter(|it| it.entry.evidence_id.is_none()) {
+        if let Some(case) = case_of(visit, &row.entry).await? {
+            (row.subject, row.url) = (format!("{} · {case}", row.subject), Some(case_url(&case)));
+        }
+    }
+    Ok(rows)
+}
+
+/// Returns the case that the hold or grant of an entry covers, if the viewer may know it.
+async fn case_of(visit: &Visit, entry: &CustodyEntry) -> Result<Option<String>, Failure> {
+    let (kind, id) = match entry.record.as_deref().and_then(|it| it.split_once('/')) {
+        Some(("hold", id)) => (RecordKind::Hold, id.to_owned()),
+        Some(("grant", id)) => (RecordKind::Grant, id.to_owned()),
+        _ => return Ok(None),
+    };
+    let found = Failure::unless_rejected(visit.read(RecordName { kind, id }).await)?;
+    Ok(match found.flatten().map(|it| it.record) {
+        Some(Record::Hold(it)) => it.target.case,
+        Some(Record::Grant(it)) => it.case,
+        _ => None,
+    })
 }
 
 /// Accepts a name that was typed and not chosen. Stations and services are not in the picker.
@@ -230,7 +275,7 @@ async fn entries(visit: &Visit, mut filter: FindEntries) -> Result<EntryPage, Fa
 }
 
 pub(super) async fn show(visit: Visit) -> Result<Response, Failure> {
-    let mut choices = Vec::new();
+    let (mut choices, mut folded) = (Vec::new(), 0);
     let mut subject = visit.query.optional("record").map(|it| record_name(&visit.page, &it));
     let found = async {
         let wanted;
@@ -242,11 +287,14 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Failure> {
         if !choices.is_empty() {
             return Ok((None, None));
         }
-        let found = entries(&visit, wanted).await?;
+        let mut found = entries(&visit, wanted).await?;
+        if !visit.query.has("thumbnails") {
+            folded = found.items.extract_if(.., |it| is_about_thumbnails(it)).count();
+        }
         let next = found.next.map(|it| visit.query.with("before", &it.0.to_string()));
         Ok((Some(rows(&visit, found.items).await?), next))
     };
     let (found, problem) = visit.page.attempt(found.await)?;
     let ((rows, next), Visit { page, query, .. }) = (found.unwrap_or_default(), visit);
-    Ok(render(&LogScreen { page, query, problem, subject, choices, rows, next }))
+    Ok(render(&LogScreen { page, query, problem, subject, choices, rows, folded, next }))
 }
