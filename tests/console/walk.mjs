@@ -117,7 +117,7 @@ await step('the custodian notes the moment and places a hold', async () => {
   await submit(custodian, { Explanation: 'The stall holder has complained' }, 'Place hold');
   await custodian.getByText('On hold').waitFor();
   assert.equal((await custos('li.na', 'hold', 'ls')).target.evidence, first);
-  assert.equal(await custodian.getByRole('button', { name: 'Release' }).count(), 0, 'only a unit head may');
+  assert.equal(await custodian.getByRole('button', { name: 'Release', exact: true }).count(), 0, 'only a unit head may');
   await expectFrame(custodian, frames, 413);
 });
 

@@ -285,7 +285,7 @@ extra('whole-result', (office) => office.aside(async () => {
   await click(dialog, '确认');
   await click(dialog, '继续');
   await shows(page, '#notice', '已完成 66 份');
-  await follow(page, '东郊仓库');
+  await follow(page, /^东郊仓库 · 单据/);
   assert.equal(await page.locator('#holds li').count(), 1);
 
   await begin('定密所选', 'held=on');

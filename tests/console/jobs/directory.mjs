@@ -171,6 +171,9 @@ extra('a name is accepted when its form is sent before the suggestions come', as
   await office.send('admin', '/recorders', { step: 'add', id: 'DSJ-00950', org_unit: UNIT });
   const page = await open(office, '记录仪');
   await row(page, 'DSJ-00950').locator('[data-opens=hand-over]').click();
+  await page.getByRole('combobox', { name: '交给' }).click();
+  await page.getByRole('option', { name: '孙丽' }).waitFor();
+  await office.inspect(page, 'hand-over-suggestions');
   await page.getByRole('combobox', { name: '交给' }).evaluate((/** @type {HTMLInputElement} */ it) => {
     it.value = '孙丽';
     it.dispatchEvent(new Event('input'));

@@ -165,7 +165,7 @@ extra('what a step of the clock keeps longer is not counted as expiring', (offic
 }));
 
 extra('a destruction is cancelled under the same name on both pages', (office) => office.aside(async () => {
-  await filedLongAgo(office, ['甲.mp4', '乙.mp4'], DAYS.expired);
+  const [first] = await filedLongAgo(office, ['甲.mp4', '乙.mp4'], DAYS.expired);
   const path = await proposeAndApprove(office);
   await (await office.as('head', '/approvals')).getByRole('button', { name: '取消销毁' }).waitFor();
   const page = await office.as('custodian', path);
@@ -176,6 +176,10 @@ extra('a destruction is cancelled under the same name on both pages', (office) =
   await (await office.as('custodian', '/')).getByRole('row', { name: /已取消.*李娜.*收到投诉/ }).waitFor();
   await office.inspect(page, 'home-with-proposal');
   assert.equal(await (await office.as('custodian', '/expiring')).getByRole('row', { name: CASE }).count(), 2);
+  await office.send('custodian', '/bulk/destroy', { evidence: first.id, reason: '投诉已办结' });
+  const head = await office.as('head', '/approvals');
+  await head.getByText(/后被取消.*李娜 · 收到投诉/).waitFor();
+  await office.inspect(head, 'approvals-destruction');
 }));
 
 job('destroy', (office) => office.aside(async () => {

@@ -21,7 +21,11 @@ use custos_ledger::{TO_DECIDE, audit::ListReleases, tokens::Permission};
 use futures::future::try_join_all;
 use serde_json::{Value, json};
 
-use super::{Visit, approval_keys, dispositions::warn_of_open_cases, grants, holds, list};
+use super::{
+    Visit, approval_keys,
+    dispositions::{warn_of_open_cases, warn_of_repetition},
+    grants, holds, list,
+};
 use crate::{
     Console,
     failure::Failure,
@@ -75,7 +79,8 @@ impl ApprovalsScreen {
                 visit.console.gateway.record(&visit.actor, request.kind, &request.id).await?.record
             {
                 items += it.evidence.len();
-                self.requests.push(destruction(visit, &it).await?);
+                let repetition = warn_of_repetition(visit, &it).await?;
+                self.requests.push(Waiting { repetition, ..destruction(visit, &it).await? });
             }
         }
         Ok(())
@@ -92,6 +97,7 @@ struct Waiting {
     title: String,
     warning: Option<&'static str>,
     open_cases: Option<String>,
+    repetition: Option<String>,
     proposed: Attribution,
     lines: Vec<Line>,
     /// The ID and a description of each item that is concerned.
@@ -124,6 +130,7 @@ impl Waiting {
             title: wording.title(command),
             warning: wording.warning(command),
             open_cases: None,
+            repetition: None,
             proposed: proposed.clone(),
             lines: Vec::new(),
             items: Vec::new(),

@@ -50,6 +50,7 @@ struct DispositionScreen {
     it: Disposition,
     disposed: DisposedItems,
     open_cases: Option<String>,
+    repetition: Option<String>,
     may_approve: bool,
     may_cancel: bool,
     grace_days: u32,
@@ -123,6 +124,35 @@ pub(super) async fn warn_of_open_cases(
         "以下案件仍在办理，请确认是否还需要其中的证据：",
     );
     Ok((!open.is_empty()).then(|| warning.to_owned() + &open.join(visit.page.t(", ", "、"))))
+}
+
+/// Tells the approvers if one of the proposer's last dispositions had some of these items, and was cancelled.
+pub(super) async fn warn_of_repetition(
+    visit: &Visit,
+    it: &Disposition,
+) -> Result<Option<String>, Failure> {
+    if it.state != DispositionState::Proposed {
+        return Ok(None);
+    }
+    let (kind, prefix) = (Some(RecordKind::Disposition), Some(it.proposed.actor.clone()));
+    let (page, after) = (&visit.page, it.id.strip_prefix('D').map(str::to_owned));
+    let query = ListPage { kind, prefix, after, ..list(RecordList::GrantsNewest, OWN_MAX) };
+    Ok(visit.read(query).await?.items.into_iter().find_map(|found| {
+        let Record::Disposition(earlier) = found.record else { return None };
+        let by = earlier
+            .cancelled
+            .filter(|_| earlier.evidence.iter().any(|id| it.evidence.contains(id)))?;
+        let warning = page.t(
+            "An earlier destruction of some of this evidence was cancelled: ",
+            "其中有证据曾被申请销毁，后被取消：",
+        );
+        Some(format!(
+            "{warning}{} · {} · {}",
+            earlier.id,
+            page.person(&by.actor),
+            reason(page, &by.reason)
+        ))
+    }))
 }
 
 async fn show_list(visit: Visit) -> Result<Response, Failure> {
@@ -211,6 +241,7 @@ async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Failure>
     let cases = items.filter_map(|it| it.case.clone()).collect();
     let open_cases = warn_of_open_cases(&visit, cases).await?;
     Ok(render(&DispositionScreen {
+        repetition: warn_of_repetition(&visit, &it).await?,
         grace_days: visit.console.policy(&visit.actor).await?.grace_days,
         page: visit.page,
         it,
