@@ -8,7 +8,7 @@ use custos_core::{
     Role, Timestamp,
     health::Severity,
     records::{
-        CaseState, ListPage, Record, RecordKind, RecordList, RecordName, SampleItemState,
+        CaseState, ListPage, Record, RecordKind, RecordList, RecordName, Revision, SampleItemState,
         SampleName,
     },
     station::StationState,
@@ -16,6 +16,7 @@ use custos_core::{
 };
 use custos_ledger::{TO_DECIDE, finding::FindRecords, tasks::ListTasks, tokens::Permission};
 use futures::future::join_all;
+use tokio::sync::OnceCell;
 
 use super::{
     Visit, approvals, cluster, dispositions, expiring, first_steps, grants, list, redaction, search,
@@ -148,7 +149,11 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         _ => None,
     };
     let acts_everywhere = matches!(visit.actor.role, Role::Administrator | Role::Auditor);
-    let counter = Counter { visit: &visit, unit: unit.clone().filter(|_| !acts_everywhere) };
+    let counter = Counter {
+        visit: &visit,
+        unit: unit.clone().filter(|_| !acts_everywhere),
+        findings: OnceCell::new(),
+    };
     let sections = join_all([
         counter.section(page.t("Waits for you", "等待办理"), "", waiting(page)),
         counter.section(page.t("Due", "期限提醒"), "", due(page)),
@@ -168,6 +173,7 @@ struct Counter<'a> {
     visit: &'a Visit,
     /// The viewer acts in this unit and below it.
     unit: Option<String>,
+    findings: OnceCell<Vec<Revision>>,
 }
 
 impl Counter<'_> {
@@ -238,13 +244,10 @@ impl Counter<'_> {
             Work::Approvals => return approvals::count(visit).await.map(Some),
             Work::Sampled => self.sampled().await?,
             Work::Unanswered => {
-                // An officer can read only the findings that concern the officer.
-                let org_unit = self.unit.clone().filter(|_| page.may(Permission::Supervise));
-                let open = visit
-                    .read(ListPage { org_unit, ..list(RecordList::FindingsOpen, 1000) })
-                    .await?;
-                open.items.iter().filter(|it| awaits_reply(&it.record, &actor.name)).count()
+                let open = self.open_findings().await?;
+                open.iter().filter(|it| awaits_reply(&it.record, &actor.name)).count()
             }
+            Work::Records(RecordList::FindingsOpen) => self.open_findings().await?.len(),
             Work::Stations => {
                 let all = console.gateway.stations(actor).await?;
                 all.iter()
@@ -279,6 +282,14 @@ impl Counter<'_> {
             }
         };
         Ok(Some(count as u64))
+    }
+
+    /// Two tiles count in this list, which is read once.
+    async fn open_findings(&self) -> Result<&Vec<Revision>, Failure> {
+        // An officer can read only the findings that concern the officer.
+        let org_unit = self.unit.clone().filter(|_| self.visit.page.may(Permission::Supervise));
+        let query = ListPage { org_unit, ..list(RecordList::FindingsOpen, 1000) };
+        self.findings.get_or_try_init(|| async { Ok(self.visit.read(query).await?.items) }).await
     }
 
     async fn sampled(&self) -> Result<usize, Failure> {

@@ -262,16 +262,23 @@ fn candidates(
                 (Record::Disposition(it), Some(proposer)) => it.proposed.actor == *proposer,
                 _ => true,
             };
-            let candidate = |(number, id): (u64, String)| Candidate {
-                position: number.to_string(),
-                record: revisions::load(kv, kind, &id).filter(is_shown),
-            };
-            if kind == RecordKind::Disposition && page.prefix.is_some() {
+            let (numbers, ids): (Vec<_>, Vec<_>) = if kind == RecordKind::Disposition
+                && page.prefix.is_some()
+            {
                 let recent = revisions::ids_before(kv, kind, u64::MAX).take(RECENT_DISPOSITIONS);
-                return Ok(recent.filter(|it| it.0 < end).take(wanted).map(candidate).collect());
-            }
-            let ids = revisions::ids_before(kv, kind, end);
-            Ok(ids.take(wanted).map(candidate).collect())
+                recent.filter(|it| it.0 < end).take(wanted).unzip()
+            } else {
+                revisions::ids_before(kv, kind, end).take(wanted).unzip()
+            };
+            let candidate = |(number, found): (u64, Option<Revision>)| Candidate {
+                position: number.to_string(),
+                record: found.filter(is_shown),
+            };
+            Ok(numbers
+                .into_iter()
+                .zip(revisions::load_adjacent(kv, kind, &ids))
+                .map(candidate)
+                .collect())
         }
         RecordList::DispositionsPending => {
             // The prefix `evidence/ID+ID` spares a proposal reading all other dispositions.

@@ -6,6 +6,8 @@
 //! - `0x71 ‖ kind (u8) ‖ ID ‖ 0x00 ‖ revision (u32)` → `custos.v1.Revision`: an earlier revision.
 //! - `0x73 ‖ kind (u8)` → the last number that was assigned (u64).
 
+use std::collections::BTreeMap;
+
 use custos_core::{
     LogIndex, Timestamp,
     records::{Record, RecordKind, Revision},
@@ -188,6 +190,19 @@ pub(crate) fn ids_before(
     let letter = letter(kind).expect("the kind is numbered");
     let end = end.min(load_number(kv, &number_key(kind)) + 1);
     (1..end).rev().map(move |number| (number, format!("{letter}{number}")))
+}
+
+/// Returns the current revisions of IDs that [`ids_before`] has listed, in the same order.
+/// Their keys are adjacent, so one scan replaces a lookup of each.
+pub(crate) fn load_adjacent(
+    kv: &impl KvRead,
+    kind: RecordKind,
+    ids: &[String],
+) -> Vec<Option<Revision>> {
+    let Some(oldest) = ids.last() else { return Vec::new() };
+    let found = scan_from(kv, &[prefix::REVISION, number(kind)], &key(kind, oldest), ids.len());
+    let found = BTreeMap::from_iter(found);
+    ids.iter().map(|id| found.get(&key(kind, id)).map(|bytes| decode(bytes))).collect()
 }
 
 fn number_key(kind: RecordKind) -> [u8; 2] {

@@ -56,8 +56,10 @@ pub(crate) fn state(
 ) -> SampleItemState {
     let Ok(record) = sealed(kv, id) else { return SampleItemState::Destroyed };
     let metadata = metadata_of(kv, &record);
-    let is_readable = reader.check_cleared(effective_classification(kv, &metadata)).is_ok()
-        && reader.check(kv, Permission::Supervise, metadata.org_unit.as_deref()).is_ok();
+    let is_readable = || {
+        reader.check_cleared(effective_classification(kv, &metadata)).is_ok()
+            && reader.check(kv, Permission::Supervise, metadata.org_unit.as_deref()).is_ok()
+    };
     let verdicts = of_evidence(kv, id).filter_map(|it| match it.record {
         Record::Review(it) if !it.tags.is_empty() => Some(SampleItemState::Faulty),
         Record::Review(it) if settles(it.reviewed_as) => Some(SampleItemState::Passed),
@@ -65,7 +67,7 @@ pub(crate) fn state(
     });
     let may_review =
         || settles(reader.role()) && check_reviewer(kv, reader, &record, &metadata).is_ok();
-    match verdicts.max().filter(|_| is_readable) {
+    match verdicts.max().filter(|_| is_readable()) {
         Some(verdict) => verdict,
         None if may_review() => SampleItemState::Waiting,
         None => SampleItemState::ForOthers,

@@ -35,7 +35,7 @@ pub(crate) fn ids_of(agency: &Agency, of: RecordList) -> Vec<String> {
 }
 
 /// Checks a list with pages of every size.
-fn assert_listed(agency: &Agency, of: &ListPage, expected: &[&str]) {
+pub(crate) fn assert_listed(agency: &Agency, of: &ListPage, expected: &[&str]) {
     for limit in 1..=expected.len() + 1 {
         let mut found = Vec::new();
         let mut after = None;

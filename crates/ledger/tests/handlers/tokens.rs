@@ -11,6 +11,7 @@ use custos_ledger::{Command, LedgerQuery, ReadAs, ViewRequest, tokens::*};
 
 use crate::{
     agency::*,
+    lists::{assert_listed, page_of},
     world::{ask, developer, has_wrapped_key, station},
 };
 
@@ -293,4 +294,15 @@ fn grants_are_listed_newest_first_and_by_holder() {
     };
     let (first, next) = page(None);
     assert_eq!((first.as_str(), page(next)), ("G4 G3", ("G1".to_owned(), None)));
+}
+
+#[test]
+fn newest_grants_keep_their_order_where_numbers_gain_a_digit() {
+    let (mut agency, evidence) = agency_with_evidence();
+    let list = page_of(RecordList::GrantsNewest);
+    assert_listed(&agency, &list, &[]);
+    for _ in 0..11 {
+        agency.done(&officer(), application(evidence));
+    }
+    assert_listed(&agency, &list, &Vec::from_iter("G11 G10 G9 G8 G7 G6 G5 G4 G3 G2 G1".split(' ')));
 }
