@@ -10,9 +10,11 @@ use crate::{Command, alarms::EndorserFaults, sign_on::Provider};
 /// The versions of the protocols between servers that this build supports (ADR 31).
 pub const PROTOCOLS: std::ops::RangeInclusive<u32> = 1..=PROTOCOL_NEWEST;
 /// The version with which this build founds a cluster.
-pub const PROTOCOL_NEWEST: u32 = PROTOCOL_2;
+pub const PROTOCOL_NEWEST: u32 = PROTOCOL_3;
 /// The first version after that of release 0.1.0.
 pub const PROTOCOL_2: u32 = 2;
+/// From this version on, an approval covers only what its approver saw.
+pub const PROTOCOL_3: u32 = 3;
 /// An upload that has a quota is charged each time that it has grown by this much: 64 MiB.
 pub const CHARGE_BYTES: u64 = 64 << 20;
 /// Longest text of a [`UsedCertificate`].
