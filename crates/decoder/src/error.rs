@@ -44,6 +44,8 @@ pub enum Reason {
     NoIndex,
     /// The index cannot be rebuilt with this healthy file.
     Unrecoverable,
+    /// Picture and sound cannot be put on one timeline.
+    Unmappable,
     /// The file has no picture.
     NoPicture,
     /// The file has no sound.
@@ -86,6 +88,7 @@ impl Reason {
             Self::Damaged => "damaged",
             Self::NoIndex => "no-index",
             Self::Unrecoverable => "unrecoverable",
+            Self::Unmappable => "unmappable",
             Self::NoPicture => "no-picture",
             Self::NoSound => "no-sound",
             Self::TooLarge => "too-large",

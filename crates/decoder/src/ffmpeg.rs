@@ -2,25 +2,29 @@
 
 pub(crate) mod copies;
 pub(crate) mod encoding;
+pub(crate) mod feed;
+pub(crate) mod frames;
+pub(crate) mod photo;
 pub(crate) mod pictures;
 pub(crate) mod pieces;
 pub(crate) mod probe;
-pub(crate) mod raw;
-mod timeline;
+pub(crate) mod samples;
+pub(crate) mod survey;
 
 use std::{
-    io,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
-use self::probe::{Audio, Probe};
+use self::probe::Probe;
 use crate::{
-    Control, Limits, Program, Sandbox, Source,
+    Control, FrameFormat, FrameReader, Limits, Program, Running, Sandbox, Source,
     error::{DecodeError, Reason, Result},
     rebuild_index,
     sandbox::{Output, append, program::locate},
+    timeline::{Timeline, WRAP_MICROS},
+    unpack_heif,
 };
 
 const DEFAULT_DURATION_MAX: Duration = Duration::from_hours(8);
@@ -33,7 +37,6 @@ const FORMATS: &str = "mov,matroska,avi,mpeg,mpegts,dhav,asf,flv,ogg,mxf,ivf,ifv
 const PROCESSOR_TIME_BASE: Duration = Duration::from_mins(5);
 const PROCESSOR_TIME_FACTOR: u32 = 30;
 const PICTURE_BYTES_MAX: usize = 4 << 20;
-const SPEECH_SAMPLES_PER_SECOND: u32 = 16_000;
 const ORIGINAL: &str = "original";
 
 /// The programs ffmpeg and ffprobe.
@@ -43,6 +46,8 @@ pub struct Ffmpeg {
     ffmpeg: PathBuf,
     ffprobe: PathBuf,
     version: String,
+    /// Whether it has the filter `zscale`.
+    can_map_tones: bool,
     duration_max: Duration,
 }
 
@@ -71,7 +76,15 @@ impl Ffmpeg {
         if !String::from_utf8_lossy(&about.stdout).contains(" libx264 ") {
             return Err(unusable("lacks the encoder libx264"));
         }
-        Ok(Self { sandbox, ffmpeg, ffprobe, version, duration_max: DEFAULT_DURATION_MAX })
+        let can_map_tones = about.stderr.contains("--enable-libzimg");
+        Ok(Self {
+            sandbox,
+            ffmpeg,
+            ffprobe,
+            version,
+            can_map_tones,
+            duration_max: DEFAULT_DURATION_MAX,
+        })
     }
 
     /// Sets the duration above which a recording is refused. The default is eight hours.
@@ -87,9 +100,12 @@ impl Ffmpeg {
 
     /// Finds out what a file holds, and checks that against the limits.
     pub fn open(&self, source: Arc<dyn Source>, control: &Control) -> Result<Recording> {
-        let mut recording = Recording { tool: self.clone(), source, probe: Probe::default() };
-        recording.probe = recording.read_headers(control)?;
-        recording.settle_duration(control)?;
+        let (tiles, heif) = unpack_heif(&*source)?.unzip();
+        let source = tiles.map_or(source, |it| Arc::new(it));
+        let (probe, timeline, canvas) = Default::default();
+        let mut recording = Recording { tool: self.clone(), source, probe, timeline, canvas };
+        recording.probe = Probe { heif, ..recording.find_tracks(control)? };
+        recording.settle_time(control)?;
         self.check_duration(recording.probe.duration)?;
         Ok(recording)
     }
@@ -139,6 +155,8 @@ pub struct Recording {
     tool: Ffmpeg,
     source: Arc<dyn Source>,
     probe: Probe,
+    timeline: Arc<Timeline>,
+    canvas: Arc<OnceLock<FrameFormat>>,
 }
 
 impl Recording {
@@ -147,52 +165,33 @@ impl Recording {
         &self.probe
     }
 
-    /// Delivers the sound at 16 kHz in one channel. Silence fills its gaps, so that the number of a
-    /// sample tells its time.
-    pub fn sound(
+    /// Returns the options with which ffmpeg keeps the stamps of the file, counted from time 0. Its own
+    /// repairs depend on the container, on the chosen tracks and on where it starts.
+    fn own_clock(&self) -> String {
+        format!("-copyts -itsoffset {:.6}", 0.0 - self.timeline.origin)
+    }
+
+    /// Starts to decode one track. ffmpeg writes Matroska in milliseconds, so the filters in `output`
+    /// multiply the stamps by 1000 to make them microseconds.
+    fn decode_track(
         &self,
+        index: u32,
+        input: &str,
+        output: &str,
         control: &Control,
-        sink: &mut dyn FnMut(&[i16]) -> io::Result<()>,
-    ) -> Result<()> {
-        let audio = self
-            .probe
-            .audio
-            .as_ref()
-            .ok_or_else(|| Reason::NoSound.because("the file has no sound"))?;
-        let filter = self.resampling(audio, 0.0, SPEECH_SAMPLES_PER_SECOND);
+    ) -> Result<FrameReader> {
+        let before = r"max(PREV_OUTPTS\,0)";
         let output = format!(
-            "{} -map 0:{} -af {filter} -ac 1 -flush_packets 0 -f s16le",
-            self.clock_keeper(),
-            audio.index
+            "-map 0:{index} -map_metadata -1 -map_chapters -1 {output} -write_crc32 0 \
+             -bsf setts=ts={before}+mod(PTS-{before}\\,{WRAP_MICROS}) -f matroska"
         );
-        let (mut pending, mut count) = (Vec::new(), 0);
-        self.run("", &output, control, &mut |bytes| {
-            pending.extend_from_slice(bytes);
-            let samples: Vec<_> =
-                pending.as_chunks().0.iter().map(|it| i16::from_le_bytes(*it)).collect();
-            pending.drain(..2 * samples.len());
-            count += samples.len() as u64;
-            self.tool.check_duration(Duration::from_secs(count) / SPEECH_SAMPLES_PER_SECOND)?;
-            sink(&samples).map_err(DecodeError::output)
-        })
+        self.start(format!("{} {input}", self.own_clock()), output, control).map(FrameReader::new)
     }
 
-    /// Returns an output that discards the picture. In a stream, ffmpeg would otherwise count time
-    /// from the start of the sound.
-    fn clock_keeper(&self) -> String {
-        let video = self.probe.video.as_ref().filter(|_| self.probe.is_stream());
-        video.map(|it| format!("-map 0:{} -c copy -f null -", it.index)).unwrap_or_default()
-    }
-
-    /// Returns the filters that make the sound continuous, and begin it after `lead` seconds.
-    fn resampling(&self, audio: &Audio, lead: f64, samples_per_second: u32) -> String {
-        let time = if audio.has_times { "PTS" } else { "N/SR/TB" };
-        // A rebuilt index knows the time of a piece of sound only from the frames around it.
-        let tolerance_seconds = if self.probe.is_reconstructed { 2.0 } else { 0.1 };
-        format!(
-            "asetpts={time}-{lead:.3}/TB,atrim=start=0,\
-             aresample={samples_per_second}:async=1:min_hard_comp={tolerance_seconds}:first_pts=0"
-        )
+    /// As [`Self::run`], but returns at once.
+    fn start(&self, input: String, output: String, control: &Control) -> Result<Running> {
+        let (recording, control) = (self.clone(), control.clone());
+        Running::start(move |stdout| recording.run(&input, &output, &control, stdout))
     }
 
     /// Returns ffmpeg or ffprobe with the original as its input.
@@ -204,6 +203,7 @@ impl Recording {
             .source(ORIGINAL, self.source.clone())
             .args(["-v", "error", "-protocol_whitelist", "file", "-format_whitelist", FORMATS])
             .args(["-max_pixels", &SIDE_PIXELS_MAX.pow(2).to_string()])
+            .args(self.probe.reach.split_whitespace())
             .args(options.split_whitespace())
             .args(["-i", &Program::path(ORIGINAL)])
     }
@@ -211,8 +211,7 @@ impl Recording {
     /// Runs ffmpeg with options for its input and its output. None has text from the file.
     fn run(&self, input: &str, output: &str, control: &Control, stdout: Output) -> Result<()> {
         let threads = control.threads().to_string();
-        let input =
-            format!("-nostdin -filter_threads 1 -threads {threads} -reinit_filter:v 0 {input}");
+        let input = format!("-nostdin -filter_threads 1 -threads {threads} {input}");
         let program = self.program(&self.tool.ffmpeg, &input).args(output.split_whitespace());
         self.tool
             .sandbox

@@ -1,4 +1,4 @@
-//! As much of Matroska as carries raw frames with their times from one ffmpeg, and to another.
+//! As much of Matroska as carries raw frames and sound with their times from one ffmpeg, and to another.
 
 use std::time::Duration;
 
@@ -37,6 +37,7 @@ const SIMPLE_BLOCK: u64 = 0xa3;
 const UNKNOWN_SIZE: usize = (1 << 56) - 1;
 /// A block starts with its track, a time within its cluster, and flags.
 const BLOCK_HEADER_BYTES: usize = 4;
+const SOUND_BLOCK_BYTES_MAX: usize = 16 << 20;
 const OTHER_ELEMENT_BYTES_MAX: usize = 1 << 20;
 
 /// The type of a track, and also its number.
@@ -70,7 +71,7 @@ pub struct SoundFormat {
     pub channels: u32,
 }
 
-/// Reads a stream with one track of raw frames.
+/// Reads a stream with one track of raw frames or of raw sound.
 pub struct FrameReader {
     input: Running,
     format: FrameFormat,
@@ -96,11 +97,34 @@ impl FrameReader {
 
     /// Returns the time stamp and the pixels of the next frame.
     pub fn read(&mut self) -> Result<Option<(u64, Vec<u8>)>> {
+        let Some(bytes) = self.find_block()? else { return Ok(None) };
+        let (width, height) = (side(self.format.width)?, side(self.format.height)?);
+        let is_frame = bytes == width * height + 2 * width.div_ceil(2) * height.div_ceil(2);
+        if is_frame { self.block(bytes).map(Some) } else { Err(invalid_output()) }
+    }
+
+    /// Returns the time stamp and the samples of the next block of sound.
+    pub(crate) fn read_sound(&mut self) -> Result<Option<(u64, Vec<u8>)>> {
+        let Some(bytes) = self.find_block()? else { return Ok(None) };
+        if bytes <= SOUND_BLOCK_BYTES_MAX {
+            self.block(bytes).map(Some)
+        } else {
+            Err(invalid_output())
+        }
+    }
+
+    /// Returns the size of the content of the next block.
+    fn find_block(&mut self) -> Result<Option<usize>> {
         while self.input.has_more()? {
             let (id, size) = (self.marked_number()?, self.marked_number()?);
             match (id, (size - (1 << size.ilog2())) as usize) {
                 (SEGMENT | TRACKS | TRACK_ENTRY | VIDEO | COLOUR | CLUSTER | BLOCK_GROUP, _) => {}
-                (SIMPLE_BLOCK | BLOCK, size) => return self.block(size).map(Some),
+                (SIMPLE_BLOCK | BLOCK, size) => {
+                    return size
+                        .checked_sub(BLOCK_HEADER_BYTES)
+                        .map(Some)
+                        .ok_or_else(invalid_output);
+                }
                 (_, size @ ..=OTHER_ELEMENT_BYTES_MAX) => {
                     let value = big_endian(0, &self.input.read_exact(size)?);
                     self.note(id, value);
@@ -135,13 +159,8 @@ impl FrameReader {
         }
     }
 
-    fn block(&mut self, size: usize) -> Result<(u64, Vec<u8>)> {
+    fn block(&mut self, bytes: usize) -> Result<(u64, Vec<u8>)> {
         self.has_begun = true;
-        let (width, height) = (side(self.format.width)?, side(self.format.height)?);
-        let bytes = width * height + 2 * width.div_ceil(2) * height.div_ceil(2);
-        if size != BLOCK_HEADER_BYTES + bytes {
-            return Err(invalid_output());
-        }
         let header = self.input.read_exact(BLOCK_HEADER_BYTES)?;
         let offset = i16::from_be_bytes([header[1], header[2]]);
         Ok((self.cluster_time.saturating_add_signed(offset.into()), self.input.read_exact(bytes)?))

@@ -2,8 +2,12 @@
 //!
 //! It masks the original as the rendering does, and allows only the error that the encoders add. It
 //! encodes and draws nothing, so it needs neither the worker's ffmpeg nor its font.
+//!
+//! That alone would repeat a mistake of the rendering. So `declared.rs` also holds the copy against the
+//! plan, and against the time stamps of the original.
 
 mod blocks;
+mod declared;
 mod frames;
 mod samples;
 
@@ -49,6 +53,7 @@ pub struct Difference {
 pub enum DifferenceKind {
     Tracks,
     Size,
+    Timeline,
     MissingFrames,
     AddedFrames,
     FrameOrder,
@@ -66,6 +71,9 @@ impl DifferenceKind {
         match self {
             Self::Tracks => "the copy lacks a track, or has a further one",
             Self::Size => "the picture has another size or shape",
+            Self::Timeline => {
+                "the copy has another length than its part of the original, or is not continuous"
+            }
             Self::MissingFrames => "frames of the original are missing",
             Self::AddedFrames => "the copy has frames where the original has none",
             Self::FrameOrder => "frames are swapped or repeated",
@@ -84,7 +92,7 @@ impl fmt::Display for Difference {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         let [start, end] = [self.start_ms, self.end_ms].map(|it| it as f64 / 1e3);
         match self.kind {
-            DifferenceKind::Tracks | DifferenceKind::Size => {}
+            DifferenceKind::Tracks | DifferenceKind::Size | DifferenceKind::Timeline => {}
             _ if self.start_ms == self.end_ms => write!(formatter, "at {start:.3} s: ")?,
             _ => write!(formatter, "from {start:.3} s to {end:.3} s: ")?,
         }
@@ -131,10 +139,20 @@ pub fn compare_files(original: &Path, copy: &Path, plan: &Plan) -> Result<Compar
 /// Compares every frame and all sound of a copy with its original.
 pub fn compare(work: Work, copy: &Recording) -> Result<Comparison> {
     work.check_span()?;
+    let result = compare_decoded(work, copy)?;
+    // An older worker, or one whose ffmpeg cannot convert HDR, has left fields and colours as they are.
+    let stored = work.original.as_stored().filter(|_| !result.differences.is_empty());
+    let Some(original) = &stored else { return Ok(result) };
+    let other =
+        compare_decoded(Work { original, ..work }, copy.as_stored().as_ref().unwrap_or(copy))?;
+    Ok(if other.differences.is_empty() { other } else { result })
+}
+
+fn compare_decoded(work: Work, copy: &Recording) -> Result<Comparison> {
     let (mut result, ours, theirs) = (Comparison::default(), work.original.probe(), copy.probe());
     let [expected, found] = [work.original, copy]
         .map(|it| (it.probe().video.is_some(), it.sound_format().map(|sound| sound.channels)));
-    let tracks = usize::from(ours.video.is_some()) + usize::from(ours.audio.is_some());
+    let tracks = usize::from(ours.video.is_some()) + usize::from(!ours.sounds.is_empty());
     if expected != found || theirs.tracks != tracks {
         result.note(DifferenceKind::Tracks, Duration::ZERO, None);
     }
@@ -144,6 +162,9 @@ pub fn compare(work: Work, copy: &Recording) -> Result<Comparison> {
     };
     if let Some(format) = copy.sound_format().and(work.original.sound_format()) {
         samples::compare(work, copy, format, last_frame, &mut result)?;
+    }
+    if !declared::keeps_timeline(work, copy)? {
+        result.note(DifferenceKind::Timeline, Duration::ZERO, None);
     }
     result.differences.sort_by_key(|it| it.start_ms);
     Ok(result)

@@ -110,14 +110,8 @@ impl Picture {
     }
 }
 
-/// Lays the photo on white. Transparent pixels have colours too, which no editor has seen.
 impl From<Photo> for Picture {
-    fn from(Photo { width, height, rgba }: Photo) -> Self {
-        let mut bytes = Vec::with_capacity(3 * width * height);
-        for colour in 0..3 {
-            let ink = |it: &[u8; 4]| u16::from(255 - it[colour]) * u16::from(it[3]) / 255;
-            bytes.extend(rgba.as_chunks().0.iter().map(|it| 255 - ink(it) as u8));
-        }
-        Self { width, height, colours: Colours::Rgb, bytes }
+    fn from(Photo { width, height, planes }: Photo) -> Self {
+        Self { width, height, colours: Colours::Rgb, bytes: planes }
     }
 }

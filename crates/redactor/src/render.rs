@@ -6,7 +6,7 @@
 use std::{io::Write, path::Path, time::Duration};
 
 use custos_core::redaction::{Mask, MaskKind, PictureSize};
-use custos_decoder::{DecodeError, Feed, FrameFormat, Reason};
+use custos_decoder::{DecodeError, Feed, FrameFormat, Piece, Reason};
 
 use crate::{
     Result, Work,
@@ -15,9 +15,6 @@ use crate::{
     picture::Picture,
     sound::Sound,
 };
-
-/// The encoder writes no sound that is shorter.
-const SOUND_MIN: Duration = Duration::from_millis(80);
 
 /// What kind of file a copy is.
 #[derive(Debug)]
@@ -39,12 +36,24 @@ pub fn render(work: Work, font: Option<&Path>, output: &mut dyn Write) -> Result
         Some(photo) if original.probe().is_photo() => return write_photo(work, photo, output),
         others => others,
     };
-    let formats = (pictures.as_ref().and_then(Pictures::format), original.sound_format());
-    let sound = formats.1.map(|it| Sound::open(original, it, plan, control)).transpose()?;
     let media_type = if pictures.is_some() { "video/mp4" } else { "audio/mp4" };
-    let supply = move |feed: &mut Feed| interleave(work, pictures, sound, feed);
-    let settings =
-        ffmpeg.encode(formats, control, supply, &mut |it| output.write_all(it.bytes()))?;
+    let mut feed = Feed::default();
+    if let Some(mut pictures) = pictures
+        && let Some(format) = pictures.format()
+    {
+        feed =
+            feed.with_frames(format, move || Ok(pictures.read()?.map(|(at, it)| (at, it.bytes))));
+    }
+    if let Some(format) = original.sound_format() {
+        let mut sound = Sound::open(original, format, plan, control)?;
+        feed = feed.with_sound(format, move || sound.read());
+    }
+    let settings = ffmpeg.encode(feed, control, &mut |piece| {
+        if let Piece::Fragment { start, .. } = piece {
+            work.advance(start);
+        }
+        output.write_all(piece.bytes())
+    })?;
     Ok(Rendered { media_type, settings })
 }
 
@@ -106,33 +115,4 @@ fn write_photo(work: Work, mut photo: Pictures, output: &mut dyn Write) -> Resul
         DecodeError::new(Reason::OutputFailed, format!("cannot deliver the output: {error}"))
     })?;
     Ok(Rendered { media_type: "image/png", settings: "-pix_fmt rgb24 -c:v png".to_owned() })
-}
-
-fn interleave(
-    work: Work,
-    mut pictures: Option<Pictures>,
-    mut sound: Option<Sound>,
-    feed: &mut Feed,
-) -> Result<()> {
-    while let Some(pictures) = &mut pictures
-        && let Some((time, picture)) = pictures.read()?
-    {
-        // Silence continues a sound that ends early, because players would wait for it.
-        while let Some(sound) = sound.as_mut().filter(|it| it.time() < time.max(SOUND_MIN)) {
-            let (time, mut block) = (sound.time(), sound.read()?);
-            block.resize(sound.block_bytes(), 0);
-            feed.sound(time, &block)?;
-        }
-        feed.frame(time, &picture.bytes)?;
-        work.advance(time);
-    }
-    while let Some(sound) = &mut sound {
-        let (time, block) = (sound.time(), sound.read()?);
-        if block.is_empty() {
-            break;
-        }
-        feed.sound(time, &block)?;
-        work.advance(time);
-    }
-    Ok(())
 }

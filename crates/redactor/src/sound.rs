@@ -3,7 +3,7 @@
 use std::{ops::Range, time::Duration};
 
 use custos_core::redaction::{MaskKind, Plan, TIME_MS_MAX};
-use custos_decoder::{Control, Recording, Running, SoundFormat};
+use custos_decoder::{Control, Recording, Samples, SoundFormat};
 
 use crate::Result;
 
@@ -14,7 +14,7 @@ const BLOCKS_PER_SECOND: u64 = 25;
 /// All positions count samples of one channel from the start of the file.
 pub(crate) struct Sound {
     pub(crate) format: SoundFormat,
-    samples: Running,
+    samples: Samples,
     span: Range<u64>,
     position: u64,
     muted: Vec<Range<u64>>,
@@ -45,16 +45,6 @@ impl Sound {
     /// Returns the time of the next block, from the start of the span.
     pub(crate) fn time(&self) -> Duration {
         Duration::from_secs(self.position - self.span.start) / self.format.rate
-    }
-
-    pub(crate) fn block_bytes(&self) -> usize {
-        self.bytes(self.next_block().end - self.position)
-    }
-
-    /// Whether all of the next block is muted.
-    pub(crate) fn is_muted(&self) -> bool {
-        let block = self.next_block();
-        self.muted.iter().any(|it| it.start <= block.start && block.end <= it.end)
     }
 
     /// Returns the next block. The last one is shorter, and those after it are empty.

@@ -1,5 +1,5 @@
 //! What the media worker parses outside the sandbox: an MP4 without its index, the healthy file
-//! that lends its settings, and the output of ffmpeg.
+//! that lends its settings, the boxes of a HEIC photo, and the output of ffmpeg.
 
 use std::sync::Arc;
 
@@ -60,4 +60,12 @@ pub(crate) fn orientation_seeds() -> Vec<Vec<u8>> {
     let starts: [&[u8]; 2] =
         [b"\xff\xd8\xff\xe1\0\x22Exif\0\0", b"\x89PNG\r\n\x1a\n\0\0\0\x1aeXIf"];
     starts.map(|it| [it, tiff].concat()).into()
+}
+
+pub(crate) fn heif_tiles(input: &[u8]) -> bool {
+    matches!(custos_decoder::unpack_heif(&input.to_vec()), Ok(Some(_)))
+}
+
+pub(crate) fn heif_tiles_seeds() -> Vec<Vec<u8>> {
+    ["photo", "tiles"].map(|it| read(&format!("crates/redactor/tests/recordings/{it}.heic"))).into()
 }

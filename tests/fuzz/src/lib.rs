@@ -74,6 +74,7 @@ targets! {
     decoder::pieces, decoder::pieces_seeds;
     decoder::raw_frames, decoder::raw_frames_seeds;
     decoder::orientation, decoder::orientation_seeds;
+    decoder::heif_tiles, decoder::heif_tiles_seeds;
     files::policy, files::policy_seeds;
     files::import, files::import_seeds;
     files::archive, files::archive_seeds;

@@ -90,6 +90,7 @@ tests!(
     pieces,
     raw_frames,
     orientation,
+    heif_tiles,
     policy,
     import,
     archive,

@@ -1,29 +1,36 @@
-//! Encodes pixels and samples that the caller supplies. These runs of ffmpeg cannot read an original.
+//! Encodes pixels and samples that the caller supplies.
 
 use std::{
-    io::{self, PipeWriter, Write},
+    io,
     path::Path,
     sync::Arc,
     thread::{self, Builder},
     time::Duration,
 };
 
-use super::{
-    Ffmpeg, PROCESSOR_TIME_FACTOR,
-    copies::{AAC_DELAY_SAMPLES, CONTAINER, SAMPLES_PER_SECOND},
-    nothing_decoded,
-};
+use super::{Ffmpeg, PROCESSOR_TIME_FACTOR, feed::Feed, nothing_decoded};
 use crate::{
-    Control, FrameFormat, Limits, PIECE_DURATION, Piece, Program, Sink, SoundFormat, Splitter,
+    Control, FrameFormat, Limits, PIECE_DURATION, Piece, Program, Sink, Splitter,
     error::{DecodeError, Reason, Result},
-    matroska::{self, Track},
     running::invalid_output,
 };
 
+/// [`Ffmpeg::encode`] repeats a frame that has stood for this long.
+pub const STILL_MAX: Duration = Duration::from_secs(6);
+
+/// `frag_discont` keeps the time of the first fragment. Where key frames are rare, the limits bound
+/// the memory, and keep a `moof` below the 32 KiB that ffmpeg can write to a pipe.
+const CONTAINER: &str = "-map_metadata -1 -map_chapters -1 -avoid_negative_ts disabled \
+    -movflags frag_keyframe+empty_moov+default_base_moof+frag_discont+negative_cts_offsets \
+    -min_frag_duration 900000 -frag_duration 15000000 -frag_size 16M -f mp4";
+const OUTPUT: [&str; 5] = ["-fflags", "+bitexact", "-flags", "+bitexact", "pipe:1"];
+const SAMPLES_PER_SECOND: u32 = 48_000;
+/// The encoder puts this many samples before the sound. Leaving out as many keeps it in step.
+const AAC_DELAY_SAMPLES: u32 = 1024;
 /// A constant quantizer without deblocking bounds the error of every block, on which the comparison with
 /// the original relies. The result depends on the number of threads. The filter removes all SEI.
 const H264: &str = "-c:v libx264 -preset superfast -qp 23 -bf 0 -sc_threshold 0 -threads 3 \
-    -x264-params no-deblock=1 -enc_time_base:v 1/90000 -bsf:v filter_units=remove_types=6";
+    -x264-params no-deblock=1 -bsf:v filter_units=remove_types=6";
 /// Without these two tools, AAC keeps the shape of the wave.
 const AAC: &str = "-c:a aac -aac_coder fast -aac_pns 0 -aac_is 0";
 const AAC_KILOBITS_PER_CHANNEL: u32 = 96;
@@ -31,41 +38,70 @@ const AAC_KILOBITS_PER_CHANNEL: u32 = 96;
 const STALL: Duration = Duration::from_mins(30);
 const INPUT: &str = "input";
 
-/// Takes the frames and the sound for an encoder, in the order of their times.
-pub struct Feed(PipeWriter);
+/// What tells a viewing copy from a redacted one.
+pub(super) struct Encoding<'a> {
+    pub(super) picture: &'a str,
+    pub(super) sound: &'a str,
+    /// The time of the first fragment.
+    pub(super) start: Duration,
+    pub(super) still_max: Duration,
+}
 
-impl Feed {
-    /// Adds a frame.
-    pub fn frame(&mut self, time: Duration, pixels: &[u8]) -> Result<()> {
-        self.write(&matroska::block_header(Track::Picture, time, pixels.len()))?;
-        self.write(pixels)
-    }
-
-    /// Adds samples, which follow the earlier ones without a gap.
-    pub fn sound(&mut self, time: Duration, samples: &[u8]) -> Result<()> {
-        self.write(&matroska::block_header(Track::Sound, time, samples.len()))?;
-        self.write(samples)
-    }
-
-    fn write(&mut self, bytes: &[u8]) -> Result<()> {
-        self.0.write_all(bytes).map_err(DecodeError::output)
-    }
+pub(super) fn sound_filters() -> String {
+    format!("-af asetpts=N,aresample={SAMPLES_PER_SECOND},atrim=start_sample={AAC_DELAY_SAMPLES}")
 }
 
 impl Ffmpeg {
-    /// Makes an MP4 like a viewing copy, but keeps the size and the times of the frames. Their sides
-    /// must be even. Returns the settings.
-    pub fn encode(
+    /// Makes an MP4 like a viewing copy, but with a bounded error. The sides of the frames must be even.
+    /// This run of ffmpeg cannot read an original. Returns the settings.
+    pub fn encode(&self, feed: Feed, control: &Control, sink: Sink<Piece>) -> Result<String> {
+        let kilobits = feed.formats().1.map_or(0, |it| AAC_KILOBITS_PER_CHANNEL * it.channels);
+        let sound = &format!("{AAC} -b:a {kilobits}k");
+        let encoding =
+            Encoding { picture: H264, sound, start: Duration::ZERO, still_max: STILL_MAX };
+        self.encode_as(encoding, feed, control, sink)
+    }
+
+    pub(super) fn encode_as(
         &self,
-        (frames, sound): (Option<FrameFormat>, Option<SoundFormat>),
+        Encoding { picture, sound, start, still_max }: Encoding,
+        mut feed: Feed,
         control: &Control,
-        supply: impl FnOnce(&mut Feed) -> Result<()> + Send,
         sink: Sink<Piece>,
     ) -> Result<String> {
+        let mut settings = match feed.formats().0 {
+            Some(FrameFormat { pixel_aspect, .. }) => format!(
+                "-vf setsar={pixel_aspect:.6}:max=1000 {} {picture} -enc_time_base:v 1/90000 \
+                 -force_key_frames expr:gte(t+1e-6,n_forced*{})",
+                self.keep_frame_times(),
+                PIECE_DURATION.as_secs()
+            ),
+            None => format!("-frag_duration {}", PIECE_DURATION.as_micros()),
+        };
+        settings.extend(feed.formats().1.map(|_| format!(" {} {sound}", sound_filters())));
+        feed.still_max = still_max;
+        // Both tracks go on to the end, so the muxer can wait for each however rare its frames are.
+        let output =
+            format!("{settings} -max_interleave_delta 0 -output_ts_offset {}", start.as_secs());
+        self.write_mp4(self.without_input(), feed, &output, control, sink).map(|()| settings)
+    }
+
+    /// Runs a program with the feed as its last input, unless that is empty.
+    pub(super) fn write_mp4(
+        &self,
+        mut program: Program,
+        feed: Feed,
+        output: &str,
+        control: &Control,
+        sink: Sink<Piece>,
+    ) -> Result<()> {
         let (reader, writer) = io::pipe().map_err(DecodeError::system)?;
-        let settings = self.encoder_options(frames, sound);
-        let input = format!("-copyts -probesize 32 -f matroska -i {}", Program::path(INPUT));
-        let program = self.encoder(&format!("{input} {CONTAINER} {settings}")).pipe(INPUT, reader);
+        let feed = Some(feed).filter(|it| !matches!(it.formats(), (None, None)));
+        if feed.is_some() {
+            let input = format!("-copyts -probesize 32 -f matroska -i {}", Program::path(INPUT));
+            program = program.args(input.split_whitespace()).pipe(INPUT, reader);
+        }
+        let program = program.args(format!("{CONTAINER} {output}").split_whitespace()).args(OUTPUT);
         let (mut splitter, mut has_fragment) = (Splitter::default(), false);
         let mut deliver = |bytes: &[u8]| {
             splitter.push(bytes)?.into_iter().try_for_each(|piece| {
@@ -77,10 +113,8 @@ impl Ffmpeg {
             })
         };
         thread::scope(|scope| {
-            let supplier = Builder::new().spawn_scoped(scope, move || {
-                let mut feed = Feed(writer);
-                feed.write(&matroska::header(frames, sound)).and_then(|()| supply(&mut feed))
-            });
+            let supplier = Builder::new()
+                .spawn_scoped(scope, move || feed.map_or(Ok(()), |it| it.write(&writer)));
             let supplier = supplier.map_err(DecodeError::system)?;
             let encoded = self.sandbox.stream(program, control, &mut deliver).map(drop);
             // The side that has failed first knows the cause.
@@ -89,25 +123,7 @@ impl Ffmpeg {
                 supplied => supplied.and(encoded),
             }
         })?;
-        if has_fragment { Ok(settings) } else { Err(nothing_decoded()) }
-    }
-
-    fn encoder_options(&self, frames: Option<FrameFormat>, sound: Option<SoundFormat>) -> String {
-        let picture = match frames {
-            Some(FrameFormat { pixel_aspect, .. }) => format!(
-                "-vf setsar={pixel_aspect:.6}:max=1000 {} {H264} \
-                 -force_key_frames expr:gte(t,n_forced*{})",
-                self.keep_frame_times(),
-                PIECE_DURATION.as_secs()
-            ),
-            None => format!("-frag_duration {}", PIECE_DURATION.as_micros()),
-        };
-        let Some(SoundFormat { channels, .. }) = sound else { return picture };
-        format!(
-            "{picture} -af asetpts=N,aresample={SAMPLES_PER_SECOND},\
-             atrim=start_sample={AAC_DELAY_SAMPLES} {AAC} -b:a {}k",
-            AAC_KILOBITS_PER_CHANNEL * channels
-        )
+        if has_fragment { Ok(()) } else { Err(nothing_decoded()) }
     }
 
     /// Returns the option with which no frame is repeated or dropped. Version 5.1 has renamed it.
@@ -145,7 +161,7 @@ impl Ffmpeg {
         if files.len() == pictures.len() { Ok(files) } else { Err(invalid_output()) }
     }
 
-    fn stills(
+    pub(super) fn stills(
         &self,
         [width, height]: [usize; 2],
         planes: Vec<u8>,
@@ -187,11 +203,13 @@ impl Ffmpeg {
     }
 
     fn encoder(&self, options: &str) -> Program {
+        self.without_input().args(options.split_whitespace()).args(OUTPUT)
+    }
+
+    fn without_input(&self) -> Program {
         let processor_time = self.duration_max.saturating_mul(PROCESSOR_TIME_FACTOR);
         Program::new(&self.ffmpeg)
             .limits(Limits { processor_time, stall: STALL, ..Limits::default() })
             .args(["-nostdin", "-v", "error", "-filter_threads", "1"])
-            .args(options.split_whitespace())
-            .args(["-fflags", "+bitexact", "-flags", "+bitexact", "pipe:1"])
     }
 }

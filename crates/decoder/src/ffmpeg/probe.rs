@@ -1,10 +1,10 @@
 //! Asks ffprobe what a file holds.
 
-use std::{str::FromStr, time::Duration};
+use std::{collections::BTreeMap, str::FromStr, time::Duration};
 
 use super::{Recording, SIDE_PIXELS_MAX};
 use crate::{
-    Control,
+    Control, Heif,
     error::{DecodeError, Reason, Result},
     sandbox::{append, check_exit},
 };
@@ -12,7 +12,17 @@ use crate::{
 const QUESTION: &str = "-of compact -read_intervals %+#60 -show_entries \
     format=format_name,start_time,duration:packet=stream_index,pts_time,flags:\
     stream=index,codec_type,codec_name,profile,width,height,pix_fmt,has_b_frames,\
-    avg_frame_rate,r_frame_rate,channels,sample_rate:stream_disposition=attached_pic";
+    avg_frame_rate,r_frame_rate,field_order,color_transfer,channels,sample_rate,sample_fmt:\
+    stream_disposition=default,attached_pic";
+/// Reads until the formats of all tracks are known, and keeps no packet.
+const WHOLE_STREAM: &str = "-probesize 1T -analyzeduration 1T -fflags nobuffer";
+/// How far ffmpeg looks for tracks before it starts. It keeps all that in memory.
+const REACHES: [&str; 3] = [
+    "-probesize 32M -analyzeduration 1T",
+    "-probesize 256M -analyzeduration 1T",
+    "-probesize 1G -analyzeduration 1T",
+];
+const SOUND_TRACKS_MAX: usize = 8;
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 const NAME_BYTES_MAX: usize = 32;
 const PACKET_SECONDS_MAX: f64 = 5.0;
@@ -27,18 +37,22 @@ pub struct Probe {
     pub format: String,
     /// Zero for a photo.
     pub duration: Duration,
-    /// The first track with pictures.
+    /// The track with pictures that the file marks as its default, or else the first one.
     pub video: Option<Video>,
-    /// The first track with sound that can be decoded.
-    pub audio: Option<Audio>,
+    /// All tracks with sound that can be decoded.
+    pub sounds: Vec<Audio>,
     /// The number of tracks of all kinds.
     pub tracks: usize,
     /// Whether the index was rebuilt, so that all times are estimates.
     pub is_reconstructed: bool,
     /// The file's own clock at its start.
     pub(super) start_seconds: f64,
-    /// Whether that clock runs without a jump, if the whole file was read to see it.
-    pub(super) has_steady_clock: Option<bool>,
+    pub(super) stated_duration: Option<Duration>,
+    pub(super) picture_tracks: usize,
+    pub(super) has_picture_gap: bool,
+    /// The options with which ffmpeg finds all tracks.
+    pub(super) reach: &'static str,
+    pub(super) heif: Option<Heif>,
 }
 
 /// A track with pictures.
@@ -53,9 +67,23 @@ pub struct Video {
     pub(super) index: u32,
     pub(super) average_rate: f64,
     /// A whole number of frames per second that has room for the frames of the original.
-    pub(super) output_rate: u32,
+    pub(super) whole_rate: u32,
     /// Whether browsers can play its frames, and their times survive a change of container.
     pub(super) can_be_kept: bool,
+    pub(super) is_interlaced: bool,
+    /// The name that ffmpeg has for its transfer function, if it is HDR.
+    pub(super) hdr_transfer: Option<&'static str>,
+}
+
+impl Video {
+    /// Returns how long a frame lasts on average.
+    pub fn interval(&self) -> Duration {
+        Duration::from_secs_f64(self.average_rate.recip())
+    }
+
+    pub(super) fn needs_conversion(&self) -> bool {
+        self.is_interlaced || self.hdr_transfer.is_some()
+    }
 }
 
 /// A track with sound.
@@ -73,7 +101,16 @@ pub struct Audio {
 impl Probe {
     /// Whether the format has no index, and a clock that can jump.
     pub(super) fn is_stream(&self) -> bool {
-        matches!(&*self.format, "mpeg" | "mpegts" | "dhav")
+        self.is_mpeg_stream() || self.format == "dhav"
+    }
+
+    pub(super) fn is_mpeg_stream(&self) -> bool {
+        matches!(&*self.format, "mpeg" | "mpegts")
+    }
+
+    /// Whether it is sound without stamps, whose duration ffmpeg guesses from the first packets.
+    pub(super) fn is_bare_sound(&self) -> bool {
+        matches!(&*self.format, "mp3" | "aac" | "ac3" | "amr")
     }
 
     /// Whether a seek finds the key frame before a time.
@@ -83,7 +120,7 @@ impl Probe {
 
     /// Whether it is one still picture.
     pub fn is_photo(&self) -> bool {
-        self.format.ends_with("_pipe")
+        self.format.ends_with("_pipe") || self.heif.is_some()
     }
 }
 
@@ -100,7 +137,7 @@ impl<'a> Line<'a> {
         self.number(key).filter(|it: &f64| it.abs() < SECONDS_MAX)
     }
 
-    fn number<T: FromStr>(self, key: &str) -> Option<T> {
+    pub(super) fn number<T: FromStr>(self, key: &str) -> Option<T> {
         self.text(key).parse().ok()
     }
 
@@ -116,16 +153,65 @@ impl<'a> Line<'a> {
     }
 }
 
+/// What ffprobe has said.
+struct Answer {
+    text: String,
+    messages: String,
+}
+
+impl Answer {
+    fn probe(&self) -> Result<Probe> {
+        parse(&self.text).map_err(|error| explain(error, &self.messages))
+    }
+
+    /// Returns the numbers and codecs of the tracks with picture or sound.
+    fn codecs(&self) -> Vec<[&str; 2]> {
+        let all = tracks(&self.text, "video").chain(tracks(&self.text, "audio"));
+        all.map(|it| [it.text("index"), it.text("codec_name")]).collect()
+    }
+
+    /// A stream tells the format of a track only where that begins. Only MPEG-TS lists its tracks.
+    fn can_lack_track(&self) -> bool {
+        let format = section(&self.text, "format").next().map(|it| it.text("format_name"));
+        [("video", "width"), ("audio", "channels")].into_iter().any(|(kind, field)| {
+            let least = tracks(&self.text, kind).map(|it| it.number(field).unwrap_or(0_u32)).min();
+            match format {
+                Some("mpegts") => least == Some(0),
+                Some("mpeg" | "dhav" | "flv") => least <= Some(0),
+                _ => false,
+            }
+        })
+    }
+}
+
 impl Recording {
-    pub(super) fn read_headers(&self, control: &Control) -> Result<Probe> {
-        let (program, mut answer) = (self.program(&self.tool.ffprobe, QUESTION), Vec::new());
-        let (status, finished) = self
-            .tool
-            .sandbox
-            .execute(&program, control, &mut |it| append(&mut answer, it, ANSWER_BYTES_MAX))?;
-        let probe = check_exit(status, &finished.stderr)
-            .and_then(|()| parse(&String::from_utf8_lossy(&answer)));
-        probe.map_err(|error| explain(error, &finished.stderr))
+    pub(super) fn find_tracks(&self, control: &Control) -> Result<Probe> {
+        let mut start = self.ask("", control)?;
+        if !start.can_lack_track() {
+            return start.probe();
+        }
+        let whole = self.ask(WHOLE_STREAM, control)?;
+        let (mut reach, mut further) = ("", REACHES.into_iter());
+        while start.codecs() != whole.codecs() {
+            reach = further.next().ok_or_else(|| {
+                Reason::Unmappable
+                    .because("a track begins only after the first gigabyte of the file")
+            })?;
+            start = self.ask(reach, control)?;
+        }
+        // Only the answer about the start has the first packets.
+        let (whole, video) = (whole.probe()?, start.probe().ok().and_then(|it| it.video));
+        let late = whole.video.clone().map(|it| Video { can_be_kept: false, ..it });
+        Ok(Probe { reach, video: video.or(late), ..whole })
+    }
+
+    fn ask(&self, options: &str, control: &Control) -> Result<Answer> {
+        let program = self.program(&self.tool.ffprobe, &format!("{options} {QUESTION}"));
+        let mut text = Vec::new();
+        let mut keep = |it: &[u8]| append(&mut text, it, ANSWER_BYTES_MAX);
+        let (status, finished) = self.tool.sandbox.execute(&program, control, &mut keep)?;
+        check_exit(status, &finished.stderr).map_err(|error| explain(error, &finished.stderr))?;
+        Ok(Answer { text: String::from_utf8_lossy(&text).into(), messages: finished.stderr })
     }
 }
 
@@ -147,7 +233,7 @@ fn explain(error: DecodeError, messages: &str) -> DecodeError {
     }
 }
 
-fn too_large() -> DecodeError {
+pub(crate) fn too_large() -> DecodeError {
     Reason::TooLarge
         .because(format!("the picture is wider or higher than {SIDE_PIXELS_MAX} pixels"))
 }
@@ -160,24 +246,39 @@ fn section<'a>(answer: &'a str, name: &'a str) -> impl Iterator<Item = Line<'a>>
     answer.lines().filter(move |it| it.split('|').any(|field| field == name)).map(Line)
 }
 
+/// ffprobe lists the tracks of MPEG-TS twice: first with their program, and without a disposition.
+fn tracks<'a>(answer: &'a str, kind: &'a str) -> impl Iterator<Item = Line<'a>> {
+    let all = section(answer, "stream").filter(move |it| it.text("codec_type") == kind);
+    let numbered = BTreeMap::from_iter(all.map(|it| (it.number::<u32>("index"), it)));
+    numbered.into_values().filter(|it| it.text("disposition:attached_pic") != "1")
+}
+
 fn packets(answer: &str, track: u32) -> impl Iterator<Item = Line<'_>> {
     section(answer, "packet").filter(move |it| it.number("stream_index") == Some(track))
 }
 
 fn parse(answer: &str) -> Result<Probe> {
     let format = section(answer, "format").next().ok_or_else(unrecognized)?;
-    let tracks = |kind| section(answer, "stream").filter(move |it| it.text("codec_type") == kind);
+    let stated_duration = format.seconds("duration").map(|it| Duration::from_secs_f64(it.max(0.0)));
     let mut probe = Probe {
         format: format.name("format_name"),
-        duration: Duration::from_secs_f64(format.seconds("duration").unwrap_or(0.0).max(0.0)),
+        duration: stated_duration.unwrap_or_default(),
+        stated_duration,
+        picture_tracks: tracks(answer, "video").count(),
         start_seconds: format.seconds("start_time").unwrap_or(0.0),
         tracks: section(answer, "stream").count(),
         ..Probe::default()
     };
-    probe.audio = tracks("audio").find_map(|it| audio(it, answer, &probe));
-    let track = tracks("video").find(|it| it.text("disposition:attached_pic") != "1");
+    probe.sounds = tracks(answer, "audio").filter_map(|it| audio(it, answer, &probe)).collect();
+    if probe.sounds.len() > SOUND_TRACKS_MAX {
+        let count = probe.sounds.len();
+        return Err(Reason::Unmappable.because(format!(
+            "the file has {count} sound tracks; the limit is {SOUND_TRACKS_MAX}"
+        )));
+    }
+    let track = tracks(answer, "video").min_by_key(|it| it.text("disposition:default") != "1");
     probe.video = track.map(|it| video(it, answer, &probe)).transpose()?;
-    if probe.video.is_none() && probe.audio.is_none() { Err(unrecognized()) } else { Ok(probe) }
+    if probe.video.is_none() && probe.sounds.is_empty() { Err(unrecognized()) } else { Ok(probe) }
 }
 
 fn codec(track: Line) -> Option<String> {
@@ -185,11 +286,13 @@ fn codec(track: Line) -> Option<String> {
 }
 
 fn audio(track: Line, answer: &str, file: &Probe) -> Option<Audio> {
-    let channels = track.number("channels").filter(|it| *it > 0)?;
+    let channels =
+        track.number("channels").filter(|it| *it > 0 && track.text("sample_fmt") != "unknown")?;
     let index = track.number("index")?;
     // AVI has no times. ffmpeg computes them from a header that is often wrong for ADPCM.
     let second = packets(answer, index).nth(1).and_then(|it| it.seconds("pts_time"));
-    let has_times = file.format != "avi" || second.is_none_or(|it| it < PACKET_SECONDS_MAX);
+    let has_times = !file.is_bare_sound()
+        && (file.format != "avi" || second.is_none_or(|it| it < PACKET_SECONDS_MAX));
     let rate = track.number("sample_rate").unwrap_or(0);
     Some(Audio { codec: codec(track)?, index, channels, rate, has_times })
 }
@@ -221,12 +324,17 @@ fn video(track: Line, answer: &str, file: &Probe) -> Result<Video> {
         it.text("flags").starts_with("K_") && (0.0..0.25).contains(&delay)
     });
     Ok(Video {
+        is_interlaced: matches!(track.text("field_order"), "tt" | "bb" | "tb" | "bt")
+            || codec == "dvvideo",
+        hdr_transfer: ["smpte2084", "arib-std-b67"]
+            .into_iter()
+            .find(|it| *it == track.text("color_transfer")),
         codec,
         width,
         height,
         index,
         average_rate,
-        output_rate: (highest_rate - 0.01).ceil().clamp(1.0, FRAMES_PER_SECOND_MAX) as u32,
+        whole_rate: (highest_rate - 0.01).ceil().clamp(1.0, FRAMES_PER_SECOND_MAX) as u32,
         can_be_kept: is_playable
             && has_times
             && starts_with_key

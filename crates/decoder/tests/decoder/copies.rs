@@ -1,4 +1,4 @@
-//! Viewing copies, seeks and clips show the frames and the sound of the same time.
+//! Viewing copies and seeks show the frames and the sound of the same time.
 
 use std::{
     io,
@@ -111,15 +111,14 @@ fn odd_files_give_pictures_and_a_copy_of_their_length() {
 }
 
 #[test]
-fn a_clip_has_its_span_and_no_tags() {
+fn a_preview_has_its_span_and_no_tags() {
     let studio = studio!();
     let file =
         studio.footage("-c:v mpeg4 -q:v 4 -c:a pcm_mulaw -metadata title=Lakeside", "tags.avi");
-    let (recording, span) =
-        (open(&file).unwrap(), Duration::from_millis(8300)..Duration::from_secs(10));
-    let clip = joined(&pieces(|it| recording.clip(span, &control(), it)));
-    assert_frames(&studio.frames(&clip), &studio.frames(&file), 83, 17);
-    assert_tone_at(&studio.samples(&clip), TONE_SECOND - 8.3, 0.01);
+    let (recording, from) = (open(&file).unwrap(), Duration::from_secs(8));
+    let clip = joined(&pieces(|it| recording.transcode(from, &control(), it)));
+    assert_frames(&studio.frames(&clip), &studio.frames(&file), 80, 40);
+    assert_tone_at(&studio.samples(&clip), TONE_SECOND - 8.0, 0.01);
     assert_eq!([file, clip].map(|it| it.windows(8).any(|it| it == b"Lakeside")), [true, false]);
 }
 

@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use custos_core::redaction::Rectangle;
-use custos_decoder::Recording;
+use custos_decoder::{Recording, STILL_MAX};
 
 use super::{
     Comparison, DifferenceKind,
     blocks::{changed, distance, shows_through},
+    declared,
 };
 use crate::{
     Result, Work,
-    footage::Footage,
+    footage::{Footage, Shot},
     label::Layout,
     picture::{Colours, Picture},
 };
@@ -48,13 +49,16 @@ pub(super) fn compare(work: Work, copy: &Recording, result: &mut Comparison) -> 
     while let Some(mut shot) = original.read()? {
         time = shot.time;
         while let Some(added) = next.take_if(|it| it.time + TIME_TOLERANCE < time) {
-            result.note(DifferenceKind::AddedFrames, added.time, None);
+            check_repetition(&added, before.as_ref(), result);
             next = copy.read()?;
         }
         let Some(found) = next.take_if(|it| it.time <= time + TIME_TOLERANCE) else {
             result.note(DifferenceKind::MissingFrames, time, None);
             continue;
         };
+        for area in declared::uncovered(work.plan, &found, original.shape.size()) {
+            result.note(DifferenceKind::MissingMask, time, Some(area));
+        }
         let masks = shot.hide(&work.plan.masks);
         let (expected, found) = (shot.picture.extended(None), found.picture);
         let pair = Pair { time, distance: distance(&expected, &found), expected, found };
@@ -70,10 +74,22 @@ pub(super) fn compare(work: Work, copy: &Recording, result: &mut Comparison) -> 
         work.advance(time);
     }
     while let Some(added) = next {
-        result.note(DifferenceKind::AddedFrames, added.time, None);
+        check_repetition(&added, before.as_ref(), result);
         next = copy.read()?;
     }
     Ok(time)
+}
+
+/// A copy repeats a frame that stands for long, and has no other frame of its own.
+fn check_repetition(added: &Shot, before: Option<&Pair>, result: &mut Comparison) {
+    let is_repeated = before.is_some_and(|Pair { time, expected, found, .. }| {
+        added.time + TIME_TOLERANCE >= *time + STILL_MAX
+            && changed(expected, &added.picture, 0..expected.height).is_empty()
+            && changed(found, &added.picture, expected.height..found.height).is_empty()
+    });
+    if !is_repeated {
+        result.note(DifferenceKind::AddedFrames, added.time, None);
+    }
 }
 
 fn has_shape(original: &Footage, copy: &Footage, label: Option<&str>) -> bool {

@@ -5,7 +5,7 @@ use std::{f64::consts::TAU, time::Duration};
 use custos_core::redaction::Plan;
 use custos_decoder::{Recording, SoundFormat};
 
-use super::{Comparison, DifferenceKind};
+use super::{Comparison, DifferenceKind, declared};
 use crate::{Result, Work, sound::Sound};
 
 /// AAC keeps high tones less exactly, so they count less from this frequency on.
@@ -62,8 +62,11 @@ pub(super) fn compare(
     let (mut recent, mut filters) = ([Block::default(); 3], [[Filter::default(); 2]; 2]);
     let [mut expected_end, mut found_end] = [Duration::ZERO; 2];
     loop {
-        let (time, is_muted) = (original.time(), original.is_muted());
+        let time = original.time();
         let (expected, found) = (original.read()?, copy.read()?);
+        let is_muted = declared::is_muted(work.plan, time..original.time());
+        // Silence is due there, whatever the muting of the original has given.
+        let expected = if is_muted { vec![0; expected.len()] } else { expected };
         expected_end = if expected.is_empty() { expected_end } else { time };
         found_end = if found.is_empty() { found_end } else { time };
         let blocks = match time <= expected_end.min(found_end) + LENGTH_TOLERANCE {

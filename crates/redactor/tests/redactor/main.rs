@@ -15,3 +15,4 @@ mod proposals;
 mod rendering;
 mod scene;
 mod studio;
+mod timeline;
