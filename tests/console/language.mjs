@@ -28,7 +28,7 @@ function readTexts() {
  */
 export function englishWords(text) {
   const tokens = text.replace(/https?:\/\/\S+|\{\w*\}/g, ' ').match(/[\w.-]+/g) ?? [];
-  const isData = (/** @type {string} */ it) => /\d|\.(avi|mov|mkv|ts|dav|webm|wav|jpe?g|png|svg|pdf|txt|csv|xlsx|docx|zip|tar|html|json|crt|bin|py)$/.test(it);
+  const isData = (/** @type {string} */ it) => /\d|\.(avi|mov|mkv|ts|dav|webm|wav|jpe?g|png|heic|svg|pdf|txt|csv|xlsx|docx|zip|tar|html|json|crt|bin|py)$/.test(it);
   return tokens.filter((it) => /[A-Za-z][a-z]/.test(it) && !isData(it) && !LOAN_WORDS.includes(it));
 }
 

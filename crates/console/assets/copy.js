@@ -11,6 +11,10 @@ import { post, request } from './session.js';
  * @property {string} [reason]
  */
 
+/** The editor of masks never plays an original, which a browser can read differently than the worker. */
+export const isInEditor = document.querySelector('#redaction.editor') !== null;
+
+const PURPOSE = isInEditor ? [['editor', '1']] : [];
 const CHECK_MS = 500;
 const RARE_CODECS = { hevc: 'hvc1.1.6.L120.90', mpeg4: 'mp4v.20.9' };
 
@@ -24,7 +28,7 @@ export function prepareCopy(evidence, grant) {
   const video = document.createElement('video');
   const lacking = Object.entries(RARE_CODECS).filter(([, codec]) => !video.canPlayType(`video/mp4; codecs="${codec}"`));
   // The view reports what is wrong with the access.
-  return post(`/evidence/${evidence}/viewing-copy`, [['grant', grant], ...lacking.map(([name]) => ['lacks', name])])
+  return post(`/evidence/${evidence}/viewing-copy`, [['grant', grant], ...PURPOSE, ...lacking.map(([name]) => ['lacks', name])])
     .catch(() => ({ state: 'unrequested' }));
 }
 
@@ -39,7 +43,7 @@ export async function* followCopy(secret) {
   let progress = { state: 'unrequested' };
   for (;;) {
     try {
-      progress = await (progress.state === 'unrequested' ? post(url, {}) : (await request(url, { isBackground: true })).json());
+      progress = await (progress.state === 'unrequested' ? post(url, PURPOSE) : (await request(isInEditor ? `${url}?editor=1` : url, { isBackground: true })).json());
     } catch (error) {
       const { isFinal, code, message } = /** @type {Error & { isFinal?: boolean, code?: string }} */ (error);
       // The screen notices that by itself.

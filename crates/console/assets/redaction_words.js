@@ -53,7 +53,7 @@ export class Words {
     /** @type {{ state?: string, lines?: Line[] }} */
     const { state, lines = [] } = await request(`${this.#work.url}/words`, options).then((it) => it.json())
       .catch((failure) => (failure.isFinal ? { state: 'absent' } : {}));
-    if (!state || state === 'queued' || state === 'running') setTimeout(() => this.#load(), CHECK_MS);
+    if (!state || !['done', 'silent', 'absent'].includes(state)) setTimeout(() => this.#load(), CHECK_MS);
     if (!state) return;
     showState(this.#section, state);
     this.#section.hidden = false;

@@ -113,6 +113,7 @@ export class Workspace extends EventTarget {
     // The player knows better than the uploader what a file is.
     const { dataset } = this.root;
     if (this.screen.state === 'ready') dataset.kind = this.photo ? 'photo' : this.shownSize.width ? 'video' : 'audio';
+    if (this.screen.state === 'ready') dataset.hasSound = String(Boolean(this.screen.hasSound));
     const counts = { face: 0, area: 0, picture: 0, mute: 0 };
     this.#numbers = new Map(this.masks.map((it) => [it.id, ++counts[it.kind]]));
     this.dispatchEvent(new Event('change'));

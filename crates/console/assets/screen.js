@@ -1,6 +1,6 @@
 // One video of a player: its link, its verification, and its recovery from interruptions.
 
-import { followCopy, prepareCopy } from './copy.js';
+import { followCopy, isInEditor, prepareCopy } from './copy.js';
 import { canPlay, feed } from './playlist.js';
 import { Preview } from './preview.js';
 import { act, post, request } from './session.js';
@@ -84,11 +84,11 @@ export class Screen {
   async open(purpose) {
     if (this.state !== 'closed') return;
     const { evidence, grant } = this;
-    const copy = this.#isRecording ? await prepareCopy(evidence, grant) : { state: 'unrequested' };
+    const copy = this.#isRecording || isInEditor ? await prepareCopy(evidence, grant) : { state: 'unrequested' };
     // The custody log must not have a view of something that nobody could see.
     if (copy.state === 'failed' && !document.getElementById('track')) {
       this.#explain(copy);
-      this.stop('unsupported');
+      this.stop(isInEditor ? 'unprepared' : 'unsupported');
       return;
     }
     this.needsCopy = copy.state !== 'unrequested';
@@ -152,10 +152,20 @@ export class Screen {
     this.element.dataset.worker = await verification;
     if (this.state !== 'loading') return;
     this.#choose(layout, this.blake3, 'content');
-    if (layout.is_withheld || this.needsCopy) this.#useCopy(layout.is_withheld ? 'withheld' : 'unsupported');
+    if (isInEditor) this.#useCopy('unprepared');
+    else if (layout.is_withheld || this.needsCopy) this.#useCopy(layout.is_withheld ? 'withheld' : 'unsupported');
     else if (this.#isRecording && !layout.type.startsWith('image/')) this.#load();
-    else if (!await showDocument(this.element, this.url, layout)) this.stop('unsupported');
-    else if (this.state === 'loading') this.#show('ready');
+    else this.#showDocument();
+  }
+
+  async #showDocument() {
+    if (await showDocument(this.element, this.url, this.layout)) {
+      if (this.state === 'loading') this.#show('ready');
+    } else if (this.kind === 'photo') {
+      this.#useCopy('unsupported');
+    } else {
+      this.stop('unsupported');
+    }
   }
 
   // Returns nothing if the screen has stopped.
@@ -172,11 +182,13 @@ export class Screen {
   }
 
   #choose(layout, hash, name) {
-    Object.assign(this, { layout, url: this.urlOf(hash, name), usesPlaylist: canPlay(layout), hasPlayed: false });
+    Object.assign(this, { layout, url: this.urlOf(hash, name), usesPlaylist: canPlay(layout), hasPlayed: false, hasSound: layout.has_audio });
     this.#label(layout.derived ? 'copy' : 'original');
     this.element.dataset.reconstructed = layout.derived?.facts.times === 'reconstructed';
     // The worker knows better than the uploader whether there is a picture.
     if (layout.derived && layout.type.startsWith('audio/')) this.kind = 'audio';
+    if (layout.derived && layout.type.startsWith('video/')) this.kind = 'video';
+    if (layout.derived && layout.type.startsWith('image/')) this.kind = 'photo';
   }
 
   #label(source) {
@@ -206,14 +218,15 @@ export class Screen {
         if (problem) this.stop(problem);
         if (problem || this.source === 'original') return;
         this.#choose(original, this.blake3, 'content');
-      } else if (this.source === 'original') {
+      } else if (this.source === 'original' && this.#isRecording) {
         this.#label('preview');
       } else {
         continue;
       }
       this.#show('loading');
       this.#unload();
-      this.#load();
+      if (this.#isRecording) this.#load();
+      else this.#showDocument();
     }
   }
 
@@ -235,6 +248,7 @@ export class Screen {
     if (!window.MediaSource) return;
     new Preview(this.video, `/links/${this.secret}/preview`, (head) => {
       this.duration = head.duration_ms / 1000;
+      this.hasSound = head.type.includes('mp4a');
       this.element.dataset.reconstructed = head.is_reconstructed;
     }).feed(this.wanted, this.feeding.signal);
   }

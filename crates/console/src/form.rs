@@ -9,6 +9,7 @@ use custos_wire::WireError;
 use crate::failure::Failure;
 
 /// Names and trimmed values. An empty field counts as absent.
+#[derive(Default)]
 pub(crate) struct Form(Vec<(String, String)>);
 
 impl Form {

@@ -127,6 +127,8 @@ const CHINESE: &str = "
     viewing-copy=播放副本 poster=缩略图 sprite=进度条预览图 pictures=缩略图 transcript=语音转写 correction=转写更正
     detection=人脸检测 proposals=人脸检测结果 redaction=脱敏 redacted-copy=脱敏副本
     to-redact=待脱敏 to-release=待复核放行 to-deliver=待交付
+    not-examined=原件尚未检查 late-start=画面或声音不从零时刻开始 picture-gap=画面中断 uneven-sound=声音中断或格式变化
+    several-tracks=有多条画面或声音轨道 size-change=画面尺寸变化 wrong-length=标注的时长有误
 
     to-ordinary=降为普通 to-privacy=降为个人隐私 to-trade-secret=降为商业秘密
     no-location=无地点 no-officers=无执法人员 no-copy=无副本 check-failed=介质检测不合格 check-due=检测到期

@@ -59,20 +59,23 @@ enum Progress {
 }
 
 impl Progress {
-    fn of(derivatives: &Derivatives) -> Self {
-        if let Some(file) = derivatives.file(DerivedKind::ViewingCopy) {
+    /// With the field `editor`, only a copy counts on which masks can be drawn.
+    fn of(derivatives: &Derivatives, form: &Form) -> Self {
+        let is_fit = |it: &&DerivedFile| !form.has("editor") || it.derivation.suits_editor();
+        if let Some(file) = derivatives.file(DerivedKind::ViewingCopy).filter(is_fit) {
             return Self::Sealed(Box::new(file.clone()));
         }
         let Some(job) = derivatives.job(JobKind::ViewingCopy) else { return Self::Unrequested };
         match job.state {
             JobState::Queued if job.code != "no-worker" => Self::Queued,
             JobState::Running => Self::Running { percent: job.percent },
+            JobState::Done => Self::Unrequested,
             _ => Self::Failed { code: job.code.clone() },
         }
     }
 
-    fn of_link(access: &TokenAccess) -> Self {
-        access.derivatives.as_ref().map_or_else(Self::unavailable, Self::of)
+    fn of_link(access: &TokenAccess, form: &Form) -> Self {
+        access.derivatives.as_ref().map_or_else(Self::unavailable, |it| Self::of(it, form))
     }
 
     fn unavailable() -> Self {
@@ -130,6 +133,14 @@ pub(crate) fn reason(code: &str) -> (&'static str, &'static str) {
             "The file was damaged before it was sealed, and cannot be decoded.",
             "文件在封存前已损坏，无法解码。",
         ),
+        "unmappable" => (
+            "Its picture and sound cannot be put on one timeline, because its time stamps are out of order, a track begins very late, or it has more than eight sound tracks. Export it again from its recorder.",
+            "文件的时间戳错乱、某条轨道开始得过晚，或音轨超过八条，无法对齐画面和声音。请从录制设备重新导出。",
+        ),
+        "upgrading" => (
+            "The copy for the editor can be made when all servers are upgraded.",
+            "所有服务器升级完成后，才能生成供脱敏使用的播放副本。",
+        ),
         "no-picture" | "no-sound" => {
             ("The file has neither picture nor sound.", "文件中没有画面和声音。")
         }
@@ -177,7 +188,10 @@ impl Console {
                 self.gateway.request_job(actor, id, job.kind, grant, true).await?;
             }
         }
-        Ok(found.as_ref().map_or_else(Progress::unavailable, Progress::of))
+        Ok(match found.map_or_else(Progress::unavailable, |it| Progress::of(&it, form)) {
+            Progress::Unrequested => Progress::Failed { code: "upgrading".to_owned() },
+            progress => progress,
+        })
     }
 
     /// Returns the access of a link as soon as it has a sealed viewing copy.
@@ -188,7 +202,7 @@ impl Console {
     ) -> Result<TokenAccess, Failure> {
         let deadline = Instant::now() + COPY_WAIT_MAX;
         loop {
-            match Progress::of_link(&access) {
+            match Progress::of_link(&access, &Form::default()) {
                 Progress::Sealed(_) => return Ok(access),
                 Progress::Failed { code } => {
                     let (english, chinese) = reason(&code);
@@ -239,7 +253,7 @@ async fn prepare(
     let derivatives = gateway.derivatives(&actor, &[id], grant.as_deref()).await?.pop();
     let needs_copy = match derivatives.filter(|it| it.original == id) {
         None => false,
-        Some(it) if it.original_needs_grant || form.has("retry") => true,
+        Some(it) if it.original_needs_grant || form.has("retry") || form.has("editor") => true,
         Some(_) => {
             let file = gateway.inspections(&actor, id).await?.pop().and_then(|it| it.properties);
             file.is_some_and(|it| is_unplayable(&it, &form))
@@ -266,9 +280,10 @@ async fn state(
     Extension(page): Extension<Page>,
     Path(secret): Path<String>,
     headers: HeaderMap,
+    query: Form,
 ) -> Result<Response, Failure> {
     let access = console.link(&secret, &headers).await?;
-    Ok(to_json(&Progress::of_link(&access).to_json(&page)))
+    Ok(to_json(&Progress::of_link(&access, &query).to_json(&page)))
 }
 
 async fn request(

@@ -132,6 +132,36 @@ impl Derivation {
     pub fn fact(&self, name: &str) -> Option<&str> {
         self.facts.get(name).map(String::as_str)
     }
+
+    /// Marks it as made from the one decoding that all jobs share (ADR 60).
+    #[must_use]
+    pub fn with_timeline(self) -> Self {
+        self.with_fact("timeline", 2)
+    }
+
+    #[must_use]
+    pub fn has_timeline(&self) -> bool {
+        self.fact("timeline") == Some("2")
+    }
+
+    /// Marks a viewing copy as made for the editor, and names what is unusual about its original.
+    #[must_use]
+    pub fn for_editor(self, irregularities: &[&str]) -> Self {
+        let names = if irregularities.is_empty() { &["none"] } else { irregularities };
+        self.with_fact("irregularities", names.join(","))
+    }
+
+    /// Returns `None` if the worker has not examined the original.
+    #[must_use]
+    pub fn irregularities(&self) -> Option<Vec<&str>> {
+        Some(self.fact("irregularities")?.split(',').filter(|it| *it != "none").collect())
+    }
+
+    /// Whether it is a viewing copy with the very frames and sound that a redaction works on.
+    #[must_use]
+    pub fn suits_editor(&self) -> bool {
+        self.has_timeline() && self.irregularities().is_some()
+    }
 }
 
 /// A sealed file that was made from evidence. It never changes.

@@ -50,6 +50,8 @@ work_lists! {
         ["Cases whose lower classification waits for approval", "待批准降低密级的案件"], REQUESTED;
     Redactions = "redactions",
         ["Redacted copies to make, release or deliver", "待制作、复核或交付的脱敏副本"], ["Answer due", "答复期限"];
+    RedactionsToCheck = "redactions-to-check",
+        ["Older redactions whose masks can be misplaced", "遮挡可能错位、须重新核对的脱敏事项"], ["Released", "放行时间"];
 }
 
 /// Something that a person must do. It ends with its cause.

@@ -10,7 +10,7 @@ use custos_core::{
 };
 use custos_ledger::{
     finding::FindRecords,
-    maintenance::PROTOCOL_2,
+    maintenance::{PROTOCOL_2, PROTOCOL_3},
     tasks::{ListTasks, TaskPage},
 };
 use custos_wire::{FieldError, ProtoField};
@@ -52,7 +52,9 @@ impl Gateway {
         reader: &Actor,
         mut query: ListTasks,
     ) -> Result<TaskPage, GatewayError> {
-        if self.protocol().await? < PROTOCOL_2 {
+        let needed =
+            if query.list == WorkList::RedactionsToCheck { PROTOCOL_3 } else { PROTOCOL_2 };
+        if self.protocol().await? < needed {
             return Ok(TaskPage::default());
         }
         if query.list == WorkList::CasesToDeclassify {

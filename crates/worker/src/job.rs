@@ -116,6 +116,11 @@ impl Job {
         self.stored.iter().any(|it| it == kind.name())
     }
 
+    /// Whether the original is being redacted.
+    pub(crate) fn has_plan(&self) -> bool {
+        !self.plan.is_empty()
+    }
+
     /// Returns the time range and the masks of a redaction.
     pub(crate) fn plan(&self) -> Result<Plan, Failure> {
         Plan::from_json(&self.plan).map_err(|it| Failure::permanent(Reason::System.code(), it))

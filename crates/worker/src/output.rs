@@ -40,8 +40,11 @@ impl Output {
     }
 
     pub(crate) fn seal(mut self, derivation: Derivation) -> Result<(), Failure> {
-        let derivation =
-            Some(Derivation { settings: one_line(&derivation.settings), ..derivation }.to_proto());
+        let derivation = Some(
+            Derivation { settings: one_line(&derivation.settings), ..derivation }
+                .with_timeline()
+                .to_proto(),
+        );
         let blake3 = self.hasher.finalize().as_bytes().to_vec();
         self.send(StoreFileRequest { derivation, blake3, ..StoreFileRequest::default() })?;
         Ok(self.wait()?)

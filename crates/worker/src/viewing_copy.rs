@@ -1,4 +1,5 @@
-//! Makes a copy that every browser plays, and offers previews until it is sealed.
+//! Makes a copy that every browser plays, and offers previews until it is sealed. The copy of an
+//! original that is being redacted is always transcoded, because the editor plays it (ADR 60).
 
 use std::{io::Write, sync::Arc, thread, time::Duration};
 
@@ -30,9 +31,12 @@ pub(crate) fn maker(tools: &Tools) -> Result<Arc<dyn Maker>, String> {
     }))
 }
 
-fn is_slow(recording: &Recording) -> bool {
-    matches!(recording.method(), Method::Transcode)
-        && recording.probe().duration > QUICK_DURATION_MAX
+fn method(job: &Job, recording: &Recording) -> Method {
+    if job.has_plan() { Method::Transcode } else { recording.method() }
+}
+
+fn is_slow(job: &Job, recording: &Recording) -> bool {
+    method(job, recording) == Method::Transcode && recording.probe().duration > QUICK_DURATION_MAX
 }
 
 impl Maker for ViewingCopies {
@@ -41,20 +45,32 @@ impl Maker for ViewingCopies {
             return Ok(());
         }
         let recording = job.open(&self.ffmpeg)?;
+        if recording.probe().is_photo() {
+            let (jpeg, settings) = recording.photo_copy(job.control())?;
+            let (kind, tool) = (DerivedKind::ViewingCopy, self.ffmpeg.version());
+            return job
+                .store(Derivation::new(kind, "image/jpeg", tool, settings).for_editor(&[]), &jpeg);
+        }
         let _offer = self.previews.offer(job, &recording);
         let _turn = self.wait_for_turn(job, &recording)?;
+        let examined = job.has_plan().then(|| recording.examine(job.control())).transpose()?;
         let copy = |method| {
             let mut output = job.create(DerivedKind::ViewingCopy);
             self.write(job, &recording, method, &mut output).map(|it| (output, it))
         };
-        let (output, derivation) = match (recording.method(), copy(recording.method())) {
+        let method = method(job, &recording);
+        let (output, derivation) = match (method, copy(method)) {
             // A decoder gets past faults that a container cannot hold.
             (Method::Repackage, Err(DecodeError { reason: Reason::Damaged, .. })) => {
                 copy(Method::Transcode)?
             }
             (_, copied) => copied?,
         };
-        output.seal(derivation)
+        let Some(examined) = examined else { return output.seal(derivation) };
+        output.seal(
+            derivation
+                .for_editor(&Vec::from_iter(examined.irregularities.iter().map(|it| it.code()))),
+        )
     }
 }
 
@@ -64,7 +80,7 @@ impl ViewingCopies {
         job: &Job,
         recording: &Recording,
     ) -> Result<SemaphorePermit<'_>, DecodeError> {
-        let turns = if is_slow(recording) { &self.slow } else { &self.quick };
+        let turns = if is_slow(job, recording) { &self.slow } else { &self.quick };
         while !job.control().is_cancelled() {
             match turns.try_acquire() {
                 Ok(turn) => return Ok(turn),

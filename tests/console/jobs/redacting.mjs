@@ -81,6 +81,14 @@ export async function submitCopy(page) {
   await page.getByText('正在等待未参与脱敏的部门负责人复核').waitFor(SLOW);
 }
 
+/** @type {(page: Page, file: string) => Promise<void>} */
+export async function renderAndWatch(page, file) {
+  await click(page, '生成副本并提交');
+  await click(page, '生成后先查看');
+  await page.waitForURL(/copy$/, SLOW);
+  await saveShown(page, file);
+}
+
 /** @param {Page} page of the copy, while it plays */
 export async function releaseCopy(page) {
   await page.getByText('已完整查看。').waitFor();

@@ -7,7 +7,7 @@ import { custosProgram, ffmpeg, run, until, words } from '../harness.mjs';
 import { extra } from './list.mjs';
 import { click } from './office.mjs';
 import {
-  SLOW, assertNear, deliver, drag, editing, goTo, isBlack, isSilent, press, releaseCopy, saveShown, saved, startRedaction, submitCopy,
+  SLOW, assertNear, deliver, drag, editing, goTo, isBlack, isSilent, press, releaseCopy, renderAndWatch, saveShown, saved, startRedaction, submitCopy,
 } from './redacting.mjs';
 
 /** @typedef {import('./office.mjs').Page} Page */
@@ -16,14 +16,6 @@ const READING = '/usr/share/pocketsphinx/test/data/librivox/sense_and_sensibilit
 
 /** @type {(frame: Record<string, number>) => number[]} */
 const boxOf = ({ x, y, width, height }) => [x, y, width, height];
-
-/** @type {(page: Page, file: string) => Promise<void>} */
-async function renderAndWatch(page, file) {
-  await click(page, '生成副本并提交');
-  await click(page, '生成后先查看');
-  await page.waitForURL(/copy$/, SLOW);
-  await saveShown(page, file);
-}
 
 extra('redact-photo', async (office) => {
   threePeople('still.mp4', 1);
@@ -95,13 +87,13 @@ extra('redact-viewing-copy', async (office) => {
   await ffmpeg(words('-f lavfi -i color=white:2560x1440:2:d=2 -c:v mpeg4 监控.avi'));
   const [[evidence], page] = [await office.upload('officer', '监控.avi'), await office.as('custodian')];
   // The page learns of the sealed copy only after a mask was drawn on the preview.
-  await page.context().route('**/links/*/viewing-copy', (route) => route.fulfill({ json: { state: 'running', percent: 1 } }));
+  await page.context().route('**/links/*/viewing-copy*', (route) => route.fulfill({ json: { state: 'running', percent: 1 } }));
   try {
     await startRedaction(office, evidence);
     await page.locator('.is-preview').waitFor();
     await drag(page, '#stage', [0.25, 0.25], [0.5, 0.5]);
   } finally {
-    await page.context().unroute('**/links/*/viewing-copy');
+    await page.context().unroute('**/links/*/viewing-copy*');
   }
   await page.locator('.is-copy').waitFor(SLOW);
   await page.locator('#detection[data-state=none]').waitFor(SLOW);
@@ -114,9 +106,11 @@ extra('redact-viewing-copy', async (office) => {
 });
 
 extra('redact-without-worker', (office) => office.aside(async () => {
-  await office.restart({ CUSTOS_MEDIA: 'off' });
   threePeople('申请片段.mp4', 6);
   const [evidence] = await office.upload('officer', '申请片段.mp4');
+  // An earlier redaction has left the copy that the editor plays.
+  await (await startRedaction(office, evidence)).locator('.is-copy').waitFor(SLOW);
+  await office.restart({ CUSTOS_MEDIA: 'off' });
   await office.send('custodian', 'apply', { evidence, external: '1', name: '<魏明>', relationship: '当事人', purpose: '听证', start: '0:01', end: '0:04' });
   const page = await office.as('custodian', `/evidence/${evidence}`);
   await click(page, '先脱敏');

@@ -108,7 +108,7 @@ pub struct Rectangle {
     pub bottom: u32,
 }
 
-/// Times count from the start of the original, as its player shows them. A photo is at time 0.
+/// Times count from the start of the original, as the editor shows them. A photo is at time 0.
 ///
 /// The custody log has the hash of this JSON form, so the form must not change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -80,8 +80,15 @@ impl Gateway {
         retry: bool,
     ) -> Result<Derivatives, GatewayError> {
         let found = self.derivatives_of(actor, evidence, grant).await?;
-        if found.job(kind).is_some_and(|it| matches!(it.state, JobState::Running | JobState::Done))
-        {
+        // The ledger decides whether any other file is made again.
+        let is_final = |DerivedFile { derivation, .. }: &DerivedFile| match kind {
+            JobKind::ViewingCopy => derivation.suits_editor(),
+            _ => derivation.has_timeline(),
+        };
+        let made = DerivedKind::ALL.iter().filter(|it| it.job() == Some(kind));
+        let are_final = made.filter_map(|it| found.file(*it)).all(is_final);
+        let state = found.job(kind).map(|it| it.state);
+        if state == Some(JobState::Running) || state == Some(JobState::Done) && are_final {
             return Ok(found);
         }
         let request =

@@ -7,8 +7,8 @@ use custos_core::{
 use custos_ledger::{
     Command,
     derived::{
-        AdvanceRedaction, DerivedOutcome, GetRedaction, ListRedactions, ReadProposals,
-        StartRedaction,
+        AdvanceRedaction, ConfirmRedaction, DerivedOutcome, GetRedaction, ListRedactions,
+        ReadProposals, StartRedaction,
     },
     maintenance::PROTOCOL_2,
 };
@@ -49,6 +49,21 @@ impl Gateway {
         }
         self.change_redaction(actor, AdvanceRedaction { redaction: id.to_owned(), step }.into())
             .await
+    }
+
+    /// Records that the actor has checked the masks of an older redaction.
+    ///
+    /// # Errors
+    /// The ledger rejects it, or does not respond.
+    pub async fn confirm_redaction(
+        &self,
+        actor: &Actor,
+        id: &str,
+        reason: String,
+    ) -> Result<(), GatewayError> {
+        self.submit(actor, ConfirmRedaction { redaction: id.to_owned(), reason }.into())
+            .await
+            .map(drop)
     }
 
     async fn change_redaction(

@@ -146,7 +146,8 @@ impl WorkerService for Workers {
             return Ok(Response::new(ClaimJobResponse { job: None }));
         }
         let (assigned, mut plan) = (gateway.assigned(&worker, claim.into()).await?, String::new());
-        if let Some(it) = assigned.as_ref().filter(|it| it.kind.is_for_redaction()) {
+        let has_plan = |kind: JobKind| kind.is_for_redaction() || kind == JobKind::ViewingCopy;
+        if let Some(it) = assigned.as_ref().filter(|it| has_plan(it.kind)) {
             plan = gateway
                 .read_as(&worker, GetPlan { id: it.id, now: gateway.cluster_time() })
                 .await?;

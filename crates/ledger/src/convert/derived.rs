@@ -6,10 +6,10 @@ use custos_wire::{FieldError, ProtoField, proto_message, proto_oneof};
 use crate::{
     derived::{
         AbortDerived, AddSibling, AdvanceRedaction, Assignment, AssignmentId, ClaimJob,
-        DerivedCommand, DerivedOutcome, DerivedQuery, DerivedResponse, GetAssignment,
-        GetDerivatives, GetMediaStatus, GetPlan, GetRedaction, IsClaimDue, ListDerivedShards,
-        ListRedactions, ListTranscriptChanges, OpenDerived, Origin, ReadDerived, ReadProposals,
-        ReleasedFile, RequestJob, SealDerived, Shards, StartRedaction, UpdateJob,
+        ConfirmRedaction, DerivedCommand, DerivedOutcome, DerivedQuery, DerivedResponse,
+        GetAssignment, GetDerivatives, GetMediaStatus, GetPlan, GetRedaction, IsClaimDue,
+        ListDerivedShards, ListRedactions, ListTranscriptChanges, OpenDerived, Origin, ReadDerived,
+        ReadProposals, ReleasedFile, RequestJob, SealDerived, Shards, StartRedaction, UpdateJob,
     },
     proto::{self, internal},
 };
@@ -28,7 +28,7 @@ impl ProtoField<Vec<u8>> for AssignmentId {
 
 proto_oneof!(DerivedCommand => proto::derived_command::Command {
     RequestJob, ClaimJob, UpdateJob, AddSibling, OpenDerived, SealDerived, AbortDerived, ReadDerived,
-    StartRedaction, AdvanceRedaction, ReadProposals,
+    StartRedaction, AdvanceRedaction, ReadProposals, ConfirmRedaction,
 });
 proto_message!(RequestJob => proto::RequestJob { original, kind, grant, retry });
 proto_message!(ClaimJob => proto::ClaimJob {
@@ -45,6 +45,7 @@ proto_message!(ReadDerived => proto::ReadDerived { originals, kinds, grant });
 proto_message!(StartRedaction => proto::StartRedaction { original, start_ms, end_ms, grant });
 proto_message!(AdvanceRedaction => proto::AdvanceRedaction { redaction } required { step });
 proto_message!(ReadProposals => proto::ReadProposals { redaction });
+proto_message!(ConfirmRedaction => proto::ConfirmRedaction { redaction, reason });
 
 proto_message!(DerivedOutcome => internal::DerivedOutcome { assignment, files, redaction });
 proto_message!(Assignment => internal::JobAssignment { id, kind, is_requested, stored, siblings }

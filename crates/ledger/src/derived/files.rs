@@ -8,7 +8,9 @@ use custos_core::{
 };
 use sha2::{Digest, Sha256};
 
-use super::{AbortDerived, AssignmentId, OpenDerived, Origin, SealDerived, Shards, jobs::Held};
+use super::{
+    AbortDerived, AssignmentId, OpenDerived, Origin, SealDerived, Shards, jobs::Held, renewal,
+};
 use crate::{
     Envelope, Kv, KvRead, Outcome,
     access::permissions::Permission,
@@ -29,9 +31,10 @@ use crate::{
         views,
     },
     holdings::Coverage,
+    maintenance::PROTOCOL_3,
     redaction,
     stored::{
-        data_key,
+        cluster, data_key,
         derived::{self as stored, DerivedState, DerivedUpload, original_of},
         evidence::{self, DestroyedEvidence, EvidenceLifecycle},
         group_items, redactions, uploads,
@@ -96,7 +99,9 @@ pub(crate) fn check_room(
 ) -> Result<(), Rejection> {
     let files = DerivedState::load(kv, id).files;
     let count = files.iter().filter(|it| it.derivation.kind == kind).count();
-    if count >= if kind.job().is_some_and(|it| !it.is_for_redaction()) { 1 } else { VERSIONS_MAX } {
+    let is_single =
+        kind.job().is_some_and(|it| !it.is_for_redaction()) && !renewal::is_outdated(kv, id, kind);
+    if count >= if is_single { 1 } else { VERSIONS_MAX } {
         let reason = format!("has {count} of the kind {kind}, which is the maximum");
         return reject(RejectionCode::LimitExceeded, Rule::I10, "evidence", reason);
     }
@@ -169,6 +174,7 @@ pub(super) fn seal(
     check_opener(&session.actor, &context.envelope.actor)?;
     check_maker(kv, context, &original, upload)?;
     check_parts(parts)?;
+    renewal::check(kv, origin)?;
     if upload.kind == DerivedKind::Correction {
         check_replaces_newest(kv, origin)?;
     }
@@ -274,6 +280,12 @@ pub(crate) fn complete(
         };
         session.descriptor.kind = kind;
         session.descriptor.file_name = Some(format!("redacted-{id}.{extension}"));
+    }
+    if (derivation.kind, &*derivation.media_type) == (DerivedKind::ViewingCopy, "image/jpeg")
+        && cluster::protocol(kv) >= PROTOCOL_3
+    {
+        session.descriptor.kind = EvidenceKind::Photo;
+        session.descriptor.file_name = Some(format!("derived-viewing-copy-of-{original}.jpg"));
     }
     let record = Box::new(EvidenceRecord {
         evidence_id: id,

@@ -8,7 +8,9 @@ use custos_core::{
     records::{Classification, Setting},
 };
 
-use super::{ATTEMPTS_MAX, AddSibling, Assignment, AssignmentId, ClaimJob, UpdateJob, files};
+use super::{
+    ATTEMPTS_MAX, AddSibling, Assignment, AssignmentId, ClaimJob, UpdateJob, files, renewal,
+};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -16,9 +18,13 @@ use crate::{
         context::{CommandContext, effective_classification, metadata_of, sealed},
     },
     evidence::{inspections, views},
+    maintenance::PROTOCOL_3,
     redaction,
     retention::settings,
-    stored::derived::{DerivedState, Lease, StoredJob},
+    stored::{
+        cluster,
+        derived::{DerivedState, Lease, StoredJob},
+    },
 };
 
 /// Most further items that one assignment may read.
@@ -47,6 +53,9 @@ pub(crate) fn applies(kv: &impl KvRead, record: &EvidenceRecord, kind: JobKind) 
         JobKind::Pictures => {
             matches!(record.descriptor.kind, EvidenceKind::Video | EvidenceKind::Photo)
                 || inspections::current(kv, record).properties.is_some_and(|it| it.width.is_some())
+        }
+        JobKind::ViewingCopy if cluster::protocol(kv) >= PROTOCOL_3 => {
+            record.is_audio_visual() || applies(kv, record, JobKind::Pictures)
         }
         _ => record.is_audio_visual(),
     }
@@ -261,7 +270,9 @@ impl Held {
             stored: DerivedKind::ALL
                 .iter()
                 .copied()
-                .filter(|it| state.file(*it).is_some())
+                .filter(|it| {
+                    state.file(*it).is_some() && !renewal::is_outdated(kv, record.evidence_id, *it)
+                })
                 .collect(),
             siblings: siblings
                 .filter(|it| exclusion(kv, it, kind).is_none())

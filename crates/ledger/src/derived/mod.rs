@@ -10,6 +10,7 @@ pub(crate) mod files;
 pub(crate) mod jobs;
 pub(crate) mod queue;
 pub(crate) mod reading;
+pub(crate) mod renewal;
 
 use custos_core::{
     EvidenceId, LogIndex, PlacementGroupId, Rejection, RejectionCode, Rule, SealedParts, Timestamp,
@@ -52,7 +53,7 @@ pub struct Assignment {
     pub kind: JobKind,
     /// Somebody waits for it.
     pub is_requested: bool,
-    /// The files that exist already.
+    /// The files that exist already, and are not outdated.
     pub stored: Vec<DerivedKind>,
     pub original: ViewSession,
     pub siblings: Vec<ViewSession>,
@@ -128,7 +129,7 @@ commands! {
         pub original: EvidenceId,
         pub kind: JobKind,
         pub grant: Option<String>,
-        /// Starts a failed job again.
+        /// Starts a failed job again, or one whose files are outdated.
         pub retry: bool,
     }
 
@@ -215,6 +216,12 @@ commands! {
     ReadProposals => redaction::reading::proposals {
         pub redaction: String,
     }
+
+    /// Records that somebody has checked the masks of an older redaction. Needs protocol 3.
+    ConfirmRedaction => redaction::older::confirm {
+        pub redaction: String,
+        pub reason: String,
+    }
 }
 
 fn check_protocol(kv: &impl KvRead) -> Result<(), Rejection> {
@@ -233,6 +240,7 @@ pub(crate) fn attempted(command: &DerivedCommand) -> Option<Attempt> {
         DerivedCommand::StartRedaction(it) => Some(("start_redaction", Some(it.original), None)),
         DerivedCommand::AdvanceRedaction(_) => Some(("advance_redaction", None, None)),
         DerivedCommand::ReadProposals(_) => Some(("read_proposals", None, None)),
+        DerivedCommand::ConfirmRedaction(_) => Some(("confirm_redaction", None, None)),
         _ => None,
     }
 }

@@ -10,6 +10,7 @@ use custos_core::{
 use super::{
     Assignment, AssignmentId, ClaimJob, LEASE_SECONDS_MAX, RequestJob,
     jobs::{self, Held},
+    renewal,
 };
 use crate::{
     CustodyLeaf, Kv, KvRead, Outcome,
@@ -18,9 +19,11 @@ use crate::{
         context::{CommandContext, sealed},
     },
     evidence::views,
+    redaction::older,
     stored::{
         custody_log,
         derived::{DerivedState, Lane, LaneItem, Queue, StoredJob, counts},
+        redactions,
     },
 };
 
@@ -55,7 +58,13 @@ pub(super) fn request(
         return reject(RejectionCode::InvalidValue, Rule::R2, "kind", reason);
     }
     let stored = DerivedState::load(kv, original).job(kind).cloned();
-    let kept = stored.filter(|it| !(retry && it.job.state == JobState::Failed));
+    let kept = stored.filter(|it| match it.job.state {
+        JobState::Failed => !retry,
+        JobState::Done if retry || redactions::exist_of(kv, original) => {
+            !renewal::is_due(kv, original, kind)
+        }
+        _ => true,
+    });
     let mut job = kept.unwrap_or_else(|| StoredJob::new(kind));
     if matches!(job.job.state, JobState::Queued | JobState::Excluded) {
         job.requested_at.get_or_insert(context.now);
@@ -86,6 +95,7 @@ pub(super) fn claim(
     scan(kv, &mut queue);
     sweep(kv, &mut queue);
     queue.save(kv);
+    older::queue_some(kv);
     Ok((timed.len() < TIMED_JOBS_MAX).then(|| assign(kv, context, claim)).flatten().into())
 }
 
@@ -117,6 +127,7 @@ pub(super) fn is_due(kv: &impl KvRead, actor: &Actor, claim: &ClaimJob, now: Tim
         || queue.scanned < custody_log::size(kv)
         || queue.sweep.is_some()
         || queue.is_sweep_due
+        || older::has_unqueued(kv)
         || Lane::Timed.page(kv, &[], TIMED_JOBS_MAX).iter().any(|it| has_ended(it, now))
         || lanes(claim).any(|it| !offered(kv, claim, it, now, 1).is_empty())
 }

@@ -88,6 +88,7 @@ fn candidates<K: KvRead>(
         WorkList::EvidenceToDeclassify => of_found(to_declassify),
         WorkList::MediaToCheck => Ok(copies::media_to_check(kv, query.now, after, wanted)),
         WorkList::Redactions => Ok(crate::redaction::reading::tasks(kv, query.now, after, wanted)),
+        WorkList::RedactionsToCheck => Ok(crate::redaction::older::tasks(kv, query, after, wanted)),
         _ => reject(RejectionCode::InvalidValue, Rule::I10, "list", "is unknown"),
     }
 }

@@ -4,6 +4,7 @@ use custos_core::{
     CustodyAction, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode,
     Rule,
     derived::{DerivedKind, Job, JobKind, JobState},
+    media::Format,
     records::{Grant, GrantScope, GrantState, Record, RecordKind},
     redaction::{Draft, Redaction, RedactionState as State, RedactionStep, TIME_MS_MAX},
 };
@@ -17,7 +18,8 @@ use crate::{
     },
     derived::{AdvanceRedaction, DerivedOutcome, StartRedaction, files, jobs::applies},
     evidence::inspections,
-    stored::{derived::original_of, redactions},
+    maintenance::PROTOCOL_3,
+    stored::{cluster, derived::original_of, redactions},
 };
 
 /// Most redactions of one item.
@@ -51,6 +53,7 @@ pub(crate) fn start(
     }
     application.iter().try_for_each(|it| check_unanswered(kv, it))?;
     check_count("redactions", others.len() + 1, REDACTIONS_MAX)?;
+    super::older::close(kv);
     let redaction = Redaction {
         id: redactions::next_id(kv),
         original,
@@ -83,6 +86,9 @@ fn check_part(
     end_ms: Option<u64>,
 ) -> Result<Option<u64>, Rejection> {
     let file = inspections::current(kv, record).properties.filter(|it| !it.incomplete);
+    // The duration of a stream leaves out a long gap in its picture, which the editor shows.
+    let is_stream = |it| matches!(it, Format::MpegTs | Format::MpegPs | Format::Dav);
+    let file = file.filter(|it| !is_stream(it.container) || cluster::protocol(kv) < PROTOCOL_3);
     let unknown = if record.is_audio_visual() { TIME_MS_MAX } else { 0 };
     let length = file.and_then(|it| it.duration_ms).unwrap_or(unknown).min(TIME_MS_MAX);
     if start_ms >= length.max(1) {

@@ -79,8 +79,12 @@ pub(crate) fn is_outdated(kv: &impl KvRead, original: EvidenceId, kind: JobKind)
     kind.is_for_redaction() && oldest(kv, original, kind, JobState::Running).is_none()
 }
 
-/// Returns what the worker of a running job must do.
+/// Returns what the worker of a running job must do. A viewing copy has an empty plan if it is to
+/// suit the editor.
 pub(crate) fn plan(kv: &impl KvRead, original: EvidenceId, kind: JobKind) -> Option<Plan> {
+    if kind == JobKind::ViewingCopy {
+        return redactions::exist_of(kv, original).then(Plan::default);
+    }
     let (redaction, _) = oldest(kv, original, kind, JobState::Running)?;
     Some(match kind {
         JobKind::Detection => Draft::default().plan(&redaction),

@@ -2,10 +2,12 @@
 //! queries are declared with those of [`crate::derived`].
 //!
 //! `editing.rs` has the steps up to the submission, `jobs.rs` hands the work to the media workers,
-//! `release.rs` follows the grant, and `reading.rs` decides who sees what.
+//! `release.rs` follows the grant, and `reading.rs` decides who sees what. `older.rs` lists those
+//! that a custodian must check again.
 
 pub(crate) mod editing;
 pub(crate) mod jobs;
+pub(crate) mod older;
 pub(crate) mod reading;
 pub(crate) mod release;
 

@@ -4,6 +4,7 @@
 //! - `0xc7 1 ‖ rank (u64)` → `Redaction`; `0xc7 2 ‖ rank` → `RedactionDraft`.
 //! - `0xc7 3 ‖ rank` → nothing, while it is open.
 //! - `0xc7 4 ‖ ID of the original ‖ rank` → nothing.
+//! - `0xc7 5` and `0xc7 6` → the numbers of [`Older`]; `0xc7 7 ‖ rank` → nothing, once it is checked.
 
 use custos_core::{
     EvidenceId,
@@ -19,6 +20,32 @@ const RECORD: [u8; 2] = [REDACTION, 1];
 const DRAFT: [u8; 2] = [REDACTION, 2];
 const OPEN: [u8; 2] = [REDACTION, 3];
 const OF_ORIGINAL: [u8; 2] = [REDACTION, 4];
+const OLDER_COUNT: [u8; 2] = [REDACTION, 5];
+const OLDER_QUEUED: [u8; 2] = [REDACTION, 6];
+const CONFIRMED: [u8; 2] = [REDACTION, 7];
+
+/// The redactions that were started before protocol 3. They have the first numbers.
+pub(crate) struct Older {
+    pub(crate) count: u64,
+    /// The originals of so many are in the queue of the workers, or were.
+    pub(crate) queued: u64,
+}
+
+impl Older {
+    pub(crate) fn load(kv: &impl KvRead) -> Self {
+        let count = if kv.get(&OLDER_COUNT).is_some() { OLDER_COUNT } else { LAST_NUMBER };
+        Self { count: load_number(kv, &count), queued: load_number(kv, &OLDER_QUEUED) }
+    }
+
+    pub(crate) fn save(self, kv: &mut impl Kv) {
+        save_number(kv, &OLDER_COUNT, self.count);
+        save_number(kv, &OLDER_QUEUED, self.queued);
+    }
+
+    pub(crate) fn has(&self, id: &str) -> bool {
+        number_of(id) <= self.count
+    }
+}
 
 #[derive(Clone, Copy)]
 pub(crate) enum List {
@@ -50,9 +77,16 @@ impl List {
 }
 
 /// Any other text than an ID gets the number 0, which no redaction has.
+fn number_of(id: &str) -> u64 {
+    id.strip_prefix("RD").and_then(|it| it.parse().ok()).unwrap_or(0)
+}
+
+pub(crate) fn id_of(number: u64) -> String {
+    format!("RD{number}")
+}
+
 fn key(prefix: &[u8], id: &str) -> Vec<u8> {
-    let number: u64 = id.strip_prefix("RD").and_then(|it| it.parse().ok()).unwrap_or(0);
-    [prefix, &(!number).to_be_bytes()].concat()
+    [prefix, &(!number_of(id)).to_be_bytes()].concat()
 }
 
 fn named_by(kv: &impl KvRead, key: &[u8]) -> Option<Redaction> {
@@ -62,7 +96,7 @@ fn named_by(kv: &impl KvRead, key: &[u8]) -> Option<Redaction> {
 pub(crate) fn next_id(kv: &mut impl Kv) -> String {
     let number = load_number(kv, &LAST_NUMBER) + 1;
     save_number(kv, &LAST_NUMBER, number);
-    format!("RD{number}")
+    id_of(number)
 }
 
 pub(crate) fn load(kv: &impl KvRead, id: &str) -> Option<Redaction> {
@@ -72,6 +106,18 @@ pub(crate) fn load(kv: &impl KvRead, id: &str) -> Option<Redaction> {
 /// Returns the newest first. Their number is limited.
 pub(crate) fn of_original(kv: &impl KvRead, original: EvidenceId) -> Vec<Redaction> {
     List::Of(original).page(kv, None, usize::MAX)
+}
+
+pub(crate) fn exist_of(kv: &impl KvRead, original: EvidenceId) -> bool {
+    !List::Of(original).page(kv, None, 1).is_empty()
+}
+
+pub(crate) fn confirm(kv: &mut impl Kv, id: &str) {
+    kv.put(&key(&CONFIRMED, id), Vec::new());
+}
+
+pub(crate) fn is_confirmed(kv: &impl KvRead, id: &str) -> bool {
+    kv.get(&key(&CONFIRMED, id)).is_some()
 }
 
 pub(crate) fn save(kv: &mut impl Kv, redaction: &Redaction) {
@@ -91,6 +137,9 @@ pub(crate) fn save_draft(kv: &mut impl Kv, id: &str, draft: &Draft) {
 
 pub(crate) fn delete_all(kv: &mut impl Kv, original: EvidenceId) {
     for redaction in of_original(kv, original) {
+        if is_confirmed(kv, &redaction.id) {
+            kv.delete(&key(&CONFIRMED, &redaction.id));
+        }
         for prefix in [&RECORD[..], &DRAFT, &OPEN, &List::Of(original).prefix()] {
             kv.delete(&key(prefix, &redaction.id));
         }
@@ -108,7 +157,7 @@ pub(super) fn may_change<K: KvRead>(
     };
     let Some(after) = named_by(later, key) else { return is_destroyed(before.original) };
     match [key[0], key[1]] {
-        OF_ORIGINAL => false,
+        OF_ORIGINAL | CONFIRMED => false,
         OPEN => !after.state.is_open(),
         _ if before.release_index.is_none() => true,
         DRAFT => false,

@@ -132,8 +132,10 @@ impl Agency {
             actor,
             OpenDerived { original, kind, assignment, session, wrapped_key: WRAPPED_KEY.to_vec() },
         )?;
-        let origin =
-            Origin { original, derivation: Derivation::new(kind, "a/b", "tool 1", "-q 2") };
+        let origin = Origin {
+            original,
+            derivation: Derivation::new(kind, "a/b", "tool 1", "-q 2").with_timeline(),
+        };
         Ok(SealDerived { id, origin, parts: Box::new(parts(500)), holdings: Vec::new() })
     }
 
@@ -303,10 +305,9 @@ fn r18_r19_a_derived_file_is_in_no_list_and_follows_the_rules_of_its_original() 
     let (entry, source) = (agency.last_entry(), parts(1000).blake3);
     assert_eq!(entry.evidence_id, Some(video));
     assert!(
-        entry
-            .parameters
-            .to_string()
-            .ends_with(&format!("source blake3:{source}, name tool 1, profile -q 2"))
+        entry.parameters.to_string().ends_with(&format!(
+            "source blake3:{source}, name tool 1, profile -q 2, tag timeline:2"
+        ))
     );
     assert!(feed::events(&agency.kv, before, 100).all(|it| it == Event::Other));
     let all = ListEvidence { after: None, limit: 0, case: None, recording: None };

@@ -32,6 +32,7 @@ mod listing;
 mod lists;
 mod maintenance;
 mod merkle_proofs;
+mod older_redactions;
 mod proposals;
 mod publish;
 mod quotas;

@@ -4,7 +4,6 @@ use askama::Template;
 use axum::{extract::Path, response::Response};
 use bytes::Bytes;
 use custos_core::{
-    EvidenceKind,
     derived::{DerivedKind, Job, JobKind, JobState},
     redaction::{
         LABEL_CHARS_MAX, MaskKind, MaskReason, Redaction, RedactionDetails, RedactionStep,
@@ -30,19 +29,12 @@ struct EditorScreen {
     page: Page,
     details: RedactionDetails,
     title: String,
+    causes_to_check: String,
     screens: Vec<Screen>,
     label_chars_max: usize,
 }
 
 impl EditorScreen {
-    fn has_sound(&self) -> bool {
-        let screen = &self.screens[0];
-        let is_silent = (screen.evidence.media.as_ref()).is_some_and(|it| {
-            it.video_codec.is_some() && it.audio_codec.is_none() && !it.incomplete
-        });
-        screen.kind() != EvidenceKind::Photo && !is_silent
-    }
-
     fn allows(&self, reason: &MaskReason) -> bool {
         self.details.reasons.contains(reason)
     }
@@ -54,7 +46,15 @@ pub(super) async fn screen(visit: Visit, details: RedactionDetails) -> Result<Re
     let permissions = visit.permissions_for(id).await?;
     let (title, screens) = (item.title(), vec![item.screen(&permissions, None)]);
     let label_chars_max = LABEL_CHARS_MAX;
-    Ok(render(&EditorScreen { page: visit.page, details, title, screens, label_chars_max }))
+    let causes_to_check = super::older::causes(&visit, &details.redaction).await?;
+    Ok(render(&EditorScreen {
+        page: visit.page,
+        details,
+        title,
+        causes_to_check,
+        screens,
+        label_chars_max,
+    }))
 }
 
 /// Tells the script how far a redaction and its jobs are.
@@ -108,10 +108,17 @@ pub(super) async fn spoken_words(
     let gateway = &visit.console.gateway;
     let found = gateway.derivatives(&visit.actor, &[original], None).await?.pop();
     let found = found.ok_or_else(Failure::not_found)?;
-    if found.file(DerivedKind::Transcript).is_none() {
+    // An earlier release has given the words their right times only in an ordinary file.
+    let examined =
+        found.file(DerivedKind::ViewingCopy).and_then(|it| it.derivation.irregularities());
+    let is_ordinary = examined.is_some_and(|it| it.is_empty());
+    let transcript = found.file(DerivedKind::Transcript);
+    if !transcript.is_some_and(|it| is_ordinary || it.derivation.has_timeline()) {
         let state = match found.job(JobKind::Transcript) {
             Some(job) if job.state == JobState::Running => "running",
             Some(job) if job.state == JobState::Queued && job.code != "no-worker" => "queued",
+            _ if found.file(DerivedKind::Correction).is_some() => "corrected",
+            _ if transcript.is_some() => "outdated",
             _ => "absent",
         };
         return Ok(to_json(&json!({ "state": state })));

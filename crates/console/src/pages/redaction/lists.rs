@@ -77,18 +77,22 @@ async fn of_grant(visit: &Visit, grant: &Grant) -> Result<Option<Redaction>, Fai
 
 /// Returns the table of the redactions whose next step is the viewer's, if there are any.
 pub(in crate::pages) async fn waiting(visit: &Visit, org_unit: Option<String>) -> Option<Table> {
-    let (page, list) = (&visit.page, WorkList::Redactions);
-    let query = ListTasks { org_unit, limit: TASKS_READ_MAX, ..ListTasks::new(list, page.now) };
-    let found = visit.console.gateway.tasks(&visit.actor, query).await.ok()?;
-    let rows = Vec::from_iter(found.tasks.iter().filter_map(|it| row(visit, it)));
-    let has_more = rows.len() > WAITING_MAX || found.next.is_some();
+    let (page, mut rows, mut more) = (&visit.page, Vec::new(), None);
+    for list in [WorkList::Redactions, WorkList::RedactionsToCheck] {
+        let (org_unit, limit) = (org_unit.clone(), TASKS_READ_MAX);
+        let query = ListTasks { org_unit, limit, ..ListTasks::new(list, page.now) };
+        let found = visit.console.gateway.tasks(&visit.actor, query).await.ok()?;
+        rows.extend(found.tasks.iter().filter_map(|it| row(visit, list, it)));
+        let has_more = rows.len() > WAITING_MAX || found.next.is_some();
+        more = more.or(has_more.then(|| format!("/tasks?list={list}")));
+    }
     let headings =
         [page.t("Redaction", "事项"), page.t("State", "状态"), page.t("Answer by", "答复期限")];
     let rows = Some(rows).filter(|it| !it.is_empty())?.into_iter().take(WAITING_MAX);
-    Some(Table::new(page, headings, rows).more(has_more.then(|| format!("/tasks?list={list}"))))
+    Some(Table::new(page, headings, rows).more(more))
 }
 
-fn row(visit: &Visit, task: &Task) -> Option<([Cell; 3], Vec<Button>)> {
+fn row(visit: &Visit, list: WorkList, task: &Task) -> Option<([Cell; 3], Vec<Button>)> {
     let (page, cause) = (&visit.page, task.causes.first()?);
     let decides = page.may(Permission::Decide);
     let is_own = task.person.as_ref() == Some(&visit.actor.name);
@@ -98,6 +102,9 @@ fn row(visit: &Visit, task: &Task) -> Option<([Cell; 3], Vec<Button>)> {
         }
         "to-release" if decides => page.t("Check and release", "复核放行"),
         "to-deliver" if is_own => page.t("Deliver", "交付"),
+        _ if list == WorkList::RedactionsToCheck && page.may(Permission::Redact) => {
+            page.t("Check again", "重新核对")
+        }
         _ => return None,
     };
     let state = match task.overdue {
@@ -106,6 +113,6 @@ fn row(visit: &Visit, task: &Task) -> Option<([Cell; 3], Vec<Button>)> {
     };
     let name = format!("{} {}", page.t("Redaction", "脱敏"), task.id);
     let name = Cell::text(name).link(url(&task.id)).note(&task.detail);
-    let due = task.time.map(Cell::at).unwrap_or_default();
+    let due = task.time.filter(|_| list == WorkList::Redactions).map(Cell::at).unwrap_or_default();
     Some(([name, state, due], vec![Button::link(url(&task.id), action)]))
 }

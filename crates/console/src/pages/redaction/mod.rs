@@ -5,6 +5,7 @@
 
 mod editor;
 mod lists;
+mod older;
 mod release;
 mod start;
 mod withheld;
@@ -39,6 +40,7 @@ pub(crate) fn routes() -> Router<Console> {
         .route("/redactions", post(start::with_application))
         .route("/grants/{ids}/redaction", post(start::for_application))
         .route("/redactions/{id}", get(show).post(advance))
+        .route("/redactions/{id}/check", post(older::confirm))
         .route("/redactions/{id}/draft", draft)
         .route("/redactions/{id}/progress", get(editor::progress))
         .route("/redactions/{id}/proposals", post(editor::proposals))

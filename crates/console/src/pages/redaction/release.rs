@@ -33,6 +33,7 @@ struct ReleaseScreen {
     page: Page,
     details: RedactionDetails,
     title: String,
+    causes_to_check: String,
     /// Empty until there is a copy.
     screens: Vec<Screen>,
     /// The application, if there is one.
@@ -92,7 +93,9 @@ pub(super) async fn screen(visit: Visit, details: RedactionDetails) -> Result<Re
     let sees_draft = permissions.has(Permission::View);
     let listed = screen.as_ref().filter(|_| sees_draft || redaction.released.is_some());
     let names = names(page, &details.draft);
+    let causes_to_check = super::older::causes(&visit, redaction).await?;
     Ok(render(&ReleaseScreen {
+        causes_to_check,
         page: page.clone(),
         title: original.map(|it| Item::new(it, page).title()).unwrap_or_default(),
         withheld: listed.map(|it| Withheld::new(page, &details.plan(), it)),

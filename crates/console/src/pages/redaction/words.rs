@@ -115,6 +115,7 @@ pub(crate) fn of_command(page: &Page, command: &str) -> Option<&'static str> {
         "read_proposals" => page.t("Detected faces shown", "查看检测到的人脸"),
         "render_redaction" => page.t("Redacted copy requested", "生成脱敏副本"),
         "submit_redaction" => page.t("Redacted copy submitted", "脱敏副本提交复核"),
+        "confirm_redaction" => page.t("Redaction checked again", "重新核对脱敏"),
         "return_redaction" => page.t("Redacted copy sent back", "退回脱敏副本"),
         "cancel_redaction" => page.t("Redaction given up", "放弃脱敏"),
         "release_redaction" => page.t("Redacted copy released", "复核放行脱敏副本"),
