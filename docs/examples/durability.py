@@ -23,7 +23,7 @@ def repair_hours(options, nodes, groups, lost_disks):
 
 def row(options, nodes):
     n = options.data + options.parity
-    groups = options.groups or min(4096, 2 ** math.ceil(math.log2(nodes * options.disks * 100 / n)))
+    groups = options.groups or min(512, 2 ** math.ceil(math.log2(nodes * options.disks * 100 / n)))
     disk, node = (repair_hours(options, nodes, groups, lost) for lost in (1, options.disks))
 
     def losses(sets, failures, absent):
@@ -44,7 +44,7 @@ parser.add_argument("--disks", type=int, default=12, help="disks of a node")
 parser.add_argument("--disk-tb", type=float, default=12, help="data on a disk")
 parser.add_argument("--data", type=int, default=4, help="data shards (k)")
 parser.add_argument("--parity", type=int, default=2, help="parity shards (m)")
-parser.add_argument("--groups", type=int, help="placement groups; otherwise enough for 100 slots on a disk")
+parser.add_argument("--groups", type=int, help="placement groups; otherwise as many as a new cluster creates")
 parser.add_argument("--rate-mib", type=float, default=128, help="MiB/s that repair reads and writes for a disk")
 parser.add_argument("--delay-minutes", type=float, default=10, help="delay of repair")
 parser.add_argument("--replacement-hours", type=float, default=48, help="time until new hardware runs")

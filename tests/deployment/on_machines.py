@@ -115,6 +115,7 @@ def main():
     for command in "systemctl stop custosd; rm -r /var/lib/custos", "systemctl start custosd":
         sh("; ".join(f"ssh {host} '{command}'" for host in HOSTS))
     wait_for("the reason", lambda: "no new cluster is founded" in sh("ssh custos-1 journalctl -u custosd -n 5"))
+    sh("export SHARES=")  # This cluster runs without a recovery key.
     page.run("Restore on machines", "Confirm a restore")
     assert expect_healthy(client)["origin"] == origin
     client.check()

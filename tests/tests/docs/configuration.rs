@@ -48,12 +48,34 @@ alarms = { webhook = "http://127.0.0.1/" }
 fn reference_page_has_every_configuration_key() {
     let read = |name| fs::read_to_string(crate::root().join("crates/server/src/config").join(name));
     let source = ["file.rs", "resolved.rs"].map(|name| read(name).expect(name)).concat();
+    let mut defaults = smallest_file_with_defaults();
+    remove_given(&mut defaults, &Value::Table(SMALLEST_FILE.parse().expect("the file is TOML")));
+    let tables = table(&source, &fields(&source, "ConfigFile"), "", Some(&defaults));
+    check_page("configuration.md", &format!("{INTRODUCTION}{tables}"));
+}
+
+pub(crate) fn smallest_file_with_defaults() -> Value {
     let file = tempfile::NamedTempFile::new().expect("a temporary file");
     fs::write(&file, SMALLEST_FILE).expect("the file is writable");
     let printed = output(&["custosd", "config", "check", &file.path().to_string_lossy()]);
-    let defaults = Value::Table(printed.parse().expect("the output is TOML"));
-    let tables = table(&source, &fields(&source, "ConfigFile"), "", Some(&defaults));
-    check_page("configuration.md", &format!("{INTRODUCTION}{tables}"));
+    Value::Table(printed.parse().expect("the output is TOML"))
+}
+
+/// Removes the values that the file has set, because they are no defaults. Tables stay.
+fn remove_given(printed: &mut Value, given: &Value) {
+    match printed {
+        Value::Table(table) => table.retain(|key, value| {
+            let Some(given) = given.get(key) else { return true };
+            remove_given(value, given);
+            value.is_table() || value.get(0).is_some_and(Value::is_table)
+        }),
+        Value::Array(items) => {
+            for (item, given) in items.iter_mut().zip(given.as_array().into_iter().flatten()) {
+                remove_given(item, given);
+            }
+        }
+        _ => {}
+    }
 }
 
 struct Field<'a> {

@@ -6,6 +6,7 @@
 mod api_guide;
 mod commands;
 mod configuration;
+mod durability;
 mod generated;
 mod links;
 mod markdown;

@@ -52,25 +52,6 @@ fn rules_of(name: &str) -> impl Iterator<Item = &str> {
 }
 
 #[test]
-fn the_tables_in_the_operations_guide_are_the_output_of_the_durability_model() {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let page = std::fs::read_to_string(root.join("docs/operations.md")).expect("the page");
-    let examples: Vec<_> =
-        page.split("`python3 ").skip(1).filter_map(|it| it.split_once("`\n\n")).collect();
-    assert_eq!(examples.len(), 3);
-    for (arguments, rest) in examples {
-        let mut python = std::process::Command::new("python3");
-        let Ok(output) = python.current_dir(&root).args(arguments.split(' ')).output() else {
-            return custos_tests::skip("python3 is not installed");
-        };
-        assert!(
-            output.status.success() && rest.as_bytes().starts_with(&output.stdout),
-            "{arguments}"
-        );
-    }
-}
-
-#[test]
 fn the_page_of_rules_has_a_valid_command_and_a_limit_for_each_rule() {
     let page = fs::read_to_string("../docs/rules.md").expect("the page");
     let (_, table) = page.split_once("## Check a rule").expect("the section");
