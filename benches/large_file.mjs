@@ -1,5 +1,5 @@
 // The memory that a server and a browser need to upload 4 GiB, and to download them as a package.
-// docs/console.md has the command and the figures.
+// README.md has the command and the figures.
 
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
