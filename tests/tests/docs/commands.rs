@@ -10,6 +10,21 @@ const INTRODUCTION: &str = "\
 This page has the `--help` of every command of the client, [`custos`](#custos), and of the server,
 [`custosd`](#custosd). The options that all commands share are listed once, under `custos`. Examples and
 notes that related commands share stand with the first of them.
+
+## Exit codes
+
+These are the exit codes of `custos`. Those of the server stand under [`custosd`](#custosd).
+
+| code | meaning |
+| --- | --- |
+| 0 | success |
+| 1 | internal error |
+| 2 | invalid usage or an invalid value; the message names the field |
+| 3 | rejected by a rule, or permission denied; the message names the rule. From `custos verify`: a [time-stamp cannot be checked](../proof.md#time-stamps-that-cannot-be-checked) |
+| 4 | not found |
+| 5 | content could not be verified; no wrong bytes were returned |
+| 6 | unavailable, or the outcome is unknown; before you repeat a command that creates a record, check if it exists |
+| 130 | interrupted with Ctrl-C |
 ";
 
 #[test]

@@ -94,7 +94,7 @@ fn problems(files: &Files<'_>) -> Vec<String> {
 }
 
 /// Returns where a relative path on a page leads, or `None` if it leaves the repository.
-fn resolve(page: &str, path: &str) -> Option<String> {
+pub(crate) fn resolve(page: &str, path: &str) -> Option<String> {
     let mut parts: Vec<_> = page.split('/').collect();
     if !path.is_empty() {
         parts.pop();

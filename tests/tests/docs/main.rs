@@ -10,6 +10,7 @@ mod durability;
 mod generated;
 mod links;
 mod markdown;
+mod readmes;
 mod rule_map;
 mod walkthrough;
 
