@@ -53,4 +53,4 @@ restore .
 k delete pod --selector "$role=storage" --wait=false
 k delete pod --selector "$role=gateway"
 k scale statefulset custos-ledger --replicas 3
-echo "restored; evidence cannot be viewed until two people confirm the restore (docs/operations.md)"
+echo "restored; evidence cannot be viewed until two people confirm the restore (docs/operating/backup-and-restore.md)"

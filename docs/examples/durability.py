@@ -1,4 +1,4 @@
-"""Estimates the mean time to the first loss of data from the speed of repair. docs/operations.md explains the model."""
+"""Estimates the mean time to the first loss of data from the speed of repair. docs/operating/sizing.md explains the model."""
 
 import argparse
 import math

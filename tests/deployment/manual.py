@@ -15,6 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 LONG = "CUSTOS_TEST_LONG" in os.environ
 LIMIT_SECONDS = 900 if LONG else 400
 STARTED = time.monotonic()
+OPERATIONS = ("docs/operations.md", "docs/operating/backup-and-restore.md", "docs/operating/upgrade.md")
 
 
 def say(text):
@@ -43,10 +44,11 @@ def wait_for(what, check):
 
 
 class Page:
-    def __init__(self, path="docs/operations.md"):
+    def __init__(self, *paths: str):
         self.blocks, self.chapter, self.done = {}, {}, set()
         chapter = None
-        for level, title, code in re.findall(r"^(#+) ([^\n]*)|^```sh\n(.*?)^```", (ROOT / path).read_text(), re.M | re.S):
+        text = "\n".join((ROOT / path).read_text() for path in paths or OPERATIONS)
+        for level, title, code in re.findall(r"^(#+) ([^\n]*)|^```sh\n(.*?)^```", text, re.M | re.S):
             if level:
                 section, chapter = title, title if level == "##" else chapter
             else:

@@ -8,7 +8,7 @@ use std::{env, fs, process::Command};
 use custos_core::{ErasureProfile, placement::plan_placement_groups, repair::RepairSettings};
 use custos_ports::{Cluster, fakes::MemoryCluster};
 
-const PAGE: &str = "docs/operations.md";
+const PAGE: &str = "docs/operating/sizing.md";
 const COMMAND: &str = "`python3 docs/examples/durability.py";
 
 #[test]

@@ -8,6 +8,7 @@ mod commands;
 mod configuration;
 mod durability;
 mod generated;
+mod limits;
 mod links;
 mod markdown;
 mod readmes;

@@ -1,6 +1,7 @@
-//! The commands of `docs/operations.md` and `deploy/README.md` run as printed: on machines with
-//! systemd, on a real Kubernetes, and with podman. `tests/deployment` has the scenarios. A short
-//! run installs and uses a cluster; only a long run also changes, backs up and restores it.
+//! The commands of `docs/operations.md`, `docs/operating/` and `deploy/README.md` run as printed: on
+//! machines with systemd, on a real Kubernetes, and with podman. `tests/deployment` has the
+//! scenarios. A short run installs and uses a cluster; only a long run also changes, backs up and
+//! restores it.
 
 use std::{
     env,
