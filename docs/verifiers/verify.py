@@ -28,7 +28,12 @@ except ImportError:
 KIB, MIB, MAX_NOTE, MAX_LINE = 1 << 10, 1 << 20, 16 << 10, 256 << 10
 EPOCH = datetime(1970, 1, 1)
 SEALED, CLUSTER_CHANGED, NOTED, COPIED, TAKEN_OUT, READ_BACK = 3, 7, 19, 32, 33, 53  # actions
-CHANGES = {18: "case", 20: "description", 22: "classification"}  # actions, and what they change
+ASSIGNED, UPDATED, CLASSIFIED = 18, 20, 22  # the actions of changes, and their parameters:
+CASE, STAGE, CLASSIFICATION, REQUESTED_CLASSIFICATION, VOLUME = 6, 9, 14, 16, 71
+NO_CORRECTIONS = "decline_hold", "dismiss_match", "reinspect"  # commands with the action of a correction
+STAGES = dict(enumerate(["", *"initiation investigation review service archiving".split()]))
+ROUTINES = dict(enumerate(["", *"licence penalty compulsion inspection expropriation fee mediation adjudication "
+                                "information-disclosure complaint".split()]))
 TIME, RECORDER_SIGNATURE, RECORDER_KEY, CLIP_LAYOUT = 61, 78, 79, 81  # parameters
 INVENTORY, EVIDENCE, EXCLUDED_COUNT, MISSING = 52, 20, 26, 77  # the action of an inventory, and its parameters
 ABSENT = {"withheld": "This is NOT the whole case. Items outside the exporter's clearance or grant",
@@ -767,7 +772,7 @@ def show_text(data):
     return repr(data[:256].decode(errors="replace")) + ("..." if len(data) > 256 else "")
 
 def cautions(item, seal, resealed, changes, read_back):
-    """Yields what needs attention in a valid item. `changes` has the indexes of later entries by their action."""
+    """Yields what needs attention in a valid item. `changes` has the indexes of later entries by what they change."""
     if item["clip"]:
         yield ("This is a clip, only a part of the recording: from {start_ms} ms to {end_ms} ms. {sealed_bytes} of "
                "its bytes are proven to be sealed content. Its header of {header_bytes} bytes and the times are those "
@@ -777,8 +782,8 @@ def cautions(item, seal, resealed, changes, read_back):
     if any(state != b"valid" for state in states):
         yield (f"The signature of the recorder was NOT valid at the upload: {show_text(b', '.join(states))}."
                + (f" Key of the recorder in the register: {show_text(b', '.join(keys))}." if keys else ""))
-    for action, indexes in changes.items():
-        yield (f"The {CHANGES[action]} was changed after the seal: {len(indexes)} time(s), last in entry "
+    for subject, indexes in changes.items():
+        yield (f"The {subject} was changed after the seal: {len(indexes)} time(s), last in entry "
                f"{indexes[-1]}. The seal has that of the upload.")
     if resealed:
         yield "Recovered after a restore. Earlier entries are lost; only a gateway vouches for its origin."
@@ -908,9 +913,31 @@ def check_clip(bag, name, item, copy):
         require(root.hex() == item["blake3"], "the clip and its proof do not lead to the sealed BLAKE3")
     return {"start_ms": start, "end_ms": end, "header_bytes": length, "sealed_bytes": clip.size - length}
 
+def stated_place(seal: Entry) -> dict[str, Any]:
+    """Returns where the uploader has put the evidence. Of a volume, UNIT/ROUTINE/PERIOD, that is only the routine."""
+    stated = seal.body.child(4) if seal.body else Message(b"")
+    return {"case": stated.get(5, bytes).decode(errors="replace"), "stage": STAGES.get(stated.get(6, int), "?"),
+            "volume": ROUTINES.get(stated.get(25, int), "?"), "unknown": False}
+
+def changed_by(entry: Entry, place: dict[str, Any]) -> str:
+    """Names what an entry after the seal changes, and updates `place`. Only its private part can show that it is nothing."""
+    def value(key: int) -> str:
+        return "".join(texts(entry, key)[:1])
+
+    if entry.action == UPDATED:
+        return "" if value(COMMAND) in NO_CORRECTIONS else "description"
+    if entry.action == CLASSIFIED:
+        return "" if value(REQUESTED_CLASSIFICATION) and not value(CLASSIFICATION) else "classification"
+    old, routine = dict(place), "".join(value(VOLUME).split("/")[-2:-1])
+    place.update(case=value(CASE), stage=value(STAGE) or old["stage"], volume=value(VOLUME),
+                 unknown=old["unknown"] or not entry.body)
+    if place["unknown"] or old["case"] not in ("", place["case"]):
+        return "case"
+    return "" if old["stage"] in ("", place["stage"]) and old["volume"] in ("", routine) else "stage or volume"
+
 def check_item(bag, evidence, content_names, checkpoint, report):
     seal, last, count, withheld, notes, indexes = None, None, 0, 0, {}, sha256(b"\x08")
-    resealed, changes, read_back, is_listed = False, {}, None, False
+    resealed, changes, read_back, is_listed, place = False, {}, None, False, {}
     with bag.open(f"data/{evidence}/history.txt") as file:
         lines = file.lines()
         require(next(lines, "") == "custos history v1", "not a history")
@@ -928,11 +955,12 @@ def check_item(bag, evidence, content_names, checkpoint, report):
                     require((report.inventory or entry).index == entry.index, "this is another package's inventory")
                     report.inventory, is_listed = entry, True
                 action = entry.action if entry.evidence == evidence else None
-                if seal and action in CHANGES:
-                    changes.setdefault(action, []).append(entry.index)
+                if seal and action in (ASSIGNED, UPDATED, CLASSIFIED):
+                    if subject := changed_by(entry, place):
+                        changes.setdefault(subject, []).append(entry.index)
                 if action == SEALED:
                     require(seal is None, "the evidence is sealed twice")
-                    seal = entry
+                    seal, place = entry, stated_place(entry)
                     resealed = previous and previous[:3] == (seal.index - 1, CLUSTER_CHANGED, evidence)
                 read_back = entry if action == READ_BACK else read_back
                 if action == NOTED and entry.body:

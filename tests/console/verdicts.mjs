@@ -16,13 +16,13 @@ page.setDefaultTimeout(Number(process.env.CUSTOS_WAIT_MS ?? 60_000));
 await page.goto(new URL('../../docs/verifiers/verify.html', import.meta.url).href);
 await page.setInputFiles('#keys', keys);
 
-/** @type {{ state: string, text: string }[]} */
+/** @type {{ state: string, text: string, alerts: string[] }[]} */
 const verdicts = [];
 for (const folder of packages) {
   await page.evaluate(() => document.getElementById('result')?.removeAttribute('data-state'));
   await page.setInputFiles(fs.statSync(folder).isDirectory() ? '#package' : '#receipt', folder);
   const state = await page.getAttribute('#result[data-state]', 'data-state');
-  verdicts.push({ state, text: await page.innerText('#verdict') });
+  verdicts.push({ state, text: await page.innerText('#verdict'), alerts: await page.locator('#result .alert').allTextContents() });
 }
 if (process.env.CUSTOS_SCREENSHOT) await page.screenshot({ path: process.env.CUSTOS_SCREENSHOT, fullPage: true });
 await browser.close();

@@ -26,6 +26,7 @@ pub const HISTORY_ENTRIES_MAX: usize = 100_000;
 pub mod action {
     pub const SEALED: u64 = 3;
     pub const CLUSTER_CHANGED: u64 = 7;
+    pub const CASE_CHANGED: u64 = 14;
     pub const ASSIGNED: u64 = 18;
     pub const NOTED: u64 = 19;
     pub const UPDATED: u64 = 20;
@@ -34,6 +35,8 @@ pub mod action {
     pub const RETENTION_EXTENDED: u64 = 23;
     pub const HOLD_PLACED: u64 = 25;
     pub const HOLD_RELEASED: u64 = 27;
+    pub const GRANT_REQUESTED: u64 = 28;
+    pub const GRANT_APPROVED: u64 = 29;
     pub const COPIED: u64 = 32;
     pub const TAKEN_OUT: u64 = 33;
     pub const DISPOSITION_PROPOSED: u64 = 34;

@@ -5,6 +5,7 @@ use std::io::{BufRead, BufReader, Read};
 use crate::{
     Invalid, Result,
     bag::Bag,
+    changes::Changes,
     ensure,
     entry::{Content, Entry, HISTORY_ENTRIES_MAX, HistoryDigest, LINE_BYTES_MAX, Leaf, action},
     note::Checkpoint,
@@ -33,7 +34,7 @@ pub(crate) fn verify(
 
         let (mut item, mut last) = (None, None::<Leaf>);
         let (mut earlier, mut digest, mut withheld) = (0, HistoryDigest::default(), 0);
-        let (mut changes, mut recovery, mut is_recovered) = (0, None, false);
+        let (mut changes, mut recovery, mut is_recovered) = (Changes::default(), None, false);
         let (mut read_back, mut layout) = (None, None);
         while let Some(line) = next_line(&mut file)? {
             let entry = Entry::verify(&line, checkpoint)?;
@@ -50,7 +51,8 @@ pub(crate) fn verify(
             match (leaf.action, private) {
                 (action::SEALED, _) if is_own(leaf) => {
                     ensure(item.is_none(), "seals the evidence twice")?;
-                    ensure(private.is_some(), "lacks the private part of the seal")?;
+                    let lacking = Invalid::new("lacks the private part of the seal");
+                    changes = Changes::since(private.as_ref().ok_or(lacking)?);
                     is_recovered = recovery.is_some_and(|index| index + 1 == leaf.index);
                     item = Some(receipt::sealed_item(entry.clone(), content)?);
                 }
@@ -61,9 +63,7 @@ pub(crate) fn verify(
                 }
                 (action::READ_BACK, _) if is_own(leaf) => read_back = Some(leaf.read_back_chunks),
                 (action::CLUSTER_CHANGED, _) if is_own(leaf) => recovery = Some(leaf.index),
-                (action::ASSIGNED | action::UPDATED | action::CLASSIFIED, _) if is_own(leaf) => {
-                    changes += u64::from(item.is_some());
-                }
+                _ if is_own(leaf) && item.is_some() => changes.add(&entry),
                 _ => {}
             }
             visit(id, &entry)?;
@@ -87,7 +87,7 @@ pub(crate) fn verify(
         let history = History {
             entries,
             withheld,
-            changes,
+            changes: changes.count,
             is_recovered,
             is_unreadable,
             last_index,

@@ -8,12 +8,13 @@
 //! 3. [`receipt`], then [`package`] and `history.rs` with [`clip`]: why content and history belong to entries.
 //! 4. [`inventory`]: why no item of a case is missing. [`redacted`]: why a redacted copy belongs to its original.
 //! 5. [`time_stamp`]: why a checkpoint existed at a certain time.
-//! 6. [`report`]: what is told to the user.
+//! 6. `changes.rs` and [`report`]: what is told to the user.
 //!
 //! All input is hostile. Nothing here may panic on it, and each length has a limit.
 
 pub mod approval;
 pub mod bag;
+mod changes;
 pub mod clip;
 mod copied;
 pub mod entry;

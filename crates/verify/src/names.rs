@@ -1,6 +1,8 @@
-//! Names of the numbers in entries, for display. No verification depends on them.
+//! Names of the numbers in entries.
 
 use crate::{
+    changes::is_only_requested,
+    entry::{Entry, action},
     protobuf::{Message, Value},
     text::format_time,
 };
@@ -47,6 +49,27 @@ fn name(list: &str, number: u64) -> String {
 #[must_use]
 pub fn action(number: u64) -> String {
     name(ACTIONS, number)
+}
+
+/// Names what an entry records. That is its action, unless the action would claim something that
+/// has not happened.
+#[must_use]
+pub fn event(Entry { leaf, private }: &Entry) -> String {
+    let command = private.as_ref().and_then(|it| it.parameter("command"));
+    let name = match (leaf.action, command) {
+        (action::UPDATED, Some("decline_hold")) => "hold-declined",
+        (action::UPDATED, Some("dismiss_match")) => "match-dismissed",
+        (action::UPDATED, Some("reinspect")) => "properties-read",
+        (action::HOLD_PLACED, Some("review_hold")) => "hold-reviewed",
+        (action::CASE_CHANGED, Some("withdraw_dispatch_rule")) => "dispatch-rule-withdrawn",
+        (action::GRANT_REQUESTED, Some("record_grant_arrival")) => "arrival-recorded",
+        (action::GRANT_APPROVED, Some("include_notes")) => "notes-chosen",
+        (action::CLASSIFIED, _) if private.as_ref().is_some_and(is_only_requested) => {
+            "declassification-requested"
+        }
+        _ => return action(leaf.action),
+    };
+    name.to_owned()
 }
 
 /// Returns the name of a parameter.

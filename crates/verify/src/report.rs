@@ -125,7 +125,8 @@ pub struct History {
     pub entries: u64,
     /// Number of entries without their private part.
     pub withheld: u64,
-    /// Number of entries that have changed its description, case or classification.
+    /// Number of entries that have changed its description, case or classification. A first filing
+    /// is no change. An entry that could be one counts if its private part is withheld.
     pub changes: u64,
     /// It was sealed again after a restore of the ledger.
     pub is_recovered: bool,

@@ -185,8 +185,9 @@ fn print_entry(console: &Console, id: &str, entry: &Entry) -> Result<()> {
     let signed =
         approval.map(|it| format!("  [signed with {}: {}]", Key::id_of(it.key), it.request));
     let details = details + &signed.unwrap_or_default();
+    let event = names::event(entry);
     let line =
-        format!("{id}  {index:>6}  {time}  {action}  {}  {details}", actor.unwrap_or("(withheld)"));
+        format!("{id}  {index:>6}  {time}  {event}  {}  {details}", actor.unwrap_or("(withheld)"));
     console.print(&object, [printable::line(&line)])
 }
 
