@@ -29,7 +29,7 @@ use crate::{
     form::{self, Form},
     links::to_json,
     page::Page,
-    pages::case_url,
+    pages::{case_url, package_contents::with_notes},
     session::Viewer,
     signing::{self, Submitted},
 };
@@ -79,7 +79,7 @@ pub(crate) async fn perform(
         _ => {
             let calendar = console.policy(&actor).await?.supervision.calendar();
             let command = command(&name, &form, calendar, page.now)?;
-            let records = match console.submit(&viewer, &form, vec![command]).await? {
+            let records = match console.submit(&viewer, &form, with_notes(command, &form)?).await? {
                 Submitted::NeedsSignatures(response) => return Ok(response),
                 Submitted::Done(records) => records,
             };

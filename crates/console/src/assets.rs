@@ -39,6 +39,7 @@ const ASSETS: &[(&str, &str)] = &assets![
     "picker.js",
     "custody.css",
     "downloads.js",
+    "note_choices.js",
     "holds.js",
     "picture.js",
     "viewer.js",

@@ -4,10 +4,10 @@ use custos_core::{
     Actor, Checkpoint, ErrorKind, EvidenceId, LogIndex, Rejection, RejectionCode, Rule,
 };
 use custos_ledger::{
-    maintenance::PROTOCOL_2,
+    maintenance::{PROTOCOL_2, PROTOCOL_3},
     proofs::{
-        GetEndorsements, GetReceipt, GetRelease, GetSignedCheckpoint, ListTileItems, Release,
-        SignedCheckpoint,
+        GetEndorsements, GetReceipt, GetRelease, GetSignedCheckpoint, ListTileItems,
+        PackagePreview, PreviewPackage, Release, SignedCheckpoint,
     },
 };
 use custos_verify::{
@@ -70,6 +70,21 @@ impl Gateway {
         }
         let reason = "has servers that are not upgraded";
         Err(Rejection::new(RejectionCode::InvalidState, Rule::I6, "cluster", reason).into())
+    }
+
+    /// Says what a package under a grant would have. Returns `None` until all servers are upgraded.
+    ///
+    /// # Errors
+    /// The grant does not exist, or the reader may not read it.
+    pub async fn preview_package(
+        &self,
+        reader: &Actor,
+        grant: &str,
+    ) -> Result<Option<PackagePreview>, GatewayError> {
+        if self.protocol().await? < PROTOCOL_3 {
+            return Ok(None);
+        }
+        self.read_as(reader, PreviewPackage { grant: grant.to_owned() }).await.map(Some)
     }
 
     /// Returns the proof of a redacted copy, or `None` for any other ID.

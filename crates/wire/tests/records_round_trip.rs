@@ -32,6 +32,7 @@ fn check_command<C: PublicCommand + Into<AnyCommand>>(command: C) {
         "ReportInvalidPolicy",
         "AddKey",
         "CancelInvitation",
+        "IncludeNotes",
         "InviteFirstAdministrator",
         "RevokeKey",
         "RotateKek",

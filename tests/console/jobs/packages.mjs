@@ -51,6 +51,7 @@ job('package', async (office) => {
   await submit(page, { 用途: '提交南城区法院' }, '提交申请');
   const head = await office.as('head', '/grants');
   await click(head.getByRole('row', { name: id }), '批准');
+  await head.getByLabel('当事人到场').check();
   await submit(head, { 理由: '同意' }, '批准');
   await tab(page, '调阅');
   await click(page.getByRole('row', { name: id }), '证据包');
@@ -70,6 +71,97 @@ job('package', async (office) => {
   }
   assert.match(fs.readFileSync(`${received.folder}/cover.html`, 'utf8'), /当事人到场/);
   assert.equal(await copiesOf(office, video), 1);
+});
+
+/**
+ * Returns all text of a package, with the private parts of its entries.
+ * @type {(folder: string) => string}
+ */
+function disclosedBy(folder) {
+  const names = fs.readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((it) => /\.(txt|html)$/.test(it));
+  const text = names.map((it) => fs.readFileSync(path.join(folder, it), 'utf8')).join('\n');
+  return text.replace(/^entry \S+ (\S+)/gm, (_, secret) => Buffer.from(secret, 'base64').toString());
+}
+
+extra('package-notes', async (office) => {
+  const [evidence] = await office.upload('custodian', office.video('夜市巡查.mp4'));
+  for (const text of ['举报人钱某，电话 5550100', '<b>摊位</b>占道']) await office.send('custodian', 'note', { evidence, text });
+  await sharedWithParty(office, evidence, { purpose: '供魏明查阅' });
+  const clip = await granted(office, { evidence, start: '0', end: '0.5', purpose: '提供给保险公司' });
+  const page = await office.as('custodian', `/grants/${clip}`);
+  assert.deepEqual(disclosedBy((await downloadPackage(page)).folder).match(/举报人|占道|魏明/g), null);
+  await page.getByText('证据包不含备注').waitFor();
+
+  const [grant] = (await office.send('custodian', 'apply', { evidence, scope: 'copy', purpose: '夜市案举证' })).message.match(/G\d+/);
+  const head = await office.as('head', `/grants/${grant}`);
+  await click(head, '批准');
+  await head.getByLabel('<b>摊位</b>占道').check();
+  assert.equal(await head.getByLabel('举报人钱某').isChecked(), false);
+  await office.inspect(head, 'approve-notes');
+  await submit(head, { 理由: '同意' }, '批准');
+  await page.goto(`/grants/${grant}`);
+  await page.getByText('<b>摊位</b>占道').waitFor();
+  await office.inspect(page, 'package-with-notes');
+  const received = await downloadPackage(page);
+  assert.deepEqual([...new Set(disclosedBy(received.folder).match(/举报人|占道|魏明|保险公司/g))], ['占道']);
+  await verify(office, received);
+
+  await head.locator('#grant').getByLabel('占道').uncheck();
+  await office.inspect(head, 'choose-notes');
+  await click(head, '保存选择');
+  await head.locator('#grant [name=notes][checked]').waitFor({ state: 'detached' });
+  assert.doesNotMatch(disclosedBy((await downloadPackage(page)).folder), /占道/);
+  await page.goto(`/evidence/${evidence}`);
+  await page.locator('#note').getByText('包括管理员和其他部门').waitFor();
+  await office.inspect(page, 'note-readers');
+});
+
+extra('package-first-filing', async (office) => {
+  const id = '南城罚〔2026〕53号';
+  await office.openCase(id);
+  const [evidence] = await office.upload('custodian', file('询问记录.txt', '询问'), { classification: 'privacy' });
+  await office.send('custodian', 'assign', { evidence, case: id, stage: 'initiation' });
+  await office.send('custodian', 'classify', { evidence, classification: 'ordinary', reason: '不涉及隐私' });
+  const received = await downloadPackage(await office.as('custodian', `/grants/${await granted(office, { case: id })}`));
+  const shown = await (await verify(office, received)).innerText('#result');
+  for (const text of [shown, disclosedBy(received.folder)]) {
+    assert.deepEqual([...new Set(text.match(/变更过|其后有更正|申请降低密级/g))], ['申请降低密级']);
+  }
+  // The request must not stay in the work lists of other steps.
+  await office.send('head', 'classify', { evidence, classification: 'ordinary', reason: '同意' });
+});
+
+extra('package-incomplete', async (office) => {
+  const id = '南城罚〔2026〕54号';
+  await office.openCase(id);
+  const [, evidence] = await office.upload('custodian', [file('甲.txt', '甲'), file('乙.txt', '乙')], { case: id, stage: 'initiation' });
+  await office.send('head', 'classify', { evidence, classification: 'state-secret', reason: '涉密' });
+  const page = await office.as('custodian', `/grants/${await granted(office, { case: id })}`);
+  assert.match(await page.innerText('main'), /不是本案的全部证据。未予提供的证据数：1.*下载证据包\s*证据数： 1/s);
+  await office.inspect(page, 'package-incomplete');
+  assert.match(disclosedBy((await downloadPackage(page)).folder), /随附 1 项，未予提供 1 项/);
+  await page.goto(`/case?id=${id}`);
+  assert.match(await page.innerText('#unlisted'), /数量：1$/);
+  await office.inspect(page, 'case-unlisted');
+  assert.equal(await (await office.as('head', `/case?id=${id}`)).locator('#unlisted').count(), 0);
+});
+
+extra('package-active-files', async (office) => {
+  const id = '南城罚〔2026〕55号';
+  await office.openCase(id);
+  const names = ['网页.html', '图.SVG', '脚本.py', '材料.zip', '监控.dav', '伪装.txt'];
+  const files = names.map((it) => file(it, `<!doctype html><script>document.title = 'ran'</script>${it}`));
+  await office.upload('custodian', files, { case: id, stage: 'initiation' });
+  const received = await downloadPackage(await office.as('custodian', `/grants/${await granted(office, { case: id })}`));
+  const stored = fs.readdirSync(received.folder, { recursive: true }).join(' ').match(/(?<=content\.)\w+/g);
+  assert.deepEqual(stored?.sort(), ['bin', 'bin', 'bin', 'dav', 'txt', 'zip']);
+  const court = await verify(office, received);
+  await court.goBack();
+  assert.deepEqual(await court.locator('table a').allInnerTexts(), ['伪装.txt']);
+  assert.equal(await court.getByText('此文件不设链接').count(), 5);
+  await office.inspect(court, 'package-active-files');
+  await click(court, '伪装.txt');
+  await court.getByText('document.title').waitFor();
 });
 
 extra('a selection that needs two grants is one package', async (office) => {

@@ -206,9 +206,13 @@ fn expect_other_entries_rejected(court: &Court, id: &str, twin: &str) {
     };
     let content = |id| history(id).lines().nth(1).expect("the hashes").to_owned();
     let [seal, other_seal] = [id, twin].map(|id| line(id, action::SEALED, "seal"));
-    let [release, stored] =
-        ["release_redaction", "seal_derived_file"].map(|it| line(id, action::RELATED, it));
-    let withheld = release.replace(release.split(' ').nth(2).expect("a private part"), "-");
+    let stored = line(id, action::RELATED, "seal_derived_file");
+    // The release names its recipient, so only the package of the copy has its private part.
+    let (own, all) = (court.read("package/data/release.txt"), history(id));
+    let fields = Vec::from_iter(own.lines().last().expect("the release").split(' '));
+    let start = format!("{} {} - ", fields[0], fields[1]);
+    let withheld = all.lines().find(|it| it.starts_with(&start)).expect("withheld").to_owned();
+    let release = withheld.replacen(" - ", &format!(" {} ", fields[2]), 1);
     let write = |data: &Path, id, seal: &str, release: &str| {
         let proofs = format!("custos release v1\n{}\n{seal}\n{release}\n", content(id));
         fs::remove_dir_all(data.join("earlier")).expect("removed");

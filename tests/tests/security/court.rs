@@ -247,6 +247,33 @@ fn r18_an_export_that_the_grant_cannot_complete_records_no_copy() {
 }
 
 #[test]
+fn r18_an_export_has_the_chosen_notes_and_no_page_that_runs() {
+    let site = Site::new("court-notes");
+    let (id, Agency { officer, head, custodian, .. }) = (site.put("page.HTML"), &site.agency);
+    for text in ["an-informant", "the-stall"] {
+        run(officer, &format!("note add {id} --text {text}"));
+    }
+    let grant = site.grant("--case C-1", 9);
+    let export = |name: &str| {
+        custodian.run(["export", "--grant", &grant, "-o", &site.path(name)]).expect_exit(0);
+        let cover = fs::read_to_string(site.path(&format!("{name}/cover.html"))).expect("read");
+        ["an-informant", "the-stall"].map(|it| cover.contains(it))
+    };
+    assert_eq!(export("plain"), [false, false]);
+    let entry = head.run_json_lines(&["grant", "notes", &grant])[1]["log_index"].to_string();
+    head.expect_rejected(&["grant", "notes", &grant, "--include", "1"], "R18", "notes");
+    head.run(["grant", "notes", &grant, "--include", &entry]).expect_exit(0);
+    assert_eq!(export("chosen"), [false, true]);
+    let mut files = Directory(Path::new(&site.path("chosen"))).list().expect("listed");
+    files.retain(|it| it.contains(&id));
+    files.sort();
+    let expected = ["content.bin", "history.txt", &format!("notes/{entry}.txt")];
+    assert_eq!(files, expected.map(|it| format!("data/{id}/{it}")));
+    head.run(["grant", "notes", &grant, "--none"]).expect_exit(0);
+    assert_eq!(export("withdrawn"), [false, false]);
+}
+
+#[test]
 fn r23_the_audit_counts_what_its_reader_may_not_see_as_unchecked() {
     let mut site = Site::new("court-audit");
     let [_, secret, destroyed] = ["a", "b", "c"].map(|it| site.put(it));

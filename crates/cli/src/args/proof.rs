@@ -11,8 +11,9 @@ Examples:
   custos export --grant G3 -o redacted-copy
 
 Writes a BagIt directory, or one archive if the name ends with .tar: the sealed bytes, their
-complete custody history with proofs, notes, time-stamps, a cover sheet and a draft of the
-certification. The package is verified before it gets its name.
+complete custody history with proofs, time-stamps, a cover sheet and a draft of the
+certification. The package is verified before it gets its name. It has only the notes that the
+approver has included (`custos grant notes`), and no details of other handovers.
 
 Each item is a copy (rule R18): it needs a grant and uses it once. Details of entries that
 you may not read are withheld. With a grant for a clip (`custos grant apply --clip`), the

@@ -46,6 +46,8 @@ struct CaseScreen {
     permissions: Permissions,
     holds: Vec<Hold>,
     items: Vec<Item>,
+    /// Items that the stages count, and the viewer may not read. `None` if the list has several pages.
+    unlisted: Option<usize>,
     next: Option<String>,
     entries: Vec<CustodyEntry>,
     next_entry: Option<String>,
@@ -153,6 +155,12 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
             record
         }),
     )?;
+    let counted: usize = report.stages.iter().map(|it| it.items as usize).sum();
+    let listed = evidence.items.iter().flat_map(|it| &it.metadata).filter(
+        |it| matches!(&it.record, Record::Evidence(it) if it.case.is_some() && it.stage.is_some()),
+    );
+    let is_whole = after.or(evidence.resume_after).is_none();
+    let unlisted = is_whole.then_some(counted.saturating_sub(listed.count()));
     let mut items: Vec<_> =
         evidence.items.into_iter().map(|it| Item::new(it, &visit.page)).collect();
     items.sort_by_key(Item::captured_at);
@@ -167,6 +175,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     Ok(render(&CaseScreen {
         recordings: visit.console.gateway.case_recordings(&visit.actor, &case.id).await?,
         revision: found.version,
+        unlisted,
         next: evidence.resume_after.map(|it| visit.query.with("after", &it.to_string())),
         next_entry: log.next.map(|it| visit.query.with("entry", &it.to_string())),
         page: visit.page,

@@ -67,6 +67,7 @@ fn decision(page: &Page, command: &str) -> Option<&'static str> {
         "read_derived_files" => page.t("Posters or transcript shown", "查看缩略图或语音转写"),
         "review_hold" => page.t("Hold reviewed", "复核保全"),
         "record_grant_arrival" => page.t("Arrival recorded", "登记收到时间"),
+        "include_notes" => page.t("Notes chosen for packages", "选定随附备注"),
         "decline_hold" => page.t("Decided against a hold", "决定不予保全"),
         "dismiss_match" => page.t("Doubtful match dismissed", "匹配存疑，保持现状"),
         "withdraw_dispatch_rule" => page.t("Dispatch rule withdrawn", "撤回派警归案规则"),

@@ -15,6 +15,7 @@ use futures::future::try_join_all;
 use super::{
     Visit, copies,
     grants::{self, GrantRow},
+    package_contents::{self, Contents},
 };
 use crate::{
     Console,
@@ -29,7 +30,10 @@ const PAGE_ITEMS: usize = 100;
 const TOGETHER_MS_MAX: u64 = 60_000;
 
 pub(crate) fn routes() -> Router<Console> {
-    Router::new().route("/grants/{ids}", get(show)).merge(copies::routes())
+    Router::new()
+        .route("/grants/{ids}", get(show))
+        .merge(copies::routes())
+        .merge(package_contents::routes())
 }
 
 #[derive(Template)]
@@ -42,6 +46,7 @@ struct GrantScreen {
     /// The same for all approved grants of the selection, if it has more.
     together: Option<String>,
     items: Vec<EvidenceSummary>,
+    contents: Contents,
     next: Option<String>,
     /// Count and bytes, if this page has all items.
     total: Option<(usize, u64)>,
@@ -99,7 +104,9 @@ async fn show(Path(ids): Path<String>, visit: Visit) -> Result<Response, Failure
     let (named, after) = (named(&visit, &ids).await?, visit.query.parse("after")?);
     let (items, next) = items_of(&visit, &named, after).await?;
     let is_whole = after.or(next).is_none() && named[0].clip.is_none();
-    let total = is_whole.then(|| (items.len(), items.iter().map(|it| it.size).sum()));
+    let contents = Contents::read(&visit, &named).await?;
+    let packed = Vec::from_iter(items.iter().filter(|it| contents.has(&it.evidence_id)));
+    let total = is_whole.then(|| (packed.len(), packed.iter().map(|it| it.size).sum()));
     let rows = grants::rows(&visit, named).await?;
     let (mut fingerprint, mut together) = (None, None);
     if rows.iter().all(|it| it.may_copy) {
@@ -108,7 +115,17 @@ async fn show(Path(ids): Path<String>, visit: Visit) -> Result<Response, Failure
         together = (all.len() > rows.len()).then(|| all.join("+"));
     }
     let (page, next) = (visit.page, next.map(|id| format!("?after={id}")));
-    Ok(render(&GrantScreen { page, ids, rows, together, items, next, total, fingerprint }))
+    Ok(render(&GrantScreen {
+        page,
+        ids,
+        rows,
+        together,
+        items,
+        contents,
+        next,
+        total,
+        fingerprint,
+    }))
 }
 
 /// Returns a page of the evidence that the viewer may read, and where the next one starts.

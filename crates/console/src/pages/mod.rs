@@ -25,6 +25,7 @@ pub(crate) mod home;
 mod import;
 mod item;
 mod log;
+pub(crate) mod package_contents;
 pub(crate) mod people;
 mod picker;
 mod policy;

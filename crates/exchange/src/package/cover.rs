@@ -48,7 +48,9 @@ const CHINESE: &str = "\
     no-capture-time=无拍摄时间 no-number=无编号 no-notice=未标记告知时间 equal-content=内容雷同 \
     two-places=同时出现在两地 media-mismatch=文件与描述不符 damaged-media=文件损坏 missing-start=缺少开头 \
     missing-end=缺少结尾 no-recording=非音像内容 invalid-signature=签名无效 missing-signature=缺少签名 \
-    failed-read-back=回读失败";
+    failed-read-back=回读失败 hold-declined=决定不予保全 match-dismissed=匹配存疑，保持现状 \
+    properties-read=重新读取文件属性 hold-reviewed=复核保全 dispatch-rule-withdrawn=撤回派警归案规则 \
+    arrival-recorded=登记收到时间 notes-chosen=选定随附备注 declassification-requested=申请降低密级";
 
 /// Returns a name in both languages.
 pub(super) fn label(name: &str) -> String {
@@ -57,7 +59,7 @@ pub(super) fn label(name: &str) -> String {
 }
 
 /// Returns the record and the parameters of an entry in one line.
-pub fn details(Entry { leaf, private }: &Entry) -> String {
+pub fn details(entry @ Entry { leaf, private }: &Entry) -> String {
     let record = leaf.record.iter().chain(private.iter().flat_map(|it| &it.record)).cloned();
     let values = private.iter().flat_map(|it| &it.parameters);
     // The items of an inventory are shown once, with the case.
@@ -66,7 +68,7 @@ pub fn details(Entry { leaf, private }: &Entry) -> String {
     };
     let values = values.filter(|(name, _)| !is_item(name));
     // A correction shows its new descriptor. That of the upload is shown with the item.
-    let is_correction = names::action(leaf.action) == "evidence-updated";
+    let is_correction = names::event(entry) == "evidence-updated";
     let values =
         values.chain(private.iter().filter(|_| is_correction).flat_map(|it| &it.descriptor));
     Vec::from_iter(record.chain(values.map(|(name, value)| format!("{name} {value}")))).join(", ")
@@ -115,7 +117,7 @@ impl Histories {
         rows.push(Row {
             index: leaf.index,
             time,
-            action: label(&names::action(leaf.action)),
+            action: label(&names::event(entry)),
             actor: entry.private.as_ref().map(|it| it.actor.clone()),
             details: printable::lines(&details(entry)),
             is_note: leaf.action == action::NOTED,
@@ -147,6 +149,7 @@ struct Sheet<'a> {
     described: Vec<(String, String)>,
     cautions: Vec<(&'static str, String)>,
     entries: u64,
+    has_withheld: bool,
     rows: &'a [Row],
 }
 
@@ -170,6 +173,7 @@ impl<'a> Sheet<'a> {
                 .collect(),
             cautions: cautions(item),
             entries: item.history.map_or(0, |it| it.entries),
+            has_withheld: item.history.is_some_and(|it| it.withheld > 0),
             rows: &histories.rows[&item.evidence_id],
         }
     }

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use zip::DateTime;
 
 use super::{
-    PackageError, Request, Source, write,
+    PackageError, Request, Source, file_types, write,
     zip_sink::{Zip, ZipSink},
 };
 use crate::printable;
@@ -97,6 +97,10 @@ struct Listed<'a> {
 }
 
 impl<'a> Listed<'a> {
+    fn is_passive(&self) -> bool {
+        file_types::is_passive(self.path)
+    }
+
     fn new(item: &'a Item, paths: &'a [String]) -> Self {
         let stem = if item.clip.is_some() { "clip" } else { "content" };
         let start = format!("data/{}/{stem}.", item.evidence_id);

@@ -8,6 +8,7 @@ mod case_sheet;
 mod cover;
 mod delivery;
 mod draft;
+mod file_types;
 mod redacted_cover;
 pub mod register;
 mod source;

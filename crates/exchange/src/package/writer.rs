@@ -20,7 +20,7 @@ use custos_verify::{
 
 use super::{
     CaseStatus, ClipDownload, Download, Origin, PackageError, Progress, Request, Sink, Source,
-    draft::Draft,
+    draft::Draft, file_types::path_of,
 };
 
 type Result<T, S> = std::result::Result<T, PackageError<<S as Source>::Error>>;
@@ -129,11 +129,6 @@ pub async fn select<S: Source>(source: &S, request: &Request) -> Result<Selectio
         }
     }
     limited(items)
-}
-
-fn path_of(stem: &str, extension: &str) -> String {
-    let extension = if package::is_extension(extension) { extension } else { "bin" };
-    format!("{stem}{extension}")
 }
 
 /// Returns the grant and its evidence if it is for a clip. If the grant cannot be read, the copy

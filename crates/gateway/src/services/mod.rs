@@ -13,6 +13,7 @@ mod filing;
 mod grant;
 mod inspection;
 mod link;
+mod package;
 mod playback;
 mod redaction;
 mod retention;
@@ -53,6 +54,7 @@ use custos_wire::{
         evidence_service_server::EvidenceServiceServer, filing_service_server::FilingServiceServer,
         grant_service_server::GrantServiceServer,
         inspection_service_server::InspectionServiceServer, link_service_server::LinkServiceServer,
+        package_service_server::PackageServiceServer,
         playback_service_server::PlaybackServiceServer,
         redaction_service_server::RedactionServiceServer,
         retention_service_server::RetentionServiceServer,
@@ -114,6 +116,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         GrantServiceServer,
         InspectionServiceServer,
         LinkServiceServer,
+        PackageServiceServer,
         PlaybackServiceServer,
         RetentionServiceServer,
         ReviewServiceServer,

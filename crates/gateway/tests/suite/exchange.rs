@@ -14,7 +14,7 @@ use custos_core::{
     Actor, CustodyEntry, ErasureProfile, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
     records::{
         AnyCommand, ApproveGrant, Clip, CreateExport, CreateGrant, CreateNote, DoubtfulTimes,
-        GrantScope, ListPage, RecordKind, RecordList, Revision,
+        GrantScope, IncludeNotes, ListPage, RecordKind, RecordList, Revision,
     },
 };
 use custos_exchange::{
@@ -307,10 +307,14 @@ async fn sealed(content: &[u8], clip: Option<Clip>) -> (Local, EvidenceId, Reque
 #[tokio::test]
 async fn i7_a_gateway_writes_a_package_with_its_cover_sheet() {
     let content = footage(CHUNK + 5);
-    let (local, evidence, request) = sealed(&content, None).await;
+    let (mut local, evidence, request) = sealed(&content, None).await;
     let note =
         CreateNote { evidence, text: "南门".to_owned(), supersedes: None, position_ms: None };
-    local.execute(note.into(), None).await.expect("noted");
+    let (index, _) = local.execute(note.into(), None).await.expect("noted");
+    let include = IncludeNotes { grant: request.grant.clone().expect("set"), notes: vec![index] };
+    local.actor.name = "approver".to_owned();
+    local.execute(include.into(), None).await.expect("included");
+    local.actor = officer();
     let files = local.export(request, Memory::default()).await.expect("written").files;
     assert!(files[&format!("data/{evidence}/content.bin")] == content);
     assert!(String::from_utf8_lossy(&files["cover.html"]).contains("<td>南门</td>"));

@@ -8,8 +8,8 @@ use crate::{
         ConfirmReadBack, DiscloseEntries, DisclosedEntries, DisposedItem, DisposedItems,
         Endorsement, EndorsementProof, Endorsements, FoundRelease, GetDisposedItems,
         GetEndorsements, GetHistory, GetReceipt, GetRelease, GetSignedCheckpoint, HistoryLines,
-        ListTileItems, ProofQuery, ProofResponse, Release, SignedCheckpoint, SignedReceipt,
-        TileItems,
+        ListTileItems, PackageInventory, PackageNote, PackagePreview, PreviewPackage, ProofQuery,
+        ProofResponse, Release, SignedCheckpoint, SignedReceipt, TileItems,
     },
     proto::{self, internal},
 };
@@ -21,7 +21,7 @@ proto_message!(ProveConsistency => internal::ProveConsistency { old, size });
 
 proto_oneof!(ProofQuery => internal::proof_query::Query {
     GetSignedCheckpoint, GetReceipt, GetHistory, GetEndorsements, ListTileItems, DiscloseEntries,
-    GetDisposedItems, GetRelease,
+    GetDisposedItems, GetRelease, PreviewPackage,
 });
 proto_message!(GetSignedCheckpoint => internal::GetSignedCheckpoint { min_size });
 proto_message!(GetReceipt => internal::GetReceipt { evidence_id });
@@ -31,7 +31,7 @@ proto_message!(ListTileItems => internal::ListTileItems { level, from, count });
 
 proto_oneof!(ProofResponse => internal::proof_response::Response {
     SignedCheckpoint, SignedReceipt, HistoryLines, Endorsements, TileItems, DisclosedEntries,
-    DisposedItems, FoundRelease,
+    DisposedItems, FoundRelease, PackagePreview,
 });
 proto_message!(SignedCheckpoint => internal::SignedCheckpoint { note, key_sets });
 proto_message!(SignedReceipt => internal::SignedReceipt { seal_index, text, writers, read_back });
@@ -48,3 +48,7 @@ proto_message!(DisposedItem => internal::DisposedItem { evidence, file_name, cas
 proto_message!(GetRelease => v1::GetReleaseRequest { evidence, log_index, log_size });
 proto_message!(FoundRelease => v1::GetReleaseResponse { release });
 proto_message!(Release => v1::ReleaseProof { extension, text, masks });
+proto_message!(PreviewPackage => v1::PreviewPackageRequest { grant });
+proto_message!(PackagePreview => v1::PreviewPackageResponse { notes, has_more_notes, inventory });
+proto_message!(PackageNote => v1::PackageNote { log_index, evidence, file_name, author, text, included });
+proto_message!(PackageInventory => v1::PackageInventory { included, withheld });

@@ -5,17 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
     CustodyAction, CustodyEntry, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
-    RejectionCode, Rule,
+    RejectionCode, Rule, Timestamp,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{CreateExport, GrantScope, RecordKind, RecordName},
 };
 use custos_verify::package::ITEMS_MAX;
 use sha2::{Digest, Sha256};
 
-use super::{destroyed, release};
+use super::{destroyed, package_preview::PackageInventory, release};
 use crate::{
     Kv, KvRead, Outcome, ViewRequest,
-    access::reading::Reader,
+    access::{principal::Principal, reading::Reader},
     apply::{
         checks::{TITLE_BYTES_MAX, check_count, check_line, reject},
         context::{CommandContext, agency_of, find_case, find_grant, metadata_of},
@@ -25,7 +25,7 @@ use crate::{
     evidence::views,
     maintenance::PROTOCOL_2,
     stored::{
-        cluster, custody_log,
+        clock, cluster, custody_log,
         evidence::{self, EvidenceLifecycle},
         inventories,
         listing::{self, Listing},
@@ -68,14 +68,16 @@ fn create(
     let (grant, purpose) = (request.grant.as_deref(), request.purpose.as_deref());
     check_line("purpose", purpose.unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
     check_count("evidence", request.evidence.len(), ITEMS_MAX)?;
+    let (principal, now) = (&context.principal, context.now);
     for id in &request.evidence {
         let named = |it: Rejection| Rejection { reason: format!("{} ({id})", it.reason), ..it };
-        views::check_copy(kv, context, *id, grant).map_err(named)?;
+        views::check_copy(kv, principal, now, *id, grant).map_err(named)?;
         if request.case.is_some() || request.evidence.len() > 1 {
             release::check_not_redacted(kv, *id)?;
         }
     }
-    let inventory = request.case.as_deref().map(|it| take(kv, context, it, grant)).transpose()?;
+    let inventory =
+        request.case.as_deref().map(|it| take(kv, principal, now, it, grant)).transpose()?;
     let included = inventory.iter().flat_map(|it| &it.included);
     check_copies(kv, BTreeSet::from_iter(included.chain(&request.evidence)).len(), grant)?;
 
@@ -112,19 +114,33 @@ fn check_copies(kv: &impl KvRead, count: usize, grant: Option<&str>) -> Result<(
     reject(RejectionCode::GrantExhausted, Rule::R18, "grant", reason)
 }
 
-fn listed(kv: &impl KvRead, listing: Listing<'_>) -> Vec<EvidenceId> {
+pub(super) fn listed(kv: &impl KvRead, listing: Listing<'_>) -> Vec<EvidenceId> {
     listing::page(kv, listing, None, MEMBERS_MAX + 1)
+}
+
+/// Returns what an inventory would say now, or `None` if the export would be rejected.
+pub(super) fn preview(
+    kv: &impl KvRead,
+    reader: &Reader<'_>,
+    case: &str,
+    grant: &str,
+) -> Option<PackageInventory> {
+    let (principal, now) = (Principal::new(kv, reader.actor()).ok()?, clock::load(kv)?.time);
+    let Inventory { included, absent } = take(kv, &principal, now, case, Some(grant)).ok()?;
+    let withheld = absent.get(&Absence::Withheld).map_or(0, Vec::len) as u64;
+    Some(PackageInventory { included, withheld })
 }
 
 /// Sorts all evidence that a case has or had.
 fn take(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
+    principal: &Principal<'_>,
+    now: Timestamp,
     case: &str,
     grant: Option<&str>,
 ) -> Result<Inventory, Rejection> {
     check_line("case", case, TITLE_BYTES_MAX)?;
-    let reader = Reader::new(kv, context.principal.actor)?;
+    let reader = Reader::new(kv, principal.actor)?;
     reader.check_case(kv, case)?;
     let Some(unlisted) = destroyed::unlisted(kv, case) else {
         return not_yet("is still listing its destroyed evidence by case");
@@ -149,7 +165,7 @@ fn take(
                 it if it.case.as_ref().is_some_and(|it| it != case) => Absence::Reassigned,
                 _ if !is_known => Absence::Withheld,
                 _ => {
-                    let Err(rejection) = views::check_copy(kv, context, id, grant) else {
+                    let Err(rejection) = views::check_copy(kv, principal, now, id, grant) else {
                         inventory.included.push(id);
                         continue;
                     };

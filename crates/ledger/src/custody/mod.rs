@@ -4,12 +4,14 @@
 //! Start at `entry.rs`, then read `log.rs`, which appends and reads entries.
 
 pub(crate) mod destroyed;
+mod disclosure;
 mod disposed;
 mod entry;
 pub(crate) mod history;
 pub(crate) mod inventory;
 mod leaf;
 mod log;
+mod package_preview;
 pub mod proofs;
 pub(crate) mod proving;
 pub(crate) mod publish;

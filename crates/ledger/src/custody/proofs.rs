@@ -10,6 +10,7 @@ use custos_verify::{
     note::{Checkpoint, VerifierKey},
 };
 
+pub use super::package_preview::{PackageInventory, PackageNote, PackagePreview, PreviewPackage};
 pub use crate::evidence::read_back::has_failed_read_back;
 use crate::{
     KvRead, LedgerQuery, Query, QueryResponse,
@@ -152,6 +153,7 @@ proof_queries! {
     DiscloseEntries => DisclosedEntries,
     GetDisposedItems => DisposedItems,
     GetRelease => FoundRelease,
+    PreviewPackage => PackagePreview,
 }
 
 /// Requests the newest signed checkpoint.

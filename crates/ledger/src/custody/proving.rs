@@ -13,7 +13,7 @@ use custos_verify::{
 };
 use sha2::{Digest, Sha256};
 
-use super::{disposed, history, release};
+use super::{disclosure::Disclosure, disposed, history, package_preview, release};
 use crate::{
     KvRead, Subject,
     access::reading::Reader,
@@ -64,6 +64,11 @@ pub(crate) fn respond(
         ProofQuery::GetRelease(it) => {
             ProofResponse::FoundRelease(release::find(kv, it, reader.ok_or(required))?)
         }
+        ProofQuery::PreviewPackage(it) => ProofResponse::PackagePreview(package_preview::respond(
+            kv,
+            it,
+            reader.ok_or(required)?,
+        )?),
         ProofQuery::ListTileItems(it) => ProofResponse::TileItems(tile_items(kv, it)),
     })
 }
@@ -155,6 +160,7 @@ fn history_lines(
         return rejected(RejectionCode::InvalidState, reason);
     };
 
+    let disclosure = Disclosure::of_copy(kv, copy);
     let mut text = String::new();
     if from == LogIndex(0) {
         let content = content(kv, record.seal_index, record.parts.blake3, record.parts.sha256)?;
@@ -169,7 +175,9 @@ fn history_lines(
         if index != record.seal_index {
             reader.redact(kv, &mut entry);
         }
-        let private = entry.actor.and_then(|_| custody::private_at(kv, index));
+        let is_allowed = disclosure.as_ref().is_none_or(|it| it.allows(kv, &entry));
+        let private =
+            entry.actor.filter(|_| is_allowed).and_then(|_| custody::private_at(kv, index));
         text += &line(kv, index, size, private.map(|it| it.disclosed()));
     }
     Ok(HistoryLines { text, next: None })

@@ -185,7 +185,8 @@ fn purpose_of<'a>(
 /// Checks that the actor may copy evidence into a package: all of it, or the clip of the grant.
 pub(crate) fn check_copy(
     kv: &impl KvRead,
-    context: &CommandContext<'_>,
+    principal: &Principal<'_>,
+    now: Timestamp,
     evidence_id: EvidenceId,
     grant: Option<&str>,
 ) -> Result<(), Rejection> {
@@ -199,7 +200,7 @@ pub(crate) fn check_copy(
         scope: GrantScope::Copy,
         grant: grant.map(str::to_owned),
     };
-    check(kv, &context.principal, context.now, &request).map(drop)
+    check(kv, principal, now, &request).map(drop)
 }
 
 /// Enters a stream of changes in the custody log.

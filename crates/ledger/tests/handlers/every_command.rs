@@ -71,10 +71,7 @@ fn has(mut bytes: &[u8], numbers: &[u32]) -> bool {
     false
 }
 
-#[test]
-fn every_stored_command_has_golden_bytes() {
-    let kinds = kinds("Envelope");
-    assert!(kinds.len() > examples::on_records().len(), "the schema was not understood");
+fn all_envelopes() -> Vec<Envelope> {
     let histories = [
         golden::evidence().0,
         golden::cluster().0,
@@ -84,7 +81,25 @@ fn every_stored_command_has_golden_bytes() {
         maintenance::history(),
     ];
     let applied = histories.into_iter().flat_map(|it| it.history).map(|(_, envelope)| envelope);
-    let all: Vec<_> = envelopes().into_iter().chain(applied).collect();
+    envelopes().into_iter().chain(applied).collect()
+}
+
+/// Returns the path and an example of each command that the schema of the log has.
+pub(crate) fn one_of_each() -> Vec<(String, Envelope)> {
+    let all = Vec::from_iter(all_envelopes().into_iter().map(|it| (it.encode(), it)));
+    let example = |(path, numbers): (String, Vec<u32>)| {
+        let found = all.iter().find(|it| has(&it.0, &numbers));
+        let (_, envelope) = found.unwrap_or_else(|| panic!("add {path} to `examples::others`"));
+        (path, envelope.clone())
+    };
+    kinds("Envelope").into_iter().map(example).collect()
+}
+
+#[test]
+fn every_stored_command_has_golden_bytes() {
+    let kinds = kinds("Envelope");
+    assert!(kinds.len() > examples::on_records().len(), "the schema was not understood");
+    let all = all_envelopes();
     let (mut text, mut missing) = (String::new(), BTreeSet::new());
     for (path, numbers) in kinds {
         let Some(envelope) = all.iter().find(|it| has(&it.encode(), &numbers)) else {

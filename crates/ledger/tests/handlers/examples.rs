@@ -39,6 +39,11 @@ fn example<T: Example>(field: &str) -> T {
     T::example(field)
 }
 
+/// The item that the examples name in their field `evidence`.
+pub(crate) fn evidence() -> EvidenceId {
+    example("evidence")
+}
+
 impl<T: Example> Example for Option<T> {
     fn example(field: &str) -> Self {
         Some(example(field))

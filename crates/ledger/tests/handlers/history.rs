@@ -24,7 +24,12 @@ use crate::{
     world::{ask, developer, parts, station},
 };
 
-fn copy_of(agency: &mut Agency, actor: &Actor, id: EvidenceId, grant: Option<&str>) -> LogIndex {
+pub(crate) fn copy_of(
+    agency: &mut Agency,
+    actor: &Actor,
+    id: EvidenceId,
+    grant: Option<&str>,
+) -> LogIndex {
     match agency.execute(actor, read(id, GrantScope::Copy, grant)) {
         Ok(Outcome::ViewRecorded(view)) => view.log_index,
         other => panic!("{other:?}"),
@@ -32,7 +37,7 @@ fn copy_of(agency: &mut Agency, actor: &Actor, id: EvidenceId, grant: Option<&st
 }
 
 /// Returns the verified entries before a copy.
-fn history(agency: &Agency, reader: Actor, copy: LogIndex) -> Vec<Entry> {
+pub(crate) fn history(agency: &Agency, reader: Actor, copy: LogIndex) -> Vec<Entry> {
     let size = agency.checkpoint().size;
     let lines =
         ask(&agency.kv, ReadAs { reader, query: GetHistory { copy, size, from: LogIndex(0) } });

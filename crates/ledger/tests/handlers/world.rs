@@ -124,6 +124,7 @@ impl World {
         let done = apply(&mut self.kv, envelope, Leader::stamp(self.leader, self.now));
         if let Some(before) = before {
             assert_eq!(check_successor(&before, &self.kv), Ok(()), "{envelope:?}");
+            crate::reported_changes::check_declared(&before, &self.kv, envelope);
         }
         if let Ok(outcome) = &done {
             self.history.push((self.now, envelope.clone()));

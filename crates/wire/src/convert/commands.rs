@@ -341,6 +341,9 @@ proto_message!(CreateExport => v1::CreateExportRequest {
 } header { request_id });
 command!(CreateExport(CreateExportRequest) -> CreateExportResponse {});
 
+proto_message!(IncludeNotes => v1::IncludeNotesRequest { grant, notes } header { request_id });
+command!(IncludeNotes(IncludeNotesRequest) -> IncludeNotesResponse {});
+
 proto_message!(UpdateEvidenceDetails => v1::UpdateEvidenceDetailsRequest {
     evidence, others_present, position, reason,
 } header { request_id, etag });

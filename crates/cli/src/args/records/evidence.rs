@@ -124,7 +124,7 @@ pub(crate) enum NoteCommand {
     Add {
         /// Evidence ID
         evidence: EvidenceId,
-        /// Text; can have several lines
+        /// Text; can have several lines. Everybody who may read the record of the evidence reads it
         #[arg(long)]
         text: String,
         /// Number of the note that this one supersedes

@@ -37,6 +37,16 @@ const HELP: &str = help!(
     "custos grant revoke G1 --reason \"the appeal was withdrawn\"",
 );
 
+const NOTES_HELP: &str = "\
+Examples:
+  custos grant notes G1
+  custos grant notes G1 --include 26,31
+
+A package has only the notes that the approver of its grant has included. The approver chooses
+after the approval, and can choose again. At most 500 notes are listed or included.
+
+JSON, one line for each note: log_index, evidence_id, author, text, included.";
+
 /// The commands of `custos grant`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum GrantCommand {
@@ -63,6 +73,18 @@ pub(crate) enum GrantCommand {
         /// Maximum number of uses [default: 1000]
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         uses: Option<u32>,
+    },
+    /// Show the notes on the evidence of a grant, or choose those that its packages have
+    #[command(after_help = NOTES_HELP)]
+    Notes {
+        #[command(flatten)]
+        grant: RecordArgs,
+        /// Include exactly the notes with these entry numbers
+        #[arg(long, value_name = "ENTRY", value_delimiter = ',')]
+        include: Vec<u64>,
+        /// Include no notes
+        #[arg(long, conflicts_with = "include")]
+        none: bool,
     },
     /// Deny an application of another person
     #[command(after_help = HELP)]

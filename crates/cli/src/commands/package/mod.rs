@@ -80,6 +80,9 @@ pub(super) async fn export(session: &Session<'_>, args: &ExportArgs) -> Result<(
     {
         session.console.warn("the release has no time-stamp yet; for one, export it again later");
     }
+    if let Some(grant) = &request.grant {
+        session.mention_notes(grant).await;
+    }
     session.note("checked with the keys in the package; the recipient needs `custos log keys`");
     Ok(())
 }

@@ -25,7 +25,14 @@ pub(super) async fn run(session: &Session<'_>, command: GrantCommand) -> Result<
             let (grant, reason) = (grant.id, grant.reason);
             let max_uses = uses.unwrap_or(0);
             let valid_until = deadline(session, until).await?;
-            session.execute(ApproveGrant { grant, reason, valid_until, max_uses }).await
+            let approval = ApproveGrant { grant: grant.clone(), reason, valid_until, max_uses };
+            session.execute(approval).await?;
+            session.mention_notes(&grant).await;
+            Ok(())
+        }
+        GrantCommand::Notes { grant, include, none } => {
+            let choice = (none || !include.is_empty()).then_some(include);
+            super::grant_notes::run(session, &grant.id, choice).await
         }
         GrantCommand::Arrived { grant, at } => {
             session.execute(RecordGrantArrival { grant: grant.id, arrived_at: at }).await

@@ -6,6 +6,7 @@ mod case;
 mod dispatch;
 mod evidence;
 mod grant;
+mod grant_notes;
 mod kek;
 mod policy;
 mod register;

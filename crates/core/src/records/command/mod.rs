@@ -32,6 +32,8 @@ mod administration;
 #[macro_use]
 mod cases;
 #[macro_use]
+mod packages;
+#[macro_use]
 mod protocol_2;
 #[macro_use]
 mod retention;
@@ -39,4 +41,4 @@ mod retention;
 mod supervision;
 
 // The golden files have the commands in this order.
-administration! { [cases retention supervision protocol_2 commands] }
+administration! { [cases retention supervision protocol_2 packages commands] }

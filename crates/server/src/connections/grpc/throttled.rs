@@ -69,7 +69,7 @@ fn work_of(path: &str) -> Work {
         None | Some("UploadEvidence" | "StreamEvidence" | "CopyClip") => Work::Transfer,
         Some(
             "SearchEvidence" | "GetStatistics" | "GetCaseReport" | "GetSampleReport" | "GetHistory"
-            | "CheckRecording",
+            | "CheckRecording" | "PreviewPackage",
         ) => Work::Scan,
         Some(method) if method.starts_with("List") => Work::Scan,
         Some(_) => Work::Call,
