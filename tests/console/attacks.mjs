@@ -8,7 +8,7 @@ import http from 'node:http';
 import vm from 'node:vm';
 
 import {
-  IN_CASE, custos, custosAll, decodedFrames, entries, expectFrame, ffmpeg, killServer, launch, newPage, origin,
+  IN_CASE, custos, custosAll, custosProgram, decodedFrames, entries, expectFrame, ffmpeg, killServer, launch, newPage, origin,
   registerAgency, repository, run, seek, signIn, sparePort, startServer, step, until, upload, watch, words,
 } from './harness.mjs';
 
@@ -256,6 +256,21 @@ await step('the player stops when the clearance ends', async () => {
   assert.equal(await unverified.locator('.screen').getAttribute('data-state'), 'ready');
   const grantsOf = async (person) => (await custosAll(person, 'grant', 'ls')).length;
   assert.deepEqual([await grantsOf('chen.jie'), await grantsOf('li.na'), await grantsOf('wu.gang')], [0, 1, 1], 'grants are classified too');
+});
+
+await step('the command line shows a suspended grant, and approves it again', async () => {
+  fs.writeFileSync('statement.txt', 'a statement');
+  const evidence = await upload('statement.txt', IN_CASE);
+  const { id } = await custos('li.na', words(`grant apply --scope copy --evidence ${evidence} --purpose court`));
+  const approved = await custos('wu.gang', words(`grant approve ${id} --reason entitled`));
+  await custos('wu.gang', words(`evidence classify ${evidence} --to privacy --reason minor`));
+  const obstacle = { cause: 'classification-raised', is_void: false, is_partial: false };
+  assert.deepEqual(await custos('li.na', 'grant', 'show', id), { ...approved, obstacle });
+  assert.match(String(await run(custosProgram, words('--config li.na.toml grant ls'))), /suspended, because the classification/);
+  const copy = () => custos('li.na', words(`get ${evidence} --grant ${id} --scope copy -o statement-copy.txt`));
+  await assert.rejects(copy(), /is suspended/);
+  await custos('wu.gang', words(`grant approve ${id} --reason checked`));
+  await copy();
 });
 
 await step('a configured gateway has TLS, and shows the tiles of the agency', async () => {

@@ -283,7 +283,7 @@ def gateway_reads_and_alters():
             check(code(to("ledger", "gateway"), LEDGER + "Query", ask), "NOT_FOUND")
             continue
         value = {"records": dict(retention_status=dict(evidence=str(evidence))), "by": dict(reader=record.actor, query=dict(entries={})),
-                 "derived": dict(get_derivatives=dict(evidence=[evidence.bytes])),
+                 "derived": dict(get_derivatives=dict(evidence=[evidence.bytes])), "standings": dict(of_evidence=evidence.bytes),
                  "tasks": dict(list="held-without-copy", found=[str(evidence)]),
                  "proof": dict(list_tile_items=dict(count=256)), "changes": dict(feed="evidence"), "search": dict(filter={}),
                  "inspections": dict(evidence=[evidence.bytes]), "details": dict(evidence=[evidence.bytes]), "filing": dict(item=dict(evidence=str(evidence))),
@@ -291,7 +291,7 @@ def gateway_reads_and_alters():
                  "statistics": dict(filter=dict(period=period)), "counted": dict(filter=dict(period=period), figure="items", limit=1000)}
         request = {field.name: value.get(field.name, {field.TYPE_BYTES: evidence.bytes, field.TYPE_MESSAGE: {}}.get(field.type, 1))}
         needs_reader = field.name in ("changes", "search", "counted")
-        is_personal = field.name in ("derived", "accounts", "find_entries", "releases", "staffing", "find", "tasks", "copy_failures", "links", "permissions", "statistics", "references", "preview", "inspections", "details", "filing", "zone")
+        is_personal = field.name in ("derived", "accounts", "find_entries", "releases", "staffing", "find", "tasks", "copy_failures", "links", "permissions", "statistics", "references", "preview", "inspections", "details", "filing", "zone", "standings", "consequences")
         response = query(by=dict(reader=record.actor, query=request)) if needs_reader or is_personal else query(**request)
         assert key[9:] not in response.SerializeToString(), field.name
         assert not needs_reader or str(evidence).encode() in response.SerializeToString(), field.name

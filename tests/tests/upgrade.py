@@ -161,17 +161,31 @@ def build(name, commit):
     return Path(shutil.copy(target / "debug/custosd", name)).resolve()
 
 
-def set_zone(code):
-    """Only protocol 2 has this command."""
-    return run(custos_program, "--config", "keys/at-n1.toml", "station", "zone", "dock", "+06:00", code=code).stderr
+# For each version of the protocols after the first, a command that needs it.
+COMMANDS = {2: "station zone dock +06:00", 3: "policy enable restrict_player_links"}
 
 
-def rolling_upgrade():
-    old = build("old", (RELEASE / "commit").read_text().strip())
+def check_commands(protocol: int) -> None:
+    """An upgraded gateway passes on only what all members know."""
+    for needed, line in COMMANDS.items():
+        done = run(custos_program, "--config", "keys/at-n1.toml", *line.split(), code=0 if needed <= protocol else 2)
+        assert needed <= protocol or "are upgraded" in done.stderr, done.stderr
+
+
+def rolling_upgrade() -> None:
+    home = Path.cwd()
+    for commit in (RELEASE / "commit").read_text().split():
+        (home / commit).mkdir()
+        os.chdir(home / commit)
+        upgrade_from(build("old", commit))
+
+
+def upgrade_from(old: Path) -> None:
     new = custosd
     members = [f"https://localhost:{it}" for it in ports[3:]]
     configure(3, lambda it: f'raft = {{ name = "n{it}", listen = "127.0.0.1:{ports[3 + it]}", endpoint = "{members[it]}", members = {json.dumps(members)} }}')
     servers = [ready(it) for it in [start(old, f"n{it}") for it in range(3)]]
+    first, newest = custos("cluster status")[0]["protocol"], max(COMMANDS)
     items, failures, done = [], [], threading.Event()
 
     def load(who):
@@ -193,21 +207,24 @@ def rolling_upgrade():
     threads = [threading.Thread(target=load, args=[f"at-n{it}"], daemon=True) for it in range(3)]
     [it.start() for it in threads]
     # One process is rolled back on the way.
-    assert [replace(*it) for it in ((0, new), (1, new), (0, old), (2, new))] == [1, 1, 1, 1]
+    assert [replace(*it) for it in ((0, new), (1, new), (0, old), (2, new))] == [first] * 4
     custos("unit add city --title City")
     custos("station add dock --unit city")
-    assert "all servers of the cluster are upgraded" in set_zone(2)
+    check_commands(first)
     replace(0, new)
-    until(lambda: custos("cluster status")[0]["protocol"] == 2)
-    set_zone(0)
+    until(lambda: custos("cluster status")[0]["protocol"] == newest)
+    check_commands(newest)
     done.set()
     [it.join() for it in threads]
     assert not failures, failures
     for item in items:
         check(*item)
     stop(servers[2])
-    assert "uses protocol 2" in run(old, "run", "--config", "n2.toml", code=2, timeout=120).stderr
-    print(f"{len(items)} uploads and downloads during the upgrade")
+    if first < newest:
+        assert f"uses protocol {newest}" in run(old, "run", "--config", "n2.toml", code=2, timeout=120).stderr
+    for server in servers[:2]:
+        stop(server)
+    print(f"{len(items)} uploads and downloads during the upgrade from protocol {first}")
 
 
 globals()[test]()

@@ -100,11 +100,17 @@ function fieldsOf(form, submitter) {
   return fields;
 }
 
-// Sends the fields to an action or a path, with the signatures that its commands need.
-export function send(action, fields) {
+// Sends the fields to an action or a path, with the signatures that its commands need. It asks first if
+// they stop grants or links, unless the field `warn` is empty.
+export async function send(action, fields) {
   const all = new URLSearchParams(fields);
   if (!all.has('request_id')) all.set('request_id', crypto.randomUUID());
-  return act(action, all, async (...args) => (await import('./sign_outside.js')).signOutside(...args, showFailure));
+  if (!all.has('warn')) all.set('warn', '1');
+  const result = await act(action, all, async (...args) => (await import('./sign_outside.js')).signOutside(...args, showFailure));
+  if (!result.consequences) return result;
+  await (await import('./consequences.js')).confirmConsequences(result.consequences);
+  all.set('warn', '');
+  return send(action, all);
 }
 
 function newSecret() {

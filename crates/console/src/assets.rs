@@ -21,6 +21,7 @@ const ASSETS: &[(&str, &str)] = &assets![
     "main.js",
     "session.js",
     "forms.js",
+    "consequences.js",
     "times.js",
     "navigation.js",
     "player.js",

@@ -133,6 +133,9 @@ const EXPLANATIONS: &[(Option<Code>, &str, &str, &str)] = &[
     (Some(Code::OutOfRange), "requested_until",
         "Choose a time in the future.",
         "请选择将来的时间。"),
+    (Some(Code::PolicyNotAllowed), "link",
+        "The policy allows no link for other programs here, for example for classified evidence or under a grant to view. Watch in the console, or apply for a copy.",
+        "管理规则不允许在此生成供其他程序使用的链接（如涉密证据或仅限查阅的授权）。请在本系统中查阅，或申请复制。"),
     // Cases.
     (Some(Code::AlreadyExists), "case",
         "A case with this number, or one that looks the same, exists. Find it under Cases, or use another number.",

@@ -27,6 +27,8 @@ pub(crate) enum Failure {
     CrossSite,
     /// The link is not valid. Its holder may not learn why.
     LinkEnded,
+    /// The grant of the link has no use left for another view.
+    LinkUsedUp,
     /// The console itself rejects a field, with a text in English and in Chinese.
     Said {
         field: &'static str,
@@ -130,7 +132,7 @@ impl Failure {
         if self.is_rejection() { replacement } else { self }
     }
 
-    fn is_rejection(&self) -> bool {
+    pub(crate) fn is_rejection(&self) -> bool {
         matches!(self, Self::Error(error) if error.kind.is_rejection() || error.kind == ErrorKind::NotFound)
     }
 
@@ -145,7 +147,7 @@ impl Failure {
     fn status(&self) -> StatusCode {
         match self {
             Self::SignedOut | Self::ProofMissing => StatusCode::UNAUTHORIZED,
-            Self::CrossSite | Self::LinkEnded => StatusCode::FORBIDDEN,
+            Self::CrossSite | Self::LinkEnded | Self::LinkUsedUp => StatusCode::FORBIDDEN,
             Self::Said { .. } => StatusCode::BAD_REQUEST,
             _ if self.is(RejectionCode::CodeRequired) => StatusCode::UNAUTHORIZED,
             _ if self.is(RejectionCode::GrantScopeExceeded) => StatusCode::FORBIDDEN,
@@ -167,7 +169,7 @@ impl Failure {
             Self::SignedOut => "SIGNED_OUT",
             Self::ProofMissing => "PROOF_MISSING",
             Self::CrossSite => "CROSS_SITE",
-            Self::LinkEnded => "LINK_ENDED",
+            Self::LinkEnded | Self::LinkUsedUp => "LINK_ENDED",
             Self::Said { .. } => RejectionCode::InvalidValue.name(),
             Self::Error(error) => error.code.map_or(error.kind.name(), RejectionCode::name),
         }
@@ -186,6 +188,10 @@ impl Failure {
             Self::Said { texts, .. } => *texts,
             Self::SignedOut | Self::ProofMissing => ("You are not signed in.", "您尚未登录。"),
             Self::CrossSite => ("Reload the page and try again.", "请刷新页面后重试。"),
+            Self::LinkUsedUp => (
+                "This link was opened as often as was approved. Ask its sender for a new one.",
+                "此链接的可使用次数已用完。请联系提供单位重新申请。",
+            ),
             Self::LinkEnded => (
                 "This link is unknown, has expired or was revoked.",
                 "此链接无效、已过期或已被撤销。",

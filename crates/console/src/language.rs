@@ -77,6 +77,7 @@ const CHINESE: &str = "
 
     view=查阅 copy=复制 original=调取原件
     pending=待审批 approved=已批准 denied=已驳回 revoked=已撤销 expired=已过期 used-up=次数已用完
+    suspended=已暂停 void=已失效
     proposed=已提议 executing=执行中 done=已完成 cancelled=已取消
 
     gap=中断 overlap=重叠 repeated-number=编号重复 missing-number=编号缺失 clock-jump=时钟跳变

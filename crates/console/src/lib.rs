@@ -9,6 +9,7 @@ mod account;
 mod actions;
 mod advice;
 mod assets;
+mod consequences;
 mod explanations;
 mod failure;
 mod finding_texts;
@@ -117,7 +118,6 @@ impl Console {
             .route("/evidence/{id}", get(pages::evidence::show))
             .route("/side-by-side", get(pages::side_by_side::show))
             .route("/case", get(pages::case::show))
-            .route("/grants", get(pages::grants::show))
             .route("/reviews", get(pages::reviews::show))
             .route("/samples/{id}", get(pages::reviews::sample))
             .route("/samples/{id}/next", get(pages::reviews::next))
@@ -135,6 +135,7 @@ impl Console {
             .merge(viewing::signed_in_routes())
             .merge(pages::cases::routes())
             .merge(pages::grant::routes())
+            .merge(pages::grants::routes())
             .merge(pages::redaction::routes())
             .merge(pages::holds::routes())
             .merge(pages::expiring::routes())
@@ -202,6 +203,7 @@ async fn frame(State(console): State<Console>, mut request: Request, next: Next)
     if let Some(failure) = Failure::take_from(&mut response) {
         failure.describe(page.clone(), accept.as_ref(), &mut response);
     }
+    let response = consequences::describe(&page, response);
     let mut response = names::fill_in(&console, &page, response).await;
     let policy = console.content_security_policy();
     let defaults = [

@@ -3,13 +3,14 @@
 use std::{fmt::Write, ops::Range, time::Duration};
 
 use axum::{
+    Extension,
     body::Body,
     extract::{Path, State},
     http::{
         HeaderMap, HeaderValue, Method, StatusCode,
         header::{
             ACCEPT_RANGES, AUTHORIZATION, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE,
-            CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, WWW_AUTHENTICATE,
+            CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, RANGE, USER_AGENT, WWW_AUTHENTICATE,
         },
     },
     response::{IntoResponse, Response},
@@ -21,7 +22,7 @@ use custos_core::{
     text::printable,
 };
 use custos_gateway::{
-    Gateway, GatewayError,
+    CodeEntry, CodeSender, Gateway, GatewayError,
     playback::{LinkFile, READ_BYTES_MAX, is_withheld},
 };
 use custos_ledger::tokens::{TokenAccess, TokenKind, id_of};
@@ -32,7 +33,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::{
-    Console,
+    ClientAddress, Console,
     failure::Failure,
     form::Form,
     range::{self, Selection},
@@ -64,15 +65,35 @@ impl Console {
         format!("code-{:.12}", id_of(secret).to_string())
     }
 
+    /// With this cookie, a browser continues the view that its entry of the code has started.
+    pub(crate) fn pass_cookie(secret: &str) -> String {
+        format!("pass-{:.12}", id_of(secret).to_string())
+    }
+
     /// Checks the link of a request, and its session or code.
     pub(crate) async fn link(
         &self,
         secret: &str,
         headers: &HeaderMap,
+        address: ClientAddress,
+    ) -> Result<TokenAccess, Failure> {
+        self.link_for(secret, headers, address, CodeSender::Player(program(headers))).await
+    }
+
+    /// `without_pass` is what the request counts as unless it has that cookie.
+    async fn link_for(
+        &self,
+        secret: &str,
+        headers: &HeaderMap,
+        ClientAddress(address): ClientAddress,
+        without_pass: CodeSender<'_>,
     ) -> Result<TokenAccess, Failure> {
         let name = self.cookie_name(&Self::code_cookie(secret));
         let code = cookie(headers, &name).map(str::to_owned).or_else(|| password(headers));
-        let access = self.gateway.link(secret, code.as_deref()).await.map_err(link_failure)?;
+        let pass = cookie(headers, &self.cookie_name(&Self::pass_cookie(secret)));
+        let sender = pass.map_or(without_pass, CodeSender::Browser);
+        let entry = code.as_deref().map(|code| CodeEntry { code, address, sender });
+        let access = self.gateway.link(secret, entry).await.map_err(link_failure)?;
         match &access.session {
             Some(session) => self.check_session(headers, session).await?,
             None => self.throttles.recognize(&access.token),
@@ -84,8 +105,14 @@ impl Console {
 pub(crate) fn link_failure(error: GatewayError) -> Failure {
     match Failure::from(error) {
         failure if failure.is(RejectionCode::CodeRequired) => failure,
+        // Only somebody who has the code gets this far.
+        failure if failure.is(RejectionCode::GrantExhausted) => Failure::LinkUsedUp,
         failure => failure.rejected_as(Failure::LinkEnded),
     }
+}
+
+fn program(headers: &HeaderMap) -> &str {
+    headers.get(USER_AGENT).and_then(|it| it.to_str().ok()).unwrap_or_default()
 }
 
 /// Returns the password of basic authentication, in which players send the code.
@@ -98,11 +125,18 @@ fn password(headers: &HeaderMap) -> Option<String> {
 pub(crate) async fn serve(
     State(console): State<Console>,
     Path((secret, resource)): Path<(String, String)>,
+    Extension(address): Extension<ClientAddress>,
     method: Method,
     headers: HeaderMap,
     query: Form,
 ) -> Result<Response, Failure> {
-    let mut access = match console.link(&secret, &headers).await {
+    let is_download =
+        method == Method::GET && resource.contains("content") && !headers.contains_key(RANGE);
+    let sender = match is_download {
+        true => CodeSender::Download(program(&headers)),
+        false => CodeSender::Player(program(&headers)),
+    };
+    let mut access = match console.link_for(&secret, &headers, address, sender).await {
         // Browsers would show a dialog instead of the page that asks for the code.
         Err(failure)
             if failure.is(RejectionCode::CodeRequired)

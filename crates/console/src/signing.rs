@@ -2,7 +2,8 @@
 //!
 //! A form is sent twice. The first response says what must be signed, and the second request has the
 //! signatures. The key of the session makes them if the ledger accepts that. Otherwise the person
-//! carries the request to the approval page, and the signatures back.
+//! carries the request to the approval page, and the signatures back. If the commands would stop grants
+//! or links, a confirmation comes before all that.
 
 use askama::Template;
 use axum::{Extension, response::Response};
@@ -40,7 +41,7 @@ pub(crate) const CONCURRENT_MAX: usize = 8;
 type Outcome = Result<Option<Record>, Failure>;
 
 pub(crate) enum Submitted<T = Record> {
-    /// The handler must return this response.
+    /// The handler must return this response, which asks for signatures or a confirmation.
     NeedsSignatures(Response),
     /// The changed records. A command that was only proposed gives a [`Record::Change`].
     Done(Vec<T>),
@@ -119,6 +120,13 @@ impl Console {
         form: &Form,
         commands: Vec<Conditional>,
     ) -> Result<Submitted<BoxFuture<'static, Outcome>>, Failure> {
+        self.check_seen(&viewer.actor, form).await?;
+        if form.has("sign") && form.has("warn") {
+            let all = commands.iter().map(|it| it.0.clone()).collect();
+            if let Some(response) = self.warn(&viewer.actor, all).await? {
+                return Ok(Submitted::NeedsSignatures(response));
+            }
+        }
         let signed =
             commands.iter().filter_map(|(it, at)| Some((it, statement::to_sign(it, *at)?)));
         let signed: Vec<_> = signed.collect();

@@ -25,7 +25,7 @@ use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::{
-    Console,
+    ClientAddress, Console,
     failure::Failure,
     form::{self, Form},
     links::to_json,
@@ -279,10 +279,11 @@ async fn state(
     State(console): State<Console>,
     Extension(page): Extension<Page>,
     Path(secret): Path<String>,
+    Extension(address): Extension<ClientAddress>,
     headers: HeaderMap,
     query: Form,
 ) -> Result<Response, Failure> {
-    let access = console.link(&secret, &headers).await?;
+    let access = console.link(&secret, &headers, address).await?;
     Ok(to_json(&Progress::of_link(&access, &query).to_json(&page)))
 }
 
@@ -290,10 +291,11 @@ async fn request(
     State(console): State<Console>,
     Extension(page): Extension<Page>,
     Path(secret): Path<String>,
+    Extension(address): Extension<ClientAddress>,
     headers: HeaderMap,
     body: Bytes,
 ) -> Result<Response, Failure> {
-    let access = console.link(&secret, &headers).await?;
+    let access = console.link(&secret, &headers, address).await?;
     let (owner, grant) = (&access.token.owner, target(&access)?.grant.as_deref());
     let progress = match &access.derivatives {
         Some(it) => console.request_copy(owner, it.original, grant, &Form::decode(&body)).await?,
@@ -305,10 +307,11 @@ async fn request(
 async fn preview(
     State(console): State<Console>,
     Path(secret): Path<String>,
+    Extension(address): Extension<ClientAddress>,
     headers: HeaderMap,
     query: Form,
 ) -> Result<Response, Failure> {
-    let access = console.link(&secret, &headers).await?;
+    let access = console.link(&secret, &headers, address).await?;
     let (head, preview) = console.gateway.open_preview(&access, query.required("from")?).await?;
     // The type comes from a worker, so it must not decide what a browser does with the response.
     let head = json!({

@@ -51,7 +51,11 @@ impl Gateway {
     /// # Errors
     /// The ledger does not respond.
     pub async fn recommended_settings(&self) -> Result<Vec<Setting>, GatewayError> {
-        Ok(self.settings().await?.map(|it| it.missing_safeguards()).unwrap_or_default())
+        let settings = self.settings().await?.unwrap_or_default();
+        let mut missing = settings.missing_safeguards();
+        // During an upgrade, the cluster lacks the newest ones.
+        missing.retain(|it| settings.iter().any(|(name, _)| name == it.name()));
+        Ok(missing)
     }
 
     /// Puts alarms and stations into the metrics. Without the ledger, the last counts remain. Never returns.

@@ -313,10 +313,8 @@ impl Gateway {
             envelope.signature = None;
         }
         // A member of the ledger stops at a command that it does not know (ADR 31).
-        if let Command::Records { command, .. } = &envelope.command
-            && command.of_first_release().is_none()
-            && self.protocol().await? < custos_ledger::maintenance::PROTOCOL_2
-        {
+        let needed = envelope.command.protocol();
+        if needed > 1 && self.protocol().await? < needed {
             let message = "this command is available when all servers of the cluster are upgraded";
             return Err(GatewayError::new(custos_core::ErrorKind::Invalid, message));
         }

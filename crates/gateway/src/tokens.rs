@@ -1,15 +1,18 @@
 //! Creates the secrets of links and sessions, and asks the ledger what they permit (ADR 22).
 
+use std::net::IpAddr;
+
 use custos_core::{
     Actor, LogIndex, Rejection, RejectionCode, Rule, TokenId,
     records::{Record, RecordKind, RecordName},
 };
 use custos_ledger::{
     Command, Outcome,
+    maintenance::PROTOCOL_3,
     sign_on::{GetSignOn, SignOnState},
     tokens::{
         CreateLink, CreateSignInLink, EndSignOn, GetToken, LinkTarget, OpenLink, SESSION_KEY_BYTES,
-        SignIn, SignOn, TokenAccess, TokenKind, id_of, public_key_info,
+        SignIn, SignOn, TokenAccess, TokenKind, Visitor, id_of, public_key_info,
     },
 };
 use custos_ports::LedgerError;
@@ -36,6 +39,42 @@ pub struct NewLink {
     pub url: String,
     /// Present for an external party.
     pub code: Option<String>,
+}
+
+/// The code that a request has for a link.
+pub struct CodeEntry<'a> {
+    /// As it was typed.
+    pub code: &'a str,
+    /// Of the client.
+    pub address: IpAddr,
+    /// Decides whether the request is a new view.
+    pub sender: CodeSender<'a>,
+}
+
+/// How a code was sent. The text tells one visitor from another.
+#[derive(Clone, Copy)]
+pub enum CodeSender<'a> {
+    /// A person has typed it, and the browser gets this pass.
+    Form(&'a str),
+    /// A browser with its pass. That continues a view, and never starts one.
+    Browser(&'a str),
+    /// A program with this name, which repeats the code in each request.
+    Player(&'a str),
+    /// Such a program asks for the whole file, which is a view each time.
+    Download(&'a str),
+}
+
+impl CodeEntry<'_> {
+    fn visitor(&self, secret: &str) -> Visitor {
+        let address = self.address.to_canonical().to_string();
+        let id = id_of(&match self.sender {
+            CodeSender::Form(pass) | CodeSender::Browser(pass) => format!("{secret} pass {pass}"),
+            CodeSender::Player(name) | CodeSender::Download(name) => {
+                format!("{secret} {address} {name}")
+            }
+        });
+        Visitor { id, address, starts_over: matches!(self.sender, CodeSender::Download(_)) }
+    }
 }
 
 impl Gateway {
@@ -166,15 +205,15 @@ impl Gateway {
         Ok(*found?)
     }
 
-    /// As [`token`](Self::token), and checks the code of a link. The first correct code enters the
-    /// view in the custody log, and each wrong one a rejection.
+    /// As [`token`](Self::token), and checks the code of a link. The correct code of each new visitor
+    /// enters a view in the custody log, and each wrong one a rejection.
     ///
     /// # Errors
-    /// Also if the code is missing or wrong.
+    /// Also if the code is missing or wrong, or the grant has no use left for a new view.
     pub async fn link(
         &self,
         secret: &str,
-        code: Option<&str>,
+        entry: Option<CodeEntry<'_>>,
     ) -> Result<TokenAccess, GatewayError> {
         let access = self.token(secret).await?;
         let TokenKind::Link(link) = &access.token.kind else {
@@ -182,14 +221,19 @@ impl Gateway {
             return Err(Rejection::new(code, Rule::R26, "link", reason).into());
         };
         let Some(expected) = link.target.code else { return Ok(access) };
-        let code = code_id(secret, code.ok_or_else(code_required)?);
-        if code == expected && access.view.is_some() {
+        let entry = entry.ok_or_else(code_required)?;
+        let code = code_id(secret, entry.code);
+        let visitor = (self.protocol().await? >= PROTOCOL_3).then(|| entry.visitor(secret));
+        let is_admitted = visitor.as_ref().is_none_or(|it| link.admits(it, self.cluster_time()));
+        if code == expected && access.view.is_some() && is_admitted {
             return Ok(access);
         }
-        if link.last_wrong_code == Some(code) {
+        let has_ended = code == expected && matches!(entry.sender, CodeSender::Browser(_));
+        if has_ended || link.last_wrong_code == Some(code) {
             return Err(code_required());
         }
-        self.submit(&access.token.owner, OpenLink { link: access.token.id, code }.into()).await?;
+        let command = OpenLink { link: access.token.id, code, visitor };
+        self.submit(&access.token.owner, command.into()).await?;
         let access = self.token(secret).await?;
         if code == expected { Ok(access) } else { Err(code_required()) }
     }

@@ -67,6 +67,11 @@ impl<'a> Overlay<'a> {
     pub(crate) fn new(base: &'a dyn KvRead) -> Self {
         Self { base, changes: BTreeMap::new() }
     }
+
+    /// Returns the keys and values that were put.
+    pub(crate) fn written(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
+        self.changes.iter().filter_map(|(key, value)| Some((&key[..], value.as_deref()?)))
+    }
 }
 
 impl KvRead for Overlay<'_> {

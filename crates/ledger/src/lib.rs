@@ -28,7 +28,7 @@ mod stamp;
 mod stored;
 mod supervision;
 
-pub use access::{accounts, sign_on, tokens};
+pub use access::{accounts, sign_on, standing, tokens};
 pub use access::{facts, keys::ListApprovalKeys};
 pub use apply::apply;
 pub use cluster::{alarms, ledger_members::check_retire_ledger_member, maintenance, repair};

@@ -163,6 +163,8 @@ pub fn readers(query: &Query) -> &'static [NodeRole] {
         | Query::CopyFailures(_)
         | Query::Accounts(_)
         | Query::FindEntries(_)
+        | Query::Standings(_)
+        | Query::Consequences(_)
         | Query::Releases
         | Query::Staffing
         | Query::Invitation(_)

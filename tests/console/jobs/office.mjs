@@ -195,14 +195,14 @@ export class Office {
   }
 
   /**
-   * Sends the fields of a form without filling it in. Steps prepare their data with it.
+   * Sends the fields of a form without filling it in or confirming it. Steps prepare their data with it.
    * @type {(who: Who, action: string, fields: Fields | string[][]) => Promise<any>}
    */
   async send(who, action, fields) {
     return (await this.as(who)).evaluate(async (/** @type {[string, Fields]} */ [action, fields]) => {
       const main = document.querySelector('script[src$="/main.js"]')?.getAttribute('src') ?? '';
       const { send } = await import(main.replace('main.js', 'forms.js'));
-      return send(action, fields).catch((/** @type {any} */ it) => Promise.reject(new Error(`${action}: ${it.message} ${it.detail}`)));
+      return send(action, [...new URLSearchParams(fields), ['warn', '']]).catch((/** @type {any} */ it) => Promise.reject(new Error(`${action}: ${it.message} ${it.detail}`)));
     }, [action, fields]);
   }
 

@@ -133,6 +133,7 @@ extra('redact-without-worker', (office) => office.aside(async () => {
   assert.deepEqual((await saved(page)).map((it) => it.kind), ['face', 'face', 'face'], 'no undo removes a proposal');
   await click(page, '放弃脱敏');
   await page.fill('#give-up [name=reason]', '片段有误');
+  await page.getByLabel('同时撤销该申请').uncheck();
   await click(page, '放弃');
   await page.getByRole('button', { name: '先脱敏' }).waitFor();
 }));

@@ -25,7 +25,7 @@ fn the_kept_data_of_each_release_opens() {
 }
 
 #[test]
-#[ignore = "only with --long, because it builds the last release"]
+#[ignore = "only with --long, because it builds each release"]
 fn a_rolling_upgrade_under_load_fails_no_command() {
     play("rolling_upgrade");
 }

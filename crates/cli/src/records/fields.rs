@@ -1,20 +1,19 @@
-use custos_core::Timestamp;
 use custos_core::media::Position;
 use custos_core::records::{
     Attribution, Case, Disposition, EvidenceMetadata, ExternalParty, Grant, Hold, Quota, Record,
     RecordsPolicy, ReviewFinding, Revision, Sample, SignOnPolicy,
 };
 
-use super::state::{granted, held, state_at};
+use super::state::{granted, held, state};
 use crate::table::{Fields, OrDash, joined};
 
 /// Returns all fields of a revision.
 pub(crate) fn fields(revision: &Revision) -> Fields {
-    fields_at(revision, None)
+    fields_in_state(revision, state(&revision.record))
 }
 
-/// Returns the fields with the state that the record has at this time.
-pub(crate) fn fields_at(revision: &Revision, now: Option<Timestamp>) -> Fields {
+/// Returns the fields with a state that the record alone does not tell.
+pub(crate) fn fields_in_state(revision: &Revision, state: String) -> Fields {
     let Revision { version, changed_at, changed_by, log_index, record } = revision;
     let mut fields = match record {
         Record::OrgUnit(it) => vec![
@@ -85,7 +84,6 @@ pub(crate) fn fields_at(revision: &Revision, now: Option<Timestamp>) -> Fields {
         }
         Record::Policy(it) => policy(it),
     };
-    let state = state_at(record, now);
     if !fields.iter().any(|(_, value)| *value == state) {
         fields.push(("state", state));
     }

@@ -4,6 +4,6 @@ mod fields;
 mod rows;
 mod state;
 
-pub(crate) use fields::{fields, fields_at};
-pub(crate) use rows::{history_row, row, row_at};
-pub(crate) use state::state;
+pub(crate) use fields::{fields, fields_in_state};
+pub(crate) use rows::{history_row, row, row_at, row_in_state};
+pub(crate) use state::{state, state_at};

@@ -12,7 +12,12 @@ pub(crate) fn row(record: &Record) -> Row {
 
 /// Returns the row with the state that the record has at this time.
 pub(crate) fn row_at(record: &Record, now: Option<Timestamp>) -> Row {
-    let state = left("STATE", state_at(record, now));
+    row_in_state(record, &state_at(record, now))
+}
+
+/// Like [`row`], with a state that the record alone does not tell.
+pub(crate) fn row_in_state(record: &Record, state: &str) -> Row {
+    let state = left("STATE", state);
     match record {
         Record::OrgUnit(it) => vec![
             left("UNIT", &it.id),

@@ -52,7 +52,7 @@ pub(crate) fn state(record: &Record) -> String {
 }
 
 /// Like [`state`], and also says whether a grant is overdue or expired at this time.
-pub(super) fn state_at(record: &Record, now: Option<Timestamp>) -> String {
+pub(crate) fn state_at(record: &Record, now: Option<Timestamp>) -> String {
     match record {
         Record::Grant(it) => grant(it, now),
         _ => state(record),

@@ -98,6 +98,8 @@ struct Waiting {
     warning: Option<&'static str>,
     open_cases: Option<String>,
     repetition: Option<String>,
+    /// What an enrolment replaces and stops. Other changes say that when they are approved.
+    consequences: String,
     proposed: Attribution,
     lines: Vec<Line>,
     /// The ID and a description of each item that is concerned.
@@ -111,7 +113,7 @@ struct Waiting {
     is_own: bool,
     /// What a change requests, or null.
     request: Value,
-    /// The command that approves a destruction or release.
+    /// The command that approves it.
     approval: Option<AnyCommand>,
 }
 
@@ -131,6 +133,7 @@ impl Waiting {
             warning: wording.warning(command),
             open_cases: None,
             repetition: None,
+            consequences: String::new(),
             proposed: proposed.clone(),
             lines: Vec::new(),
             items: Vec::new(),
@@ -180,7 +183,14 @@ impl Waiting {
 
     /// Adds what the approval page would show.
     async fn describe(&mut self, visit: &Visit) -> Result<(), Failure> {
-        let Some(command) = self.approval.take() else { return self.describe_change(visit).await };
+        let Some(command) = self.approval.take() else { return Ok(()) };
+        if self.kind == RecordKind::Change {
+            if self.needs_check_code() {
+                let found = visit.console.gateway.consequences(&visit.actor, vec![command]).await?;
+                self.consequences = visit.page.consequences(&found);
+            }
+            return self.describe_change(visit).await;
+        }
         let facts = Failure::unless_rejected(visit.console.facts(&visit.actor, &command).await)?;
         let mut facts = facts.flatten().unwrap_or_default();
         if self.kind == RecordKind::Disposition {
@@ -364,8 +374,10 @@ fn change(visit: &Visit, change: &Change, may_decide: bool) -> Waiting {
     let request: Value = serde_json::from_str(&change.request).unwrap_or_default();
     let command = request["command"].as_str().unwrap_or_default();
     let waiting = Waiting::new(visit, RecordKind::Change, &change.id, command, &change.proposed);
+    let approval = ApproveChange { change: change.id.clone(), request: change.request.clone() };
     Waiting {
         request,
+        approval: Some(approval.into()),
         may_approve: may_decide && !waiting.is_own,
         may_reject: may_decide,
         ..waiting

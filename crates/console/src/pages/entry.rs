@@ -109,6 +109,7 @@ fn describe(page: &Page, key: Key, value: &str) -> Option<String> {
         Key::Case => page.t("case", "案件"),
         Key::PreviousCase => page.t("previously case", "原案件"),
         Key::Recipient => page.t("for", "接收人"),
+        Key::Source if value.parse::<std::net::IpAddr>().is_ok() => page.t("from", "来源地址"),
         Key::Code => {
             let (english, chinese) = advice::of_code(RejectionCode::from_name(value)?);
             return Some(sentences(page.t(english, chinese)).0.to_owned());

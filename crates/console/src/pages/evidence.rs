@@ -8,10 +8,10 @@ use custos_core::{
     details::DescriptorDetails,
     filing::{DispatchRule, Filing, FilingReport, Unattributed},
     media::{FileProperties, TimeSource, UtcOffset},
-    records::{CaseType, Hold, Note, Record, RecordKind, Review},
+    records::{CaseType, Hold, Note, Record, RecordKind, Review, Setting},
     search::{Search, SearchFilter},
 };
-use custos_ledger::{GetRetentionStatus, ListEntries, tokens::Permission};
+use custos_ledger::{GetRetentionStatus, ListEntries, standing::Selection, tokens::Permission};
 
 use super::{
     Permissions, Visit,
@@ -48,7 +48,10 @@ struct EvidenceScreen {
     notes: Vec<NoteRow>,
     retain_until: Timestamp,
     holds: Vec<Hold>,
+    /// The viewer's own, and the approved ones of others.
     grants: Vec<GrantRow>,
+    /// The ledger can still reject such a link because of the case or the grant.
+    offers_player_link: bool,
     redactions: Option<Table>,
     reviews: Vec<Review>,
     concurrent: Vec<Item>,
@@ -145,12 +148,19 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
     item.findings =
         search(&visit, filter, 1).await?.pop().map(|it| it.findings).unwrap_or_default();
     let concurrent = concurrent(&visit, &item).await?;
-    let usable = grants.iter().filter(|it| grants::is_usable(it, visit.page.now));
-    let screens = vec![item.screen(&permissions, usable)];
-    let grants = grants
+    let mut grants: Vec<_> = grants
         .into_iter()
         .filter(|it| item.is_in(it) || derived.iter().any(|file| it.evidence == [file.id]))
         .collect();
+    let screens = vec![item.screen(&permissions, &grants::working(&visit, &grants).await?)];
+    for it in visit.console.gateway.standings(&visit.actor, Selection::OfEvidence(id)).await? {
+        if grants.iter().all(|own| own.id != it.grant.id) {
+            grants.push(it.grant);
+        }
+    }
+    let settings = visit.console.gateway.settings().await?.unwrap_or_default();
+    let is_restricted =
+        settings.is_on(Setting::RestrictPlayerLinks) && item.classification().is_some();
     let mut grants = grants::rows(&visit, grants).await?;
     grants.iter_mut().for_each(|it| it.link_evidence = it.link_evidence.or(Some(id)));
     let holds = status.holds.into_iter().filter_map(|it| match it.record {
@@ -177,6 +187,7 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
             .await?
             .pop()
             .and_then(|it| it.properties),
+        offers_player_link: settings.is_on(Setting::PlayerLinks) && !is_restricted,
         grants,
         redactions: redaction::of_item(&visit, id).await?,
         reviews: super::reviews::of_evidence(&visit, id).await?,

@@ -87,10 +87,10 @@ fn can_share_package(one: &Grant, other: &Grant) -> bool {
 /// Lists the viewer's grants that were applied for together with `first`, as far as a package has room.
 async fn together_with(visit: &Visit, first: &Grant) -> Result<Vec<String>, Failure> {
     let (mut ids, mut count) = (vec![first.id.clone()], first.evidence.len());
-    for it in grants::own(visit).await?.into_iter().rev() {
+    for it in grants::usable(visit).await?.into_iter().rev() {
         if can_share_package(first, &it)
             && it.applied.at.as_millis().abs_diff(first.applied.at.as_millis()) <= TOGETHER_MS_MAX
-            && grants::allows_copy(&it, visit.page.now)
+            && it.scope >= GrantScope::Copy
             && count + it.evidence.len() <= ITEMS_MAX
         {
             count += it.evidence.len();

@@ -1,22 +1,27 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
-use axum::response::Response;
+use axum::{Router, extract::DefaultBodyLimit, response::Response, routing::get};
 use custos_core::{
     EvidenceId, EvidenceSummary, Timestamp, TokenId,
     records::{
-        Classification, Grant, GrantScope, GrantState, ListPage, Record, RecordList, RecordPage,
+        ApproveGrant, Classification, Grant, GrantScope, GrantState, ListPage, Record, RecordList,
+        RecordPage,
     },
     redaction::Redaction,
 };
 use custos_ledger::{
     GetEvidenceSummary, TO_DECIDE,
+    standing::{GivenUp, Selection, Standing, WaitingGrants},
     tokens::{Link, ListLinks, Permission, TokenKind},
 };
 use futures::future::try_join_all;
+use serde_json::json;
 
-use super::{Permissions, Visit, case_url, list, redaction};
+use super::{Permissions, Visit, case_url, list, redaction, submission::Submission};
 use crate::{
+    Console,
+    consequences::{self, APPROVED_MAX},
     failure::Failure,
     page::{Page, render},
 };
@@ -26,16 +31,39 @@ const PAGE_ITEMS: u32 = 25;
 const PENDING_MAX: u32 = 100;
 const EXCESS_MS_MAX: u64 = 5000;
 
+pub(crate) fn routes() -> Router<Console> {
+    let signatures = DefaultBodyLimit::max(APPROVED_MAX * custos_verify::approval::BYTES_MAX);
+    Router::new().route("/grants", get(show).post(approve_again).layer(signatures))
+}
+
 #[derive(Template)]
 #[template(path = "grants.html")]
 struct GrantsScreen {
     page: Page,
     to_decide: Vec<GrantRow>,
     has_more_to_decide: bool,
+    /// Those that the viewer may approve again.
+    suspended: Vec<GrantRow>,
     own: Vec<GrantRow>,
     others: Vec<GrantRow>,
     next: Option<String>,
     links: Vec<LinkRow>,
+}
+
+impl GrantsScreen {
+    fn all_seen(&self) -> String {
+        Vec::from_iter(self.suspended.iter().map(GrantRow::seen)).join(" ")
+    }
+
+    fn all_summaries(&self) -> String {
+        Vec::from_iter(self.suspended.iter().map(|it| it.summary(&self.page))).join("\n")
+    }
+
+    /// Returns the state of the grant of a link, if that stops the link.
+    fn stopped(&self, row: &LinkRow) -> Option<&'static str> {
+        let found = self.own.iter().find(|it| row.link.target.grant.as_ref() == Some(&it.grant.id));
+        found.map(|it| it.state).filter(|it| *it != GrantState::Approved.name())
+    }
 }
 
 struct LinkRow {
@@ -49,7 +77,10 @@ pub(super) struct GrantRow {
     pub(super) grant: Grant,
     /// The name of its state, or why an approved grant has ended.
     pub(super) state: &'static str,
+    /// `None` until all servers are upgraded.
+    standing: Option<Standing>,
     pub(super) may_decide: bool,
+    pub(super) may_approve_again: bool,
     pub(super) may_revoke: bool,
     pub(super) may_link: bool,
     pub(super) may_copy: bool,
@@ -63,6 +94,35 @@ pub(super) struct GrantRow {
 }
 
 impl GrantRow {
+    /// Says why it does not work, or cannot be approved.
+    pub(super) fn obstacle(&self, page: &Page) -> Option<String> {
+        self.standing.as_ref().filter(|it| it.obstacle.is_some()).map(|it| page.obstacle(it))
+    }
+
+    pub(super) fn given_up(&self) -> Option<&GivenUp> {
+        self.standing.as_ref()?.given_up.as_ref()
+    }
+
+    /// Returns the highest classification of what it covers, unless that is ordinary.
+    pub(super) fn classification(&self) -> Option<Classification> {
+        Some(self.standing.as_ref()?.classification).filter(|it| *it != Classification::Ordinary)
+    }
+
+    /// Returns the field that [`consequences::seen`] reads.
+    pub(super) fn seen(&self) -> String {
+        format!("{}:{}", self.grant.id, self.classification().unwrap_or(Classification::Ordinary))
+    }
+
+    /// Says so if somebody outside gets the evidence without masks.
+    fn unmasked(&self, page: &Page) -> Option<&'static str> {
+        let Grant { external_party, clip, range, .. } = &self.grant;
+        let text = match clip.is_some() || range.is_some() {
+            true => page.t("not masked", "未脱敏"),
+            false => page.t("whole content, not masked", "完整内容，未脱敏"),
+        };
+        (external_party.is_some() && self.redaction.is_none()).then_some(text)
+    }
+
     /// Whether distant key frames make the clip show much more than was marked.
     pub(super) fn exceeds_marks(&self) -> bool {
         self.grant.clip.as_ref().is_some_and(|it| {
@@ -77,7 +137,14 @@ impl GrantRow {
         let person =
             external_party.as_ref().map_or_else(|| page.person(holder), |it| it.name.clone());
         let clip = clip.as_ref().map(|it| page.interval(&it.covered_start_ms, &it.covered_end_ms));
-        let parts = [Some(page.name(scope)), Some(self.subject(page)), clip, Some(purpose.clone())];
+        let parts = [
+            Some(page.name(scope)),
+            Some(self.subject(page)),
+            clip,
+            Some(purpose.clone()),
+            self.classification().map(|it| page.name(it)),
+            self.unmasked(page).map(str::to_owned),
+        ];
         parts.into_iter().flatten().fold(format!("{id}: {person}"), |a, b| format!("{a} · {b}"))
     }
 
@@ -98,7 +165,7 @@ impl GrantRow {
     }
 }
 
-pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
+async fn show(visit: Visit) -> Result<Response, Failure> {
     let after = visit.query.optional("after");
     let ((pending, has_more_to_decide), own, newest, links) = tokio::try_join!(
         to_decide(&visit),
@@ -108,18 +175,22 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     )?;
     let next = newest.next.as_ref().map(|it| visit.query.with("after", it));
     let mut others = rows(&visit, grants_of(newest)).await?;
-    others.retain(|it| !it.may_decide && it.grant.holder != visit.actor.name);
     let links = links.into_iter().filter_map(|token| match token.kind {
         TokenKind::Link(link) => Some(LinkRow { id: token.id, link, expires_at: token.expires_at }),
         _ => None,
     });
-    let mut to_decide = rows(&visit, pending).await?;
+    let (mut suspended, mut to_decide): (Vec<_>, Vec<_>) =
+        rows(&visit, pending).await?.into_iter().partition(|it| it.may_approve_again);
     to_decide.retain(|it| it.may_decide);
+    suspended.truncate(APPROVED_MAX);
+    others.retain(|it| !it.may_decide && it.grant.holder != visit.actor.name);
+    others.retain(|other| suspended.iter().all(|it| it.grant.id != other.grant.id));
     let own = rows(&visit, own).await?;
     Ok(render(&GrantsScreen {
         page: visit.page,
         to_decide,
         has_more_to_decide,
+        suspended,
         own,
         others,
         next,
@@ -127,7 +198,21 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     }))
 }
 
-/// Returns the first applications about which the viewer may decide, and whether more can follow.
+/// Approves suspended grants with the ends and the uses that they have.
+async fn approve_again(sent: Submission) -> Result<Response, Failure> {
+    let Submission { visit, form } = &sent;
+    form.required::<String>("seen")?;
+    let approval = |(grant, _)| {
+        let reason = form.text("reason");
+        (ApproveGrant { grant, reason, valid_until: None, max_uses: 0 }.into(), None)
+    };
+    let commands = consequences::seen(form)?.into_iter().map(approval).collect();
+    let message = visit.page.t("Approved again.", "已重新批准。");
+    sent.send(commands, |_| json!({ "message": message })).await
+}
+
+/// Returns the first applications and suspended grants about which the viewer may decide, and whether
+/// more can follow.
 pub(super) async fn to_decide(visit: &Visit) -> Result<(Vec<Grant>, bool), Failure> {
     if !visit.page.may(Permission::Decide) {
         return Ok((Vec::new(), false));
@@ -137,6 +222,9 @@ pub(super) async fn to_decide(visit: &Visit) -> Result<(Vec<Grant>, bool), Failu
         visit.read(ListPage { prefix, ..list(RecordList::GrantsPending, PENDING_MAX) }).await?;
     let (has_more, mut pending) = (found.next.is_some(), grants_of(found));
     pending.retain(|it| it.holder != visit.actor.name);
+    let waiting =
+        visit.console.gateway.standings(&visit.actor, Selection::Waiting(WaitingGrants {})).await?;
+    pending.extend(waiting.into_iter().map(|it| it.grant));
     Ok((pending, has_more))
 }
 
@@ -146,12 +234,19 @@ pub(super) async fn own(visit: &Visit) -> Result<Vec<Grant>, Failure> {
     visit.read(ListPage { prefix, ..list(RecordList::GrantsNewest, 100) }).await.map(grants_of)
 }
 
-pub(super) fn is_usable(grant: &Grant, now: Timestamp) -> bool {
-    state(grant, now) == GrantState::Approved.name()
+/// Returns those of [`own`] that work.
+pub(super) async fn usable(visit: &Visit) -> Result<Vec<Grant>, Failure> {
+    working(visit, &own(visit).await?).await
 }
 
-pub(super) fn allows_copy(grant: &Grant, now: Timestamp) -> bool {
-    grant.scope >= GrantScope::Copy && is_usable(grant, now)
+/// Returns those of some grants that have time and uses left, and are neither suspended nor void.
+pub(super) async fn working(visit: &Visit, grants: &[Grant]) -> Result<Vec<Grant>, Failure> {
+    let live = grants.iter().filter(|it| is_live(it, visit.page.now)).cloned().collect();
+    Ok(visit.console.gateway.without_stopped(&visit.actor, live).await?)
+}
+
+pub(super) fn is_live(grant: &Grant, now: Timestamp) -> bool {
+    state(grant, now) == GrantState::Approved.name()
 }
 
 fn state(grant: &Grant, now: Timestamp) -> &'static str {
@@ -169,24 +264,35 @@ pub(super) async fn rows(visit: &Visit, grants: Vec<Grant>) -> Result<Vec<GrantR
     let ids = Vec::from_iter(grants.iter().map(only));
     let items = try_join_all(ids.into_iter().map(|id| shown(visit, id))).await?;
     let redactions = redaction::of_grants(visit, &grants).await?;
+    let names = Vec::from_iter(grants.iter().map(|it| it.id.clone()));
+    let standings = visit.console.gateway.standings_of(&visit.actor, &names).await?;
     for ((grant, item), redaction) in grants.into_iter().zip(items).zip(redactions) {
-        if !by_unit.contains_key(&grant.org_unit) {
-            by_unit.insert(
-                grant.org_unit.clone(),
-                visit.permissions_in(grant.org_unit.clone()).await?,
-            );
+        let standing = standings.iter().find(|it| it.grant.id == grant.id);
+        let unit = standing.map_or(&grant.org_unit, |it| &it.org_unit);
+        if !by_unit.contains_key(unit) {
+            by_unit.insert(unit.clone(), visit.permissions_in(unit.clone()).await?);
         }
-        let (permissions, is_own) = (&by_unit[&grant.org_unit], grant.holder == visit.actor.name);
+        let (permissions, is_own) = (&by_unit[unit], grant.holder == visit.actor.name);
         let (is_pending, state) =
             (grant.state == GrantState::Pending, state(&grant, visit.page.now));
+        let is_live = is_live(&grant, visit.page.now);
+        let is_suspended = is_live && standing.is_some_and(Standing::is_suspended);
+        let is_stopped = is_live && standing.is_some_and(Standing::is_stopped);
+        let may_use = is_own && is_live && !is_stopped;
         let is_active = is_pending || (grant.state == GrantState::Approved && state != "expired");
         let may_decide = is_pending && !is_own && permissions.has(Permission::Decide);
         rows.push(GrantRow {
-            state,
+            state: match (is_stopped, is_suspended) {
+                (true, true) => "suspended",
+                (true, false) => "void",
+                (false, _) => state,
+            },
+            standing: standing.cloned(),
             may_decide,
+            may_approve_again: is_suspended && !is_own && permissions.has(Permission::Decide),
             may_revoke: is_active && !may_decide && (is_own || permissions.has(Permission::Revoke)),
-            may_link: is_own && grant.external_party.is_some() && is_usable(&grant, visit.page.now),
-            may_copy: is_own && allows_copy(&grant, visit.page.now),
+            may_link: may_use && grant.external_party.is_some(),
+            may_copy: may_use && grant.scope >= GrantScope::Copy,
             may_redact: is_pending
                 && permissions.has(Permission::Redact)
                 && (grant.external_party.is_some() && grant.range.is_none())

@@ -43,6 +43,7 @@ enum Work {
     Unassigned,
     OwnCases,
     OwnGrants,
+    StoppedGrants,
     Applications,
     Approvals,
     Sampled,
@@ -101,6 +102,7 @@ fn own(page: &Page) -> Vec<Row> {
         (Work::Evidence("mine=1&since=today"), page.t("My recordings of today", "我今天的记录"), records),
         (Work::OwnCases, page.t("My open cases", "我在办的案件"), page.may(Permission::RunCase)),
         (Work::OwnGrants, page.t("My approved applications", "我已获批准的调阅申请"), page.may(Permission::Apply)),
+        (Work::StoppedGrants, page.t("My suspended or void grants", "我被暂停或已失效的调阅授权"), page.may(Permission::Apply)),
     ]
 }
 
@@ -153,6 +155,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         visit: &visit,
         unit: unit.clone().filter(|_| !acts_everywhere),
         findings: OnceCell::new(),
+        own_grants: OnceCell::new(),
     };
     let sections = join_all([
         counter.section(page.t("Waits for you", "等待办理"), "", waiting(page)),
@@ -174,6 +177,7 @@ struct Counter<'a> {
     /// The viewer acts in this unit and below it.
     unit: Option<String>,
     findings: OnceCell<Vec<Revision>>,
+    own_grants: OnceCell<(usize, usize)>,
 }
 
 impl Counter<'_> {
@@ -202,7 +206,7 @@ impl Counter<'_> {
             Work::Evidence(query) => format!("/search?{query}"),
             Work::Unassigned => format!("/search?{}", self.in_unit("unassigned=1")),
             Work::OwnCases => "/cases?mine=1&state=open".to_owned(),
-            Work::OwnGrants | Work::Applications => "/grants".to_owned(),
+            Work::OwnGrants | Work::StoppedGrants | Work::Applications => "/grants".to_owned(),
             Work::Approvals => "/approvals".to_owned(),
             Work::Sampled | Work::Unanswered => "/reviews".to_owned(),
             Work::Expiring => "/expiring".to_owned(),
@@ -230,16 +234,15 @@ impl Counter<'_> {
                 };
                 return Ok(Some(console.gateway.find_records(actor, query).await?.total));
             }
-            Work::OwnGrants => grants::own(visit)
-                .await?
-                .iter()
-                .filter(|it| grants::is_usable(it, page.now))
-                .count(),
+            Work::OwnGrants => self.own_grants().await?.0,
+            Work::StoppedGrants => self.own_grants().await?.1,
             // Redactions have a list of their own.
             Work::Applications => redaction::of_grants(visit, &grants::to_decide(visit).await?.0)
                 .await?
                 .iter()
-                .filter(|it| it.as_ref().is_none_or(|it| !it.state.is_open()))
+                .filter(|it| {
+                    it.as_ref().is_none_or(|it| !it.state.is_open() || it.released.is_some())
+                })
                 .count(),
             Work::Approvals => return approvals::count(visit).await.map(Some),
             Work::Sampled => self.sampled().await?,
@@ -290,6 +293,17 @@ impl Counter<'_> {
         let org_unit = self.unit.clone().filter(|_| self.visit.page.may(Permission::Supervise));
         let query = ListPage { org_unit, ..list(RecordList::FindingsOpen, 1000) };
         self.findings.get_or_try_init(|| async { Ok(self.visit.read(query).await?.items) }).await
+    }
+
+    /// Counts the viewer's grants that work, and those that a change has stopped.
+    async fn own_grants(&self) -> Result<&(usize, usize), Failure> {
+        let count = || async {
+            let mut live = grants::own(self.visit).await?;
+            live.retain(|it| grants::is_live(it, self.visit.page.now));
+            let working = grants::working(self.visit, &live).await?.len();
+            Ok((working, live.len() - working))
+        };
+        self.own_grants.get_or_try_init(count).await
     }
 
     async fn sampled(&self) -> Result<usize, Failure> {

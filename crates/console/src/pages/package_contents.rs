@@ -4,7 +4,7 @@ use askama::Template;
 use axum::{Router, extract::Path, response::Response, routing::get};
 use custos_core::{
     EvidenceId, LogIndex,
-    records::{AnyCommand, Grant, IncludeNotes},
+    records::{AnyCommand, Grant, GrantScope, IncludeNotes},
 };
 use custos_ledger::proofs::{PackageNote, PackagePreview};
 use serde_json::json;
@@ -33,7 +33,9 @@ pub(super) struct Contents {
 impl Contents {
     pub(super) async fn read(visit: &Visit, grants: &[Grant]) -> Result<Self, Failure> {
         let (mut previews, mut choices) = (Vec::new(), Vec::new());
-        for grant in grants.iter().filter(|it| grants::allows_copy(it, visit.page.now)) {
+        let mut copies = grants::working(visit, grants).await?;
+        copies.retain(|it| it.scope >= GrantScope::Copy);
+        for grant in &copies {
             let preview = visit.console.gateway.preview_package(&visit.actor, &grant.id).await?;
             let is_approver = grant.decided.as_ref().is_some_and(|it| it.actor == visit.actor.name);
             let offered = preview.as_ref().filter(|it| is_approver && !it.notes.is_empty());

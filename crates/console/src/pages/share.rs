@@ -5,14 +5,16 @@ use axum::{
     Extension,
     extract::{Path, State},
     http::{HeaderMap, StatusCode, header::SET_COOKIE},
-    response::{IntoResponse, Redirect, Response},
+    response::{AppendHeaders, IntoResponse, Redirect, Response},
 };
 use bytes::Bytes;
 use custos_core::{EvidenceSummary, RejectionCode, Timestamp, records::Grant, text::narrow};
+use custos_gateway::{CodeEntry, CodeSender};
+use custos_ledger::tokens::id_of;
 
 use super::{item::Screen, redaction::Withheld};
 use crate::{
-    Console,
+    ClientAddress, Console,
     failure::Failure,
     form::Form,
     links::link_failure,
@@ -25,6 +27,8 @@ struct CodeScreen {
     page: Page,
     agency: String,
     is_wrong: bool,
+    /// Makes a form that is sent twice, as by a double click, one entry of the code.
+    nonce: String,
 }
 
 #[derive(Template)]
@@ -43,12 +47,14 @@ pub(crate) async fn show(
     State(console): State<Console>,
     Extension(page): Extension<Page>,
     Path(secret): Path<String>,
+    Extension(address): Extension<ClientAddress>,
     headers: HeaderMap,
 ) -> Result<Response, Failure> {
-    let access = match console.link(&secret, &headers).await {
+    let access = match console.link(&secret, &headers, address).await {
         Err(failure) if failure.is(RejectionCode::CodeRequired) => {
             let agency = sender(&console, &secret).await?;
-            return Ok(render(&CodeScreen { page, agency, is_wrong: false }));
+            let nonce = console.gateway.new_secret();
+            return Ok(render(&CodeScreen { page, agency, is_wrong: false, nonce }));
         }
         access => access?,
     };
@@ -78,18 +84,26 @@ pub(crate) async fn enter_code(
     State(console): State<Console>,
     Extension(page): Extension<Page>,
     Path(secret): Path<String>,
+    Extension(address): Extension<ClientAddress>,
     body: Bytes,
 ) -> Result<Response, Failure> {
-    let mut code = narrow(&Form::decode(&body).text("code"));
+    let form = Form::decode(&body);
+    let mut code = narrow(&form.text("code"));
     code.retain(|it| it.is_ascii_alphanumeric());
-    match console.gateway.link(&secret, Some(&code)).await.map_err(link_failure) {
+    let nonce = form.optional("nonce").unwrap_or_else(|| console.gateway.new_secret());
+    let pass = id_of(&format!("{nonce} {}", address.0)).to_string();
+    let entry = CodeEntry { code: &code, address: address.0, sender: CodeSender::Form(&pass) };
+    match console.gateway.link(&secret, Some(entry)).await.map_err(link_failure) {
         Ok(_) => {
-            let cookie = [(SET_COOKIE, console.set_cookie(&Console::code_cookie(&secret), &code))];
-            Ok((cookie, Redirect::to(&format!("/share/{secret}"))).into_response())
+            let cookies = AppendHeaders([
+                (SET_COOKIE, console.set_cookie(&Console::code_cookie(&secret), &code)),
+                (SET_COOKIE, console.set_cookie(&Console::pass_cookie(&secret), &pass)),
+            ]);
+            Ok((cookies, Redirect::to(&format!("/share/{secret}"))).into_response())
         }
         Err(failure) if failure.is(RejectionCode::CodeRequired) => {
             let agency = sender(&console, &secret).await?;
-            Ok((StatusCode::FORBIDDEN, render(&CodeScreen { page, agency, is_wrong: true }))
+            Ok((StatusCode::FORBIDDEN, render(&CodeScreen { page, agency, is_wrong: true, nonce }))
                 .into_response())
         }
         Err(failure) => Err(failure),

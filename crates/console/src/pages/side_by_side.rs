@@ -36,7 +36,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
         let reason = format!("has {} videos; select 2 to {SCREENS_MAX}", ids.len());
         return Err(WireError::invalid("evidence", reason).into());
     }
-    let grants = grants::own(&visit).await?;
+    let grants = grants::usable(&visit).await?;
     let (page, title) = (visit.page.clone(), String::new());
     let mut shown = SideBySideScreen {
         page,
@@ -50,8 +50,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     for id in ids {
         let item = Item::new(visit.console.gateway.evidence(&visit.actor, id).await?, &visit.page);
         let permissions = visit.permissions_for(id).await?;
-        let usable = grants.iter().filter(|it| grants::is_usable(it, visit.page.now));
-        shown.screens.push(item.screen(&permissions, usable));
+        shown.screens.push(item.screen(&permissions, &grants));
         shown.notes.extend(notes(&visit, id).await?);
         shown.may_note |= permissions.has(Permission::Note);
         if let Some((start, ms)) = item.captured_at().zip(item.duration_ms()) {

@@ -76,6 +76,10 @@ settings! {
         "A redaction may withhold something as a state secret.";
     RedactForEnforcement = "redact_for_enforcement", R19, Values::SwitchedOn,
         "A redaction may withhold something as confidential enforcement work.";
+    PlayerLinks = "player_links", R18, Values::SwitchedOn,
+        "People may make links without a code for other programs.";
+    RestrictPlayerLinks = "restrict_player_links", R19, Values::Safeguard,
+        "Classified evidence and view grants get no such links.";
 }
 
 enum Values {

@@ -4,6 +4,7 @@ use custos_core::{
     Actor, ErrorKind, EvidenceId, Rejection, RejectionCode, Rule, Timestamp,
     records::{ClockState, Grant, GrantState, Record, RecordKind},
 };
+use custos_ledger::standing::{NamedGrants, Selection};
 use custos_wire::WireError;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
@@ -15,8 +16,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// A stream continues for this long while the ledger does not respond, such as during an election.
 const UNCHECKED_MAX: Duration = Duration::from_secs(10);
 
-/// Ends a stream when its grant ends, or when the holder loses access to the evidence (rules R18,
-/// R19).
+/// Ends a stream when its grant ends or is suspended, or when the holder loses access to the evidence
+/// (rules R18, R19).
 #[derive(Clone)]
 pub struct GrantWatch {
     gateway: Gateway,
@@ -71,14 +72,17 @@ impl GrantWatch {
             return Err(GatewayError::unexpected("GetGrant"));
         };
         let clock = self.gateway.read_clock().await?;
+        let named = NamedGrants { ids: vec![grant.id.clone()], evidence: Some(self.evidence_id) };
+        let standing = self.gateway.standings(&system, Selection::Named(named)).await?.pop();
+        let obstacle = standing.and_then(|it| it.obstacle).map(|it| it.description().to_owned());
         let holder = Actor { name: grant.holder.clone(), role: grant.applied.role, ..system };
         match self.gateway.evidence(&holder, self.evidence_id).await {
-            Ok(_) => Ok((grant, clock, None)),
+            Ok(_) => Ok((grant, clock, obstacle)),
             Err(error) if error.kind().is_rejection() || error.kind() == ErrorKind::NotFound => {
                 let error = WireError::from(error);
                 // A grant also allows evidence outside the permission scope of its holder.
                 let is_out_of_scope = error.rule == Some(Rule::R23);
-                Ok((grant, clock, (!is_out_of_scope).then_some(error.message)))
+                Ok((grant, clock, (!is_out_of_scope).then_some(error.message).or(obstacle)))
             }
             Err(error) => Err(error),
         }

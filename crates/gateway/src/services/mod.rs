@@ -11,6 +11,7 @@ mod directory;
 mod evidence;
 mod filing;
 mod grant;
+mod grant_standing;
 mod inspection;
 mod link;
 mod package;
@@ -53,6 +54,7 @@ use custos_wire::{
         directory_service_server::DirectoryServiceServer,
         evidence_service_server::EvidenceServiceServer, filing_service_server::FilingServiceServer,
         grant_service_server::GrantServiceServer,
+        grant_standing_service_server::GrantStandingServiceServer,
         inspection_service_server::InspectionServiceServer, link_service_server::LinkServiceServer,
         package_service_server::PackageServiceServer,
         playback_service_server::PlaybackServiceServer,
@@ -114,6 +116,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
         EvidenceServiceServer,
         FilingServiceServer,
         GrantServiceServer,
+        GrantStandingServiceServer,
         InspectionServiceServer,
         LinkServiceServer,
         PackageServiceServer,

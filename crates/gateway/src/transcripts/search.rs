@@ -123,7 +123,8 @@ impl Gateway {
                 && it.range.is_none()
                 && it.clip.is_none()
         };
-        Ok(grants.filter(allows).collect())
+        let allowing = grants.filter(allows).collect();
+        self.without_stopped(reader, allowing).await
     }
 
     async fn watchable(

@@ -127,26 +127,38 @@ async fn r18_a_stream_ends_when_its_grant_is_revoked() {
 
 #[tokio::test]
 async fn r18_a_stream_ends_when_the_holder_of_its_grant_is_deactivated() {
+    check_ended_by(|it| Person { active: false, ..it }).await;
+}
+
+#[tokio::test]
+async fn r18_a_stream_ends_when_its_grant_is_suspended() {
+    check_ended_by(|it| Person { org_unit: "v".to_owned(), ..it }).await;
+}
+
+/// Changes the holder of a grant during a stream.
+async fn check_ended_by(change: fn(Person) -> Person) {
     let rig = Rig::new(ErasureProfile::P2_1);
     let evidence = rig.put(1, &footage(3 * CHUNK)).await.expect("uploaded").evidence_id;
     execute(&rig, &officer(), 4, org_unit()).await;
+    let below = OrgUnit { id: "v".to_owned(), parent: Some("u".to_owned()), ..org_unit().org_unit };
+    execute(&rig, &officer(), 7, UpdateOrgUnit { org_unit: below }).await;
     let holder = Actor { name: "rao.yi".to_owned(), role: Role::Reviewer, fingerprint: [3; 32] };
-    let person = |active| Person {
+    let person = Person {
         id: holder.name.clone(),
         title: None,
         role: holder.role,
         org_unit: "u".to_owned(),
         certificate_no: None,
         clearance: Classification::StateSecret,
-        active,
+        active: true,
     };
-    execute(&rig, &officer(), 5, UpdatePerson { person: person(true) }).await;
+    execute(&rig, &officer(), 5, UpdatePerson { person: person.clone() }).await;
     let grant = grant(&rig, &holder, evidence).await;
     // The playback service streams on behalf of the holder.
     let playback = Actor { name: "player".to_owned(), role: Role::Playback, fingerprint: [4; 32] };
     let mut view = view(&rig, &playback, evidence, &grant).await.expect("allowed");
     view.next_frames().await.expect("allowed").expect("a chunk");
-    execute(&rig, &officer(), 6, UpdatePerson { person: person(false) }).await;
+    execute(&rig, &officer(), 6, UpdatePerson { person: change(person) }).await;
     check_ended(view).await;
 }
 

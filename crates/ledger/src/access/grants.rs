@@ -1,5 +1,5 @@
 //! Grants: permissions to view, copy or take out evidence (rules R18, R27). `evidence/views.rs` has their
-//! use.
+//! use, and `standing/` decides whether an approval still covers it.
 
 use custos_core::{
     ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
@@ -8,9 +8,10 @@ use custos_core::{
         ApproveGrant, ByteRange, CreateGrant, DenyGrant, Grant, GrantState, Record,
         RecordGrantArrival, RecordKind, RevokeGrant,
     },
+    reference::ReferenceKind,
 };
 
-use super::{permissions::Permission, principal::Principal, reading::Reader};
+use super::{permissions::Permission, principal::Principal, reading::Reader, standing::judging};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -23,8 +24,10 @@ use crate::{
             known_case, metadata_of, original,
         },
         dispatch::{RecordsContext, handlers},
+        no_such_evidence,
     },
     redaction::release,
+    references,
     stored::{clock::Clock, revisions},
 };
 
@@ -143,6 +146,9 @@ fn check_subject(
         let reason = format!("has {count} items; must have at most {ITEMS_MAX}");
         return reject(RejectionCode::TooManyItems, Rule::R18, "evidence", reason);
     }
+    if judging::applies(kv) {
+        check_known_to_applicant(kv, &context.principal, request)?;
+    }
     if let Some(range) = request.range {
         check_ranges(kv, request, "range", &[range])?;
     }
@@ -175,6 +181,26 @@ fn check_subject(
     }
 }
 
+/// Rejects what is above the clearance of the applicant exactly as if it did not exist.
+fn check_known_to_applicant(
+    kv: &impl KvRead,
+    applicant: &Principal<'_>,
+    request: &CreateGrant,
+) -> Result<(), Rejection> {
+    if let Some(id) = &request.case {
+        let case = find_case(kv, id).filter(|it| it.classification <= applicant.clearance());
+        known(case, Rule::R1, "case", RecordKind::Case, id).map_err(references::suggesting(
+            kv,
+            ReferenceKind::Case,
+            id,
+        ))?;
+    }
+    request.evidence.iter().try_for_each(|id| {
+        let classification = effective_classification(kv, &metadata_of(kv, &original(kv, *id)?));
+        applicant.check_cleared(classification).map_err(|_| no_such_evidence(*id))
+    })
+}
+
 fn check_ranges(
     kv: &impl KvRead,
     request: &CreateGrant,
@@ -195,17 +221,21 @@ fn check_ranges(
     }
 }
 
-/// Returns a pending grant with the actor's decision.
+/// Returns a grant with the actor's decision. It must be pending, unless it `is_open_again`.
 fn decide(
     kv: &impl KvRead,
     context: &RecordsContext<'_>,
     id: &str,
     reason: &str,
+    is_open_again: impl FnOnce(&Grant) -> bool,
 ) -> Result<Grant, Rejection> {
     let mut grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
+    grant.org_unit = judging::deciding_unit(kv, &grant);
     context.check_permission(kv, grant.org_unit.as_deref())?;
     check_reason(reason)?;
-    check_state(&grant, &[GrantState::Pending])?;
+    if !is_open_again(&grant) {
+        check_state(&grant, &[GrantState::Pending])?;
+    }
     if grant.applied.actor == context.principal.name() {
         let reason = "another person must decide about the application";
         return reject(RejectionCode::SelfApproval, Rule::I8, "actor", reason);
@@ -227,17 +257,24 @@ fn deny(
     context: &RecordsContext<'_>,
     DenyGrant { grant: id, reason }: &DenyGrant,
 ) -> Result<Outcome, Rejection> {
-    let grant = Grant { state: GrantState::Denied, ..decide(kv, context, id, reason)? };
+    let grant = Grant { state: GrantState::Denied, ..decide(kv, context, id, reason, |_| false)? };
     end(kv, context, &grant, reason)
 }
 
+fn is_suspended(kv: &impl KvRead, context: &CommandContext<'_>, grant: &Grant) -> bool {
+    let judge = || judging::judge(kv, grant, context.now, context.principal.clearance(), None);
+    judging::applies(kv) && grant.state == GrantState::Approved && judge().is_suspended()
+}
+
+/// A grant that is approved again keeps its end and its uses, unless the request has others.
 fn approve(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
     clock: &Clock,
     request: &ApproveGrant,
 ) -> Result<Outcome, Rejection> {
-    let mut grant = decide(kv, context, &request.grant, &request.reason)?;
+    let mut grant =
+        decide(kv, context, &request.grant, &request.reason, |it| is_suspended(kv, context, it))?;
     let case = grant.case.as_deref().and_then(|case| find_case(kv, case));
     let mut classification = case.map(|case| case.classification);
     for id in &grant.evidence {
@@ -247,7 +284,8 @@ fn approve(
     classification.map_or(Ok(()), |highest| context.principal.check_cleared(highest))?;
     let redaction = release::check_approval(kv, context, &grant)?;
     let latest = context.now.plus_days(context.policy.max_grant_days);
-    let requested = grant.requested_until.map(|it| clock.deadline(it).min(latest));
+    let requested = grant.requested_until.map(|it| clock.deadline(it));
+    let requested = grant.valid_until.or(requested).map(|it| it.min(latest));
     let until = request.valid_until.map(|it| clock.deadline(it)).or(requested).unwrap_or(latest);
     if until <= context.now || until > latest {
         let reason = format!("is {until}; must be between now and {latest}");
@@ -257,7 +295,8 @@ fn approve(
         let reason = format!("is {}; must be at most {USES_MAX}", request.max_uses);
         return reject(RejectionCode::OutOfRange, Rule::I10, "max_uses", reason);
     }
-    grant.max_uses = if request.max_uses == 0 { USES_MAX } else { request.max_uses };
+    grant.max_uses =
+        [request.max_uses, grant.max_uses].into_iter().find(|it| *it > 0).unwrap_or(USES_MAX);
     grant.valid_until = Some(until);
     grant.state = GrantState::Approved;
     let parameters = Parameters::default()
@@ -278,8 +317,8 @@ fn revoke(
     let mut grant = known(find_grant(kv, id), Rule::R18, "grant", RecordKind::Grant, id)?;
     if is_holder(&context.principal, &grant) {
         context.waive_permission();
-    } else {
-        context.check_permission(kv, grant.org_unit.as_deref())?;
+    } else if context.check_permission(kv, grant.org_unit.as_deref()).is_err() {
+        context.check_permission(kv, judging::deciding_unit(kv, &grant).as_deref())?;
     }
     check_reason(reason)?;
     check_state(&grant, &[GrantState::Pending, GrantState::Approved])?;

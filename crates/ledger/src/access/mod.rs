@@ -22,6 +22,7 @@ mod rehearsal;
 pub mod sign_on;
 pub(crate) mod sign_on_handlers;
 pub(crate) mod single_server;
+pub mod standing;
 pub(crate) mod token_handlers;
 pub mod tokens;
 pub(crate) mod withholding;

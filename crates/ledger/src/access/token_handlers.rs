@@ -13,20 +13,24 @@ use super::{account_handlers, permissions::Permission, principal::Principal, sig
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
-        checks::{check_text, reject},
+        checks::{ID_BYTES_MAX, check_text, reject},
         context::{CommandContext, find_grant, metadata_of, original},
     },
     evidence::views,
+    standing::judging,
     stored::{
         clock::{self, Clock},
         tokens::{self, TokenClass},
     },
     tokens::{
-        CreateLink, GetToken, LINK_SECONDS_DEFAULT, LINK_SECONDS_MAX, Link, LinkTarget, OpenLink,
-        SESSION_IDLE_SECONDS, SESSION_KEY_BYTES, SESSION_SECONDS_MAX, Session, SignIn, SignInLink,
-        Token, TokenAccess, TokenCommand, TokenKind, id_of, public_key_info,
+        Admission, CreateLink, GetToken, LINK_SECONDS_DEFAULT, LINK_SECONDS_MAX, Link, LinkTarget,
+        OpenLink, SESSION_IDLE_SECONDS, SESSION_KEY_BYTES, SESSION_SECONDS_MAX, Session, SignIn,
+        SignInLink, Token, TokenAccess, TokenCommand, TokenKind, id_of, public_key_info,
     },
 };
+
+/// A link remembers this many visitors. An earlier one must enter the code again.
+const ADMISSIONS_MAX: usize = 32;
 
 /// Most tokens of a class that one actor has.
 fn tokens_max(class: TokenClass) -> usize {
@@ -167,7 +171,7 @@ fn create_link(
     CreateLink { id, target, valid_seconds }: &CreateLink,
 ) -> Result<LogIndex, Rejection> {
     check_text(Rule::R26, "purpose", &target.purpose, VIEW_PURPOSE_BYTES_MAX)?;
-    let access = views::check_link(kv, &context.principal, context.now, target)?;
+    let access = views::check_link(kv, &context.principal, context.now, target, None)?;
     let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
     let is_external = grant.as_ref().is_some_and(|it| it.external_party.is_some());
     if target.code.is_some() != (is_external && target.session.is_none()) {
@@ -183,8 +187,13 @@ fn create_link(
     };
     let expires_at =
         grant.as_ref().and_then(|it| it.valid_until).map_or(expires_at, |it| it.min(expires_at));
-    let mut link =
-        Link { target: target.clone(), log_index: None, wrong_codes: 0, last_wrong_code: None };
+    let mut link = Link {
+        target: target.clone(),
+        log_index: None,
+        wrong_codes: 0,
+        last_wrong_code: None,
+        admissions: Vec::new(),
+    };
     let token = new_token(kv, context, *id, expires_at, TokenKind::Link(link.clone()))?;
     let parameters = link_parameters(kv, *id, target).with(ParameterKey::Until, expires_at);
     let log_index = match target.code {
@@ -207,7 +216,11 @@ fn open_link(
 ) -> Result<LogIndex, Rejection> {
     let token = own(kv, context, request.link)?;
     let TokenKind::Link(mut link) = token.kind else { return invalid() };
-    let parameters = link_parameters(kv, token.id, &link.target);
+    let visitor = request.visitor.as_ref().filter(|_| judging::applies(kv));
+    let address = visitor.map(|it| &it.address);
+    address.iter().try_for_each(|it| check_text(Rule::R26, "address", it, ID_BYTES_MAX))?;
+    let parameters =
+        link_parameters(kv, token.id, &link.target).with_all(ParameterKey::Source, address);
     let log_index = match link.log_index {
         _ if link.target.code != Some(request.code) => {
             link.wrong_codes += 1;
@@ -218,9 +231,15 @@ fn open_link(
                 .with(ParameterKey::Count, link.wrong_codes);
             enter(kv, context, CustodyAction::Rejected, &link.target, parameters)
         }
-        Some(log_index) => log_index,
-        None => {
-            let access = views::check_link(kv, &context.principal, context.now, &link.target)?;
+        Some(log_index) if visitor.is_none_or(|it| link.admits(it, context.now)) => log_index,
+        _ => {
+            let access =
+                views::check_link(kv, &context.principal, context.now, &link.target, None)?;
+            if let Some(visitor) = visitor {
+                link.admissions.retain(|it| it.visitor != visitor.id);
+                link.admissions.insert(0, Admission { visitor: visitor.id, at: context.now });
+                link.admissions.truncate(ADMISSIONS_MAX);
+            }
             *link.log_index.insert(access.enter_link(kv, context, &link.target, parameters)?)
         }
     };
@@ -364,7 +383,7 @@ pub(crate) fn access(kv: &impl KvRead, query: &GetToken) -> Result<TokenAccess, 
     };
     clock.check_restore_confirmed()?;
     let session = target.session.map(|id| valid(kv, id, now)).transpose()?;
-    let access = views::check_link(kv, &principal, now, target)?;
+    let access = views::check_link(kv, &principal, now, target, *log_index)?;
     let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
     let is_whole = access.is_whole_original();
     let view = log_index.map(|log_index| access.session(kv, log_index));
@@ -384,6 +403,17 @@ pub(crate) fn links_of(kv: &impl KvRead, owner: &Actor) -> Vec<Token> {
         .filter(|it| clock.time < it.expires_at && is_same(&it.owner, owner))
         .map(without_code)
         .collect()
+}
+
+/// Returns the links of a person that need no session, and would deliver their content now.
+pub(super) fn working_links(kv: &impl KvRead, owner: &str, now: Timestamp) -> Vec<TokenId> {
+    let check = |id| {
+        let token = valid(kv, id, now)?;
+        let TokenKind::Link(link) = &token.kind else { return invalid() };
+        views::check_link(kv, &Principal::new(kv, &token.owner)?, now, &link.target, link.log_index)
+    };
+    let ids = tokens::of_owner(kv, owner, TokenClass::BearerLink).into_iter().map(|(_, id)| id);
+    ids.filter(|id| check(*id).is_ok()).collect()
 }
 
 /// The hash of a code suffices to open its link.

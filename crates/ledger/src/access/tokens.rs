@@ -23,6 +23,8 @@ pub const LINK_SECONDS_DEFAULT: u32 = 3600;
 pub const LINK_SECONDS_MAX: u32 = 24 * 3600;
 /// This many wrong codes revoke a link.
 pub const WRONG_CODES_MAX: u32 = 10;
+/// A visitor who has entered the code of a link can watch for this long: 12 hours.
+pub const ADMISSION_SECONDS: u32 = 12 * 3600;
 /// Length of an uncompressed P-256 public key.
 pub const SESSION_KEY_BYTES: usize = 65;
 
@@ -82,15 +84,47 @@ pub struct Session {
 pub struct Link {
     /// What it streams, and for whom.
     pub target: LinkTarget,
-    /// Custody log entry of the view. A link with a code has none until the code is entered.
+    /// Custody log entry of the last view. A link with a code has none until the code is entered.
     pub log_index: Option<LogIndex>,
     /// Failed attempts to open it.
     pub wrong_codes: u32,
     /// Players repeat their requests, so gateways do not submit this code again.
     pub last_wrong_code: Option<TokenId>,
+    /// The last visitors who have entered its code, newest first.
+    pub admissions: Vec<Admission>,
+}
+
+/// A visitor has entered the code of a link, and the custody log has that view.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Admission {
+    /// See [`Visitor::id`].
+    pub visitor: TokenId,
+    /// Time of the view.
+    pub at: Timestamp,
+}
+
+/// The browser or player that sends the code of a link.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Visitor {
+    /// Hash of what its requests have in common.
+    pub id: TokenId,
+    /// Its IP address, for the custody log.
+    pub address: String,
+    /// This is a new view even if the link admits the visitor already.
+    pub starts_over: bool,
 }
 
 impl Link {
+    /// Whether a request of a visitor belongs to a recorded view. Cluster time can have been set back.
+    #[must_use]
+    pub fn admits(&self, visitor: &Visitor, now: Timestamp) -> bool {
+        let is_recent = |at: Timestamp| {
+            at.as_millis().abs_diff(now.as_millis()) / 1000 < u64::from(ADMISSION_SECONDS)
+        };
+        !visitor.starts_over
+            && self.admissions.iter().any(|it| it.visitor == visitor.id && is_recent(it.at))
+    }
+
     /// Whether it no longer works because of wrong codes. It remains, so that its owner learns this.
     #[must_use]
     pub fn is_blocked(&self) -> bool {
@@ -206,6 +240,8 @@ token_commands! {
         link: TokenId,
         /// Hash of the entered code.
         code: TokenId,
+        /// Needs protocol 3. Without it, only the first correct code is a view.
+        visitor: Option<Visitor>,
     }
 
     /// Revokes a link for playback.

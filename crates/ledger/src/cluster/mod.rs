@@ -19,3 +19,4 @@ pub(crate) mod register_node;
 pub mod repair;
 pub(crate) mod repair_handlers;
 pub(crate) mod revoke_node;
+pub(crate) mod versions;

@@ -37,6 +37,7 @@ mod query;
 mod records;
 mod repair;
 mod response;
+mod standing;
 mod tasks;
 mod tokens;
 

@@ -106,6 +106,10 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Self::Settings(it) => Sent::Settings(it.to_proto()),
             Self::Tasks(it) => Sent::Tasks(it.to_proto()),
             Self::Alarms(it) => Sent::Alarms(internal::Alarms { alarms: it.to_proto() }),
+            Self::Standings(it) => {
+                Sent::Standings(internal::Standings { standings: it.to_proto() })
+            }
+            Self::Consequences(it) => Sent::Consequences(it.to_proto()),
             Self::Releases(it) => Sent::Releases(it.to_proto()),
             Self::Staffing(it) => Sent::Staffing(it.to_proto()),
             Self::Accounts(it) => Sent::Accounts(it.to_proto()),
@@ -170,6 +174,8 @@ impl ProtoField<LedgerResponse> for QueryResponse {
             Sent::Settings(it) => Self::Settings(field("settings", it)?),
             Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
             Sent::Alarms(it) => Self::Alarms(field("alarms", it.alarms)?),
+            Sent::Standings(it) => Self::Standings(field("standings", it.standings)?),
+            Sent::Consequences(it) => Self::Consequences(field("consequences", it)?),
             Sent::Releases(it) => Self::Releases(field("releases", it)?),
             Sent::Staffing(it) => Self::Staffing(field("staffing", it)?),
             Sent::Accounts(it) => Self::Accounts(field("accounts", it)?),

@@ -5,9 +5,9 @@ use custos_wire::{proto_message, proto_oneof};
 use crate::{
     proto::{self, internal},
     tokens::{
-        CreateLink, CreateSignInLink, EndSignOn, GetPermissions, GetToken, Link, LinkTarget,
-        OpenLink, Permission, RenewSession, RevokeLink, Session, SignIn, SignInLink, SignOn,
-        SignOut, Token, TokenAccess, TokenCommand, TokenKind,
+        Admission, CreateLink, CreateSignInLink, EndSignOn, GetPermissions, GetToken, Link,
+        LinkTarget, OpenLink, Permission, RenewSession, RevokeLink, Session, SignIn, SignInLink,
+        SignOn, SignOut, Token, TokenAccess, TokenCommand, TokenKind, Visitor,
     },
 };
 
@@ -17,7 +17,10 @@ proto_message!(Token => proto::Token {
 proto_oneof!(TokenKind => proto::token::Kind { SignInLink, Session, Link });
 proto_message!(SignInLink => proto::SignInLink {});
 proto_message!(Session => proto::Session { key } renamed { active_at as active_at_ms });
-proto_message!(Link => proto::Link { log_index, wrong_codes, last_wrong_code } required { target });
+proto_message!(Link => proto::Link { log_index, wrong_codes, last_wrong_code, admissions }
+    required { target });
+proto_message!(Admission => proto::Admission { visitor } renamed { at as at_ms });
+proto_message!(Visitor => proto::Visitor { id, address, starts_over });
 proto_message!(LinkTarget => proto::LinkTarget {
     evidence_id, range, purpose, grant, session, code,
 });
@@ -33,7 +36,7 @@ proto_message!(SignIn => proto::SignIn { link, session, key });
 proto_message!(RenewSession => proto::RenewSession { session });
 proto_message!(SignOut => proto::SignOut { session });
 proto_message!(CreateLink => proto::CreateLink { id, valid_seconds } required { target });
-proto_message!(OpenLink => proto::OpenLink { link, code });
+proto_message!(OpenLink => proto::OpenLink { link, code, visitor });
 proto_message!(RevokeLink => proto::RevokeLink { link });
 
 proto_message!(GetToken => internal::TokenQuery { secret } renamed { now as now_ms });

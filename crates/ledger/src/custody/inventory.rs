@@ -37,7 +37,7 @@ handlers! {
 }
 
 /// Most current and former items of a case that has an inventory.
-const MEMBERS_MAX: usize = 20_000;
+pub(crate) const MEMBERS_MAX: usize = 20_000;
 /// Most absent items that an inventory names for each reason. It counts all of them.
 const NAMED_MAX: usize = 300;
 

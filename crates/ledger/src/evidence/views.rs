@@ -7,8 +7,8 @@ use custos_core::{
     feed::Feed,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{
-        ByteRange, ClusterMode, EvidenceMetadata, Grant, GrantScope, GrantState, Record,
-        RecordKind, RecordName, Revision,
+        ByteRange, Classification, ClusterMode, EvidenceMetadata, Grant, GrantScope, GrantState,
+        Record, RecordKind, RecordName, Revision, Setting,
     },
 };
 use custos_wire::statement::{CLIP_INDEX, READ_BACK, REINSPECTION};
@@ -34,6 +34,8 @@ use crate::{
     },
     custody::{self, NewEntry, history, inventory},
     derived::reading::is_withheld,
+    retention::settings,
+    standing::judging,
     stored::{
         cluster, custody_log, data_key,
         evidence::{self, EvidenceLifecycle},
@@ -264,15 +266,16 @@ pub(crate) fn check_whole(
     check(kv, principal, now, &request).map(drop)
 }
 
-/// Checks that the owner of a link may view its target.
+/// Checks that the owner of a link may view its target. `viewed` is the entry of its view, if it has one.
 pub(crate) fn check_link(
     kv: &impl KvRead,
     principal: &Principal<'_>,
     now: Timestamp,
     target: &LinkTarget,
+    viewed: Option<LogIndex>,
 ) -> Result<Access, Rejection> {
     let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
-    let granted = grant.map(|it| granted_ranges(&it)).filter(|_| target.range.is_none());
+    let granted = grant.as_ref().map(granted_ranges).filter(|_| target.range.is_none());
     let access = match granted.as_deref() {
         Some(ranges @ [first, ..]) => {
             let request =
@@ -281,11 +284,39 @@ pub(crate) fn check_link(
         }
         _ => check(kv, principal, now, &view_of(target))?,
     };
+    if target.session.is_none() && target.code.is_none() && judging::applies(kv) {
+        check_player_link(kv, &access, grant.as_ref(), viewed)?;
+    }
     if access.is_withheld && !access.is_whole_original() {
         original_needs_grant()
     } else {
         Ok(access)
     }
+}
+
+/// Checks a link that anybody can use, as often as they like.
+fn check_player_link(
+    kv: &impl KvRead,
+    access: &Access,
+    grant: Option<&Grant>,
+    viewed: Option<LogIndex>,
+) -> Result<(), Rejection> {
+    let classification = effective_classification(kv, &access.metadata);
+    let is_classified = classification > Classification::Ordinary;
+    let is_raised = |index| classification > judging::item_at(kv, &access.record, index).1;
+    let reason = if !settings::is_on(kv, Setting::PlayerLinks) {
+        "without a code is not allowed, because the policy has player_links off"
+    } else if (is_classified || grant.is_some_and(|it| it.scope == GrantScope::View))
+        && settings::is_on(kv, Setting::RestrictPlayerLinks)
+    {
+        "without a code is not allowed for classified evidence or under a view grant, because the \
+         policy has restrict_player_links; watch in the console, or apply for a copy"
+    } else if is_classified && viewed.is_some_and(is_raised) {
+        "was made before the classification was raised"
+    } else {
+        return Ok(());
+    };
+    reject(RejectionCode::PolicyNotAllowed, Rule::R18, "link", reason)
 }
 
 fn view_of(target: &LinkTarget) -> ViewRequest {
@@ -445,7 +476,8 @@ fn check_grant(
     if grant.state != GrantState::Approved {
         return rejected(RejectionCode::GrantInactive, format!("{id} is {}", grant.state));
     }
-    if let Some(by) = grant.decided.as_ref().filter(|it| keys::is_withdrawn(kv, it)) {
+    let is_judged = judging::applies(kv);
+    if let Some(by) = grant.decided.as_ref().filter(|it| !is_judged && keys::is_withdrawn(kv, it)) {
         let reason =
             format!("{} has approved {id}, and has had a key revoked since; apply again", by.actor);
         return rejected(RejectionCode::GrantInactive, reason);
@@ -462,6 +494,9 @@ fn check_grant(
     };
     if !covers {
         return rejected(RejectionCode::GrantScopeExceeded, format!("{id} is for other evidence"));
+    }
+    if is_judged {
+        judging::check_use(kv, &grant, record, metadata)?;
     }
     if grant.case.is_some()
         && cluster::mode(kv) != ClusterMode::Development

@@ -43,6 +43,7 @@ use crate::{
     evidence::{copies, details, inspections, zones},
     references,
     retention::settings,
+    standing,
     stored::{
         clock, clock_errors, cluster, cluster_map,
         evidence::{self, EvidenceLifecycle},
@@ -186,6 +187,13 @@ fn respond(
         Query::FindEntries(query) => {
             let reader = required_reader()?.actor();
             QueryResponse::Entries(audit::LogSummary::default().find(kv, reader, query)?)
+        }
+        Query::Standings(query) => {
+            QueryResponse::Standings(standing::reading::respond(kv, required_reader()?, query)?)
+        }
+        Query::Consequences(query) => {
+            let reader = required_reader()?;
+            QueryResponse::Consequences(standing::consequences::respond(kv, reader, query)?)
         }
         Query::Releases => {
             let reader = required_reader()?.actor();

@@ -1,4 +1,4 @@
-//! Spares a query reading the same units and cases again for each record whose reader it checks.
+//! Spares a query reading the same units, cases and people again for each record that it checks.
 
 use std::{cell::RefCell, collections::BTreeMap};
 
@@ -23,7 +23,8 @@ impl<'a, K> Remembered<'a, K> {
 
 impl<K: KvRead> KvRead for Remembered<'_, K> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        if ![RecordKind::OrgUnit, RecordKind::Case].iter().any(|it| revisions::is_key(*it, key)) {
+        let kinds = [RecordKind::OrgUnit, RecordKind::Case, RecordKind::Person];
+        if !kinds.iter().any(|it| revisions::is_key(*it, key)) {
             return self.kv.get(key);
         }
         let mut values = self.values.borrow_mut();

@@ -36,6 +36,7 @@ use crate::{
     proofs::{ProofQuery, ProofResponse},
     sign_on::{GetSignOn, SignOnState},
     staffing::{GetStaffing, Staffing},
+    standing::{Consequences, GetConsequences, JudgeGrants, Standing},
     tasks::{ListTasks, TaskPage},
     tokens::{GetPermissions, GetToken, ListLinks, Permission, Token, TokenAccess},
 };
@@ -110,6 +111,8 @@ ledger_queries! {
     ListTasks => Tasks(TaskPage) = Query::Tasks;
     GetAlarms => Alarms(Vec<ClusterAlarm>) = |it| Query::Alarms(it.now);
     FindEntries => Entries(EntryPage) = Query::FindEntries;
+    JudgeGrants => Standings(Vec<Standing>) = Query::Standings;
+    GetConsequences => Consequences(Consequences) = Query::Consequences;
     ListReleases => Releases(RecordPage) = |ListReleases| Query::Releases;
     GetStaffing => Staffing(Staffing) = |GetStaffing| Query::Staffing;
     ListAccounts => Accounts(AccountPage) = Query::Accounts;
@@ -455,6 +458,10 @@ pub enum Query {
     FindEntries(FindEntries),
     /// See [`ListReleases`].
     Releases,
+    /// See [`JudgeGrants`].
+    Standings(JudgeGrants),
+    /// See [`GetConsequences`].
+    Consequences(GetConsequences),
     /// See [`GetStaffing`].
     Staffing,
     /// See [`GetInvitation`].
@@ -556,6 +563,10 @@ pub enum QueryResponse {
     Accounts(AccountPage),
     /// For [`Query::Releases`].
     Releases(RecordPage),
+    /// For [`Query::Standings`].
+    Standings(Vec<Standing>),
+    /// For [`Query::Consequences`].
+    Consequences(Consequences),
     /// For [`Query::Staffing`].
     Staffing(Staffing),
     /// For [`Query::Invitation`].

@@ -19,12 +19,15 @@ use crate::{
     derived::{AdvanceRedaction, DerivedOutcome, StartRedaction, files, jobs::applies},
     evidence::inspections,
     maintenance::PROTOCOL_3,
+    standing::judging,
     stored::{cluster, derived::original_of, redactions},
 };
 
 /// Most redactions of one item.
 const REDACTIONS_MAX: usize = 100;
 const EDITORS_MAX: usize = 32;
+/// Names a cancellation in the custody log.
+pub(super) const CANCEL: &str = "cancel_redaction";
 
 pub(crate) fn start(
     kv: &mut impl Kv,
@@ -38,8 +41,8 @@ pub(crate) fn start(
         return reject(RejectionCode::InvalidValue, Rule::R2, "evidence", reason);
     }
     let application = grant.as_deref().map(|id| pending(kv, original, id)).transpose()?;
-    let (start_ms, end_ms) = match application.as_ref().and_then(|it| it.clip.as_ref()) {
-        Some(clip) if (start_ms, end_ms) == (0, None) => (clip.start_ms, Some(clip.end_ms)),
+    let (start_ms, end_ms) = match application.as_ref().and_then(|it| part_of(kv, it)) {
+        Some(part) if (start_ms, end_ms) == (0, None) => part,
         _ => (start_ms, end_ms),
     };
     let end_ms = check_part(kv, &record, start_ms, end_ms)?;
@@ -76,6 +79,13 @@ pub(crate) fn start(
     let outcome = outcome(&redaction);
     jobs::save(kv, context, redaction);
     Ok(outcome)
+}
+
+/// Returns the part that an application is for: that of its last redaction, or else of its clip.
+fn part_of(kv: &impl KvRead, grant: &Grant) -> Option<(u64, Option<u64>)> {
+    let earlier = of_grant(kv, grant).filter(|_| judging::applies(kv));
+    let clip = grant.clip.as_ref().map(|it| (it.start_ms, Some(it.end_ms)));
+    earlier.map(|it| (it.start_ms, it.end_ms)).or(clip)
 }
 
 /// Returns the end, or `None` if that is the end of the original.
@@ -267,7 +277,7 @@ fn cancel(
         State::Released | State::Answered => return wrong_state(redaction, "revoke its grant"),
         _ => redaction.state = State::Cancelled,
     }
-    let parameters = parameters("cancel_redaction", redaction).with(ParameterKey::Reason, reason);
+    let parameters = parameters(CANCEL, redaction).with(ParameterKey::Reason, reason);
     enter(kv, context, redaction, parameters);
     Ok(())
 }

@@ -15,7 +15,7 @@ use custos_core::{
     EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     Sha256Hash, Timestamp,
     records::Grant,
-    redaction::{MaskReason, Plan, Redaction},
+    redaction::{MaskReason, Plan, Redaction, RedactionState},
 };
 use sha2::{Digest, Sha256};
 
@@ -51,6 +51,11 @@ pub(crate) fn of_copy(kv: &impl KvRead, copy: EvidenceId) -> Option<Redaction> {
 fn of_grant(kv: &impl KvRead, grant: &Grant) -> Option<Redaction> {
     let all = redactions::of_original(kv, original_of(kv, only(&grant.evidence)?)).into_iter();
     all.filter(|it| it.grant.as_ref() == Some(&grant.id)).min_by_key(|it| it.state)
+}
+
+/// Returns the last redaction of a grant, if all of them were cancelled.
+pub(crate) fn given_up(kv: &impl KvRead, grant: &Grant) -> Option<Redaction> {
+    of_grant(kv, grant).filter(|it| it.state == RedactionState::Cancelled)
 }
 
 /// Returns the original, if the actor may redact it.

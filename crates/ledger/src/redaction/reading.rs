@@ -9,7 +9,7 @@ use custos_core::{
     tasks::Task,
 };
 
-use super::{allowed_reasons, check_editor, find, jobs, parameters};
+use super::{allowed_reasons, check_editor, editing::CANCEL, find, jobs, parameters};
 use crate::{
     Kv, KvRead, Outcome,
     access::{grants::is_holder, permissions::Permission, principal::Principal, reading::Reader},
@@ -17,10 +17,16 @@ use crate::{
         checks::reject,
         context::{CommandContext, find_grant, metadata_of, sealed},
     },
+    custody,
     derived::{self, DerivedOutcome, ListRedactions, ReadProposals, ReleasedFile, files},
     evidence::views,
-    query::{records::Candidate, tasks::of_evidence},
+    query::{
+        records::{Candidate, READ_MAX},
+        tasks::of_evidence,
+    },
+    standing::judging::deciding_unit,
     stored::{
+        custody_log,
         derived::DerivedState,
         redactions::{self, List},
         revisions,
@@ -55,7 +61,7 @@ pub(crate) fn details(
     redaction.detection.iter_mut().chain(&mut redaction.rendering).for_each(derived::jobs::explain);
     let application = redaction.grant.as_deref().and_then(|id| find_grant(kv, id));
     let unit =
-        application.as_ref().map_or(metadata_of(kv, &record).org_unit, |it| it.org_unit.clone());
+        application.as_ref().map_or(metadata_of(kv, &record).org_unit, |it| deciding_unit(kv, it));
     let revision = |id| Some(revisions::load(kv, RecordKind::Grant, id)?.version);
     Ok(RedactionDetails {
         application_revision: redaction.grant.as_deref().and_then(revision),
@@ -81,6 +87,16 @@ pub(crate) fn list(
     let next = redactions.get(PAGE_ITEMS_DEFAULT - 1).map(|it| it.id.clone());
     redactions.retain(|it| reader.check_evidence_id(kv, it.original).is_ok());
     Ok(RedactionPage { redactions, next })
+}
+
+/// Returns why the redaction of an application was cancelled. Only the custody log has that.
+pub(crate) fn reason_of_cancellation(kv: &impl KvRead, redaction: &Redaction) -> Option<String> {
+    let applied = revisions::version(kv, RecordKind::Grant, redaction.grant.as_ref()?, 1)?;
+    let indexes = custody_log::indexes_of(kv, redaction.original, applied.log_index, READ_MAX);
+    let mut entries = indexes.into_iter().filter_map(|it| custody::entry_at(kv, it));
+    let start = parameters(CANCEL, redaction).0;
+    let found = entries.find(|it| it.parameters.0.starts_with(&start))?.parameters.0;
+    found.into_iter().find(|it| it.0 == ParameterKey::Reason).map(|it| it.1)
 }
 
 /// The proposals have pictures of faces, so reading them is a view.

@@ -10,7 +10,7 @@ use custos_core::{
     redaction::{Redaction, RedactionState as State},
 };
 
-use super::{jobs, of_copy, of_grant, parameters, plan_of, plan_tag};
+use super::{given_up, jobs, of_copy, of_grant, parameters, plan_of, plan_tag};
 use crate::{
     Kv, KvRead, ViewRequest,
     apply::{
@@ -18,6 +18,7 @@ use crate::{
         context::{CommandContext, find_grant},
     },
     derived::files,
+    standing::judging,
     stored::redactions,
 };
 
@@ -31,6 +32,15 @@ pub(crate) fn check_approval(
     grant: &Grant,
 ) -> Result<Option<Redaction>, Rejection> {
     let waits = |reason| reject(RejectionCode::InvalidState, Rule::R19, "grant", reason);
+    if let Some(Redaction { id, .. }) = given_up(kv, grant).filter(|_| judging::applies(kv)) {
+        return waits(format!(
+            "needs a redacted copy, but {id} was given up; start another redaction, or deny it"
+        ));
+    }
+    // A grant that is approved again keeps its release.
+    if let Some(released) = of_grant(kv, grant).filter(|it| it.release_index.is_some()) {
+        return check_not_editor(context, &released).map(|()| None);
+    }
     let Some(redaction) = of_grant(kv, grant).filter(|it| it.state.is_open()) else {
         return match grant.evidence.iter().find(|id| is_unreleased_copy(kv, **id)) {
             Some(id) => {
@@ -43,16 +53,22 @@ pub(crate) fn check_approval(
     let Some(copy) = redaction.copy.as_ref().filter(|_| *state == State::Submitted) else {
         return waits(format!("waits until its redaction {id} is submitted"));
     };
-    if redaction.editors.contains(&name) {
-        let reason = format!("{name} has worked on {id}, so another person must release it");
-        return reject(RejectionCode::SelfApproval, Rule::I8, "actor", reason);
-    }
+    check_not_editor(context, &redaction)?;
     if !redaction.watched_by.contains(&name) {
         let reason =
             format!("{name} has not watched the redacted copy {}; watch it first", copy.id);
         return reject(RejectionCode::InvalidState, Rule::R19, "copy", reason);
     }
     Ok(Some(redaction))
+}
+
+fn check_not_editor(context: &CommandContext<'_>, redaction: &Redaction) -> Result<(), Rejection> {
+    let (id, name) = (&redaction.id, context.principal.name());
+    if redaction.editors.iter().all(|it| it != name) {
+        return Ok(());
+    }
+    let reason = format!("{name} has worked on {id}, so another person must release it");
+    reject(RejectionCode::SelfApproval, Rule::I8, "actor", reason)
 }
 
 fn is_unreleased_copy(kv: &impl KvRead, id: EvidenceId) -> bool {

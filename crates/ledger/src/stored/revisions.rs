@@ -52,6 +52,11 @@ pub(crate) fn decode(bytes: &[u8]) -> Revision {
     decode_stored::<v1::Revision, _>(bytes)
 }
 
+/// Decodes a value of the state, if its key is that of a current revision.
+pub(crate) fn current_in(key: &[u8], value: &[u8]) -> Option<Revision> {
+    key.starts_with(&[prefix::REVISION]).then(|| decode(value))
+}
+
 /// Returns the revision with this number, from 1 on.
 pub(crate) fn version(
     kv: &impl KvRead,

@@ -238,7 +238,7 @@ pub(crate) fn others() -> Vec<Command> {
         filled!(RenewSession { session }).into(),
         filled!(SignOut { session }).into(),
         filled!(CreateLink { id, target, valid_seconds }).into(),
-        filled!(OpenLink { link, code }).into(),
+        OpenLink { link: example("link"), code: example("code"), visitor: None }.into(),
         filled!(RevokeLink { link }).into(),
         account(AccountCommand::Enrol(filled!(Enrol { secret, name, title, credential }))),
         account(AccountCommand::Authenticate(Authenticate {

@@ -144,14 +144,16 @@ generate_structs! {
     ViewRequest { evidence_id, start, end, purpose, scope, grant }
     Token { id, owner, expires_at, kind }
     Session { key, active_at }
-    Link { target, log_index, wrong_codes, last_wrong_code }
+    Link { target, log_index, wrong_codes, last_wrong_code, admissions }
+    Admission { visitor, at }
+    Visitor { id, address, starts_over }
     LinkTarget { evidence_id, range, purpose, grant, session, code }
     CreateSignInLink { id, valid_seconds }
     SignIn { link, session, key }
     RenewSession { session }
     SignOut { session }
     CreateLink { id, target, valid_seconds }
-    OpenLink { link, code }
+    OpenLink { link, code, visitor }
     RevokeLink { link }
     GetToken { secret, now }
     GetPermissions { org_unit, evidence_id }

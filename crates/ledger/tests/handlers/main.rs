@@ -53,6 +53,7 @@ mod sequences;
 mod settings;
 mod sign_on;
 mod signing;
+mod standing;
 mod station_health;
 mod stored_text;
 mod successor;

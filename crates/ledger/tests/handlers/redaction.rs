@@ -11,6 +11,8 @@ use custos_core::{
 use custos_ledger::{
     Envelope, Kv, KvRead, ReadAs, check_successor,
     derived::*,
+    maintenance::PROTOCOL_3,
+    standing::Obstacle,
     tasks::ListTasks,
     tokens::{CreateLink, GetToken, LinkTarget, OpenLink, id_of},
 };
@@ -19,6 +21,7 @@ use sha2::{Digest, Sha256};
 use crate::{
     agency::*,
     derived::{scene, worker},
+    references::upgrade_to,
     settings::set,
     tokens::run,
     world::station,
@@ -185,8 +188,12 @@ fn r19_the_grant_and_its_link_open_nothing_but_the_copy() {
     }
     run(&mut agency, &custodian(), link(copy)).expect("created");
     assert_eq!((agency.redaction("RD1").state, agency.next_steps()), (State::Answered, vec![]));
-    run(&mut agency, &custodian(), OpenLink { link: id_of("s"), code: id_of("code") })
-        .expect("opened");
+    run(
+        &mut agency,
+        &custodian(),
+        OpenLink { link: id_of("s"), code: id_of("code"), visitor: None },
+    )
+    .expect("opened");
     let access = agency.query(GetToken { secret: "s".to_owned(), now: agency.now }).expect("valid");
     assert_eq!(access.view.expect("entered").record.evidence_id, copy);
     assert_eq!((access.derivatives, access.derived), (None, vec![]));
@@ -341,4 +348,57 @@ fn i10_the_largest_draft_fits_into_a_command_of_an_editor() {
         let envelope = Envelope { request_id, actor, entry_salt, signature: None, command };
         assert_eq!(envelope.encode_checked().is_ok(), fits);
     }
+}
+
+/// Returns a video under protocol 2 whose application `G1` has lost the redaction of a part.
+fn given_up() -> (Agency, EvidenceId) {
+    let (mut agency, video) = scene();
+    agency.done(&custodian(), crate::standing::share(video));
+    let part = StartRedaction { start_ms: 2000, end_ms: Some(4000), ..start(video, Some("G1")) };
+    agency.released(&custodian(), part);
+    agency.step(Step::Cancel { reason: "too many people".to_owned() }).expect("given up");
+    (agency, video)
+}
+
+#[test]
+fn r19_an_application_keeps_its_part_and_its_need_for_a_redaction() {
+    let (mut agency, video) = given_up();
+    upgrade_to(&mut agency, PROTOCOL_3);
+    for id in ["RD2", "RD3"] {
+        assert_eq!(agency.release_as_head("G1"), Err((Code::InvalidState, "grant".to_owned())));
+        let shown = agency.standing("G1").given_up.expect("shown");
+        assert_eq!(shown.reason.as_deref(), Some("too many people"));
+        agency.released(&custodian(), start(video, Some("G1")));
+        let again = agency.redaction(id);
+        assert_eq!((again.start_ms, again.end_ms), (2000, Some(4000)));
+        assert_eq!(agency.standing("G1").obstacle, None);
+        let cancel = Step::Cancel { reason: "too many people".to_owned() };
+        agency.step_as(&custodian(), id, cancel).expect("given up");
+    }
+    agency.done(&head(), denial("G1"));
+}
+
+#[test]
+fn r19_the_upgrade_voids_a_grant_that_was_approved_without_its_redaction() {
+    let (mut agency, video) = given_up();
+    agency.release_as_head("G1").expect("protocol 2 accepts it");
+    agency.view_under(&custodian(), video, Some("G1")).expect("and delivers the original");
+    upgrade_to(&mut agency, PROTOCOL_3);
+    assert_eq!(agency.view_under(&custodian(), video, Some("G1")), Err(Code::GrantInactive));
+    assert_eq!(agency.standing("G1").obstacle, Some(Obstacle::RedactionGivenUp));
+    agency.release_as_head("G1").expect_err("no approval helps");
+}
+
+#[test]
+fn r19_a_released_copy_is_suspended_with_its_original_and_keeps_its_release() {
+    let (mut agency, video) = started();
+    upgrade_to(&mut agency, PROTOCOL_3);
+    let copy = agency.released_copy();
+    let released = agency.redaction("RD1").release_index;
+    agency.done(&head(), classify(video, Classification::Privacy));
+    assert_eq!(agency.view_under(&custodian(), copy, Some("G1")), Err(Code::GrantInactive));
+    agency.release_as_head("G1").expect("approved again");
+    agency.view_under(&custodian(), copy, Some("G1")).expect("works");
+    assert_eq!(agency.view_under(&custodian(), video, Some("G1")), Err(Code::GrantScopeExceeded));
+    assert_eq!(agency.redaction("RD1").release_index, released);
 }

@@ -14,6 +14,10 @@ use crate::{
 };
 
 pub(crate) fn upgrade(agency: &mut Agency) {
+    upgrade_to(agency, 2);
+}
+
+pub(crate) fn upgrade_to(agency: &mut Agency, protocol: u32) {
     let time = agency.now;
     let report = ProcessReport {
         time,
@@ -21,7 +25,7 @@ pub(crate) fn upgrade(agency: &mut Agency) {
         authority_expires_at: time,
         kek: None,
         key_file_problem: None,
-        protocol: 2,
+        protocol,
         is_ledger_member: true,
     };
     agency

@@ -9,7 +9,10 @@ use custos_core::{
         UpdatePolicySettings,
     },
 };
-use custos_ledger::{GetSettings, Outcome, check_successor, maintenance::PROTOCOL_2};
+use custos_ledger::{
+    GetSettings, Outcome, check_successor,
+    maintenance::{PROTOCOL_2, PROTOCOL_NEWEST},
+};
 
 use crate::{
     agency::{
@@ -30,7 +33,7 @@ pub(crate) fn set(setting: Setting, value: impl Into<SettingValue>) -> UpdatePol
 
 #[test]
 fn a_setting_changes_only_when_a_command_names_it() {
-    let mut agency = agency();
+    let mut agency = Agency::in_world(World::begun_with(policy(), PROTOCOL_NEWEST));
     // Only development mode lets media workers read without a decision.
     assert!(!PolicySettings::standard().is_on(Setting::MediaReadsOrdinary));
     let defaults = PolicySettings::standard().with(Setting::MediaReadsOrdinary, true);

@@ -24,12 +24,12 @@ fn agency_with_evidence() -> (Agency, EvidenceId) {
     (agency, evidence)
 }
 
-fn pass(agency: &mut Agency, ms: i64) {
+pub(crate) fn pass(agency: &mut Agency, ms: i64) {
     agency.now = Timestamp::from_millis(agency.now.as_millis() + ms);
     agency.execute(&Actor::system(), Command::AdvanceClock).expect("advanced");
 }
 
-fn access(agency: &Agency, secret: &str) -> Result<TokenAccess, Code> {
+pub(crate) fn access(agency: &Agency, secret: &str) -> Result<TokenAccess, Code> {
     let query = GetToken { secret: secret.to_owned(), now: agency.now };
     let response = custos_ledger::query(&agency.kv, &query.into_query()).map_err(|it| it.code)?;
     let has_key = has_wrapped_key(&response.encode());
@@ -195,7 +195,7 @@ fn r27_a_link_for_an_external_party_is_one_view_after_its_code() {
         matches!(&listed[0].kind, custos_ledger::tokens::TokenKind::Link(it) if has_other_code(it)),
         "I8: a gateway can list"
     );
-    let open = |secret, code| OpenLink { link: id_of(secret), code: id_of(code) };
+    let open = |secret, code| OpenLink { link: id_of(secret), code: id_of(code), visitor: None };
     run(&mut agency, &custodian(), open("l", "guess")).expect("recorded");
     assert_eq!(access(&agency, "l").expect("valid").view, None, "I8: no key without an entry");
     for _ in 0..2 {

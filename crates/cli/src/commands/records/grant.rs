@@ -8,10 +8,10 @@ use custos_core::{
     limits::ARRIVAL_DAYS_MAX,
     when::{self, Direction},
 };
-use custos_wire::v1::{GetGrantRequest, ListGrantsRequest};
+use custos_wire::v1::ListGrantsRequest;
 use jiff::Zoned;
 
-use super::Session;
+use super::{Session, grant_standing};
 use crate::{
     args::{GrantApplyArgs, GrantCommand},
     commands::session::page_size,
@@ -49,9 +49,9 @@ pub(super) async fn run(session: &Session<'_>, command: GrantCommand) -> Result<
                 page_size: page_size(args.limit),
                 ..Default::default()
             };
-            session.ls(request, args.limit).await
+            grant_standing::ls(session, request, args.limit).await
         }
-        GrantCommand::Show(args) => session.show::<GetGrantRequest>(&args.id).await,
+        GrantCommand::Show(args) => grant_standing::show(session, &args.id).await,
     }
 }
 

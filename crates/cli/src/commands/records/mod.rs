@@ -7,6 +7,7 @@ mod dispatch;
 mod evidence;
 mod grant;
 mod grant_notes;
+mod grant_standing;
 mod kek;
 mod policy;
 mod register;
@@ -122,12 +123,15 @@ impl Session<'_> {
     /// Shows a record. The request determines its kind.
     async fn show<R: GetRequest>(&self, id: &str) -> Result<()> {
         let revision = self.client.get::<R>(id).await?;
-        let now = self.time_for(revision.record.kind()).await?;
-        self.console.print(&revision, table::fields(&records::fields_at(&revision, now)))?;
+        self.show_revision(&revision)?;
+        self.note_doubtful_time(&revision).await;
+        Ok(())
+    }
+
+    async fn note_doubtful_time(&self, revision: &Revision) {
         if self.is_doubtful(revision.log_index).await {
             self.note("the time of its last change is doubtful; see `custos cluster clock show`");
         }
-        Ok(())
     }
 
     fn show_revision(&self, revision: &Revision) -> Result<()> {
@@ -166,8 +170,7 @@ impl Session<'_> {
             page
         });
         let if_empty = format!("no {}", <R::Item as Resource>::KIND);
-        let now = self.time_for(<R::Item as Resource>::KIND).await?;
-        let row = |it: &Revision| records::row_at(&it.record, now);
+        let row = |it: &Revision| records::row(&it.record);
         if self.list(pages, limit, &if_empty, row, |it| it).await? == 0 {
             self.warn_of_unknown(Reference::some(ReferenceKind::OrgUnit, &org_unit)).await;
         }

@@ -38,7 +38,7 @@ pub(super) async fn run(session: &Session<'_>, command: PolicyCommand) -> Result
         PolicyCommand::Show => show(session).await,
         PolicyCommand::Enable { settings, recommended } => {
             let base =
-                if recommended { PolicySettings::recommended() } else { PolicySettings::default() };
+                if recommended { safeguards(session).await? } else { PolicySettings::default() };
             let settings = settings.into_iter().fold(base, |all, it| all.with(it, true));
             switch(session, settings).await
         }
@@ -66,6 +66,13 @@ pub(super) async fn run(session: &Session<'_>, command: PolicyCommand) -> Result
             Ok(())
         }
     }
+}
+
+/// Returns the recommended values of the settings that the cluster has, which can be older.
+async fn safeguards(session: &Session<'_>) -> Result<PolicySettings> {
+    let known = session.client.policy_settings().await?.unwrap_or_default();
+    let all = PolicySettings::recommended();
+    Ok(all.iter().filter(|(name, _)| known.iter().any(|it| it.0 == *name)).collect())
 }
 
 async fn check_has_settings(session: &Session<'_>) -> Result<()> {

@@ -19,6 +19,7 @@ use axum::{
 };
 use custos_core::{
     derived::JobState,
+    records::GrantState,
     redaction::{Redaction, RedactionDetails, RedactionStep},
 };
 use serde_json::json;
@@ -108,7 +109,11 @@ async fn advance(Path(id): Path<String>, sent: Submission) -> Result<Response, F
         ),
         _ => return Err(Failure::not_found()),
     };
-    let redaction = visit.advance(&id, step).await?.redaction;
+    let ends = matches!(step, RedactionStep::Cancel { .. }) && form.has("ends_application");
+    let RedactionDetails { redaction, application, .. } = visit.advance(&id, step).await?;
+    if let Some(grant) = application.filter(|it| ends && it.state == GrantState::Pending) {
+        start::end_application(&visit, &grant, form.text("reason")).await?;
+    }
     Ok(to_json(&match message {
         Some(message) => json!({ "message": message, "next": url(&redaction.id) + "/copy" }),
         None => editor::describe(page, &redaction),

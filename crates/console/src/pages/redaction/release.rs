@@ -87,8 +87,8 @@ pub(super) async fn screen(visit: Visit, details: RedactionDetails) -> Result<Re
     let original = grants::readable(&visit, Some(redaction.original)).await?;
     let copy = grants::readable(&visit, redaction.copy.as_ref().map(|it| it.id)).await?;
     let rows = grants::rows(&visit, Vec::from_iter(details.application.clone())).await?;
-    let own = (details.application.as_ref())
-        .filter(|it| it.holder == visit.actor.name && grants::is_usable(it, page.now));
+    let working = grants::working(&visit, details.application.as_slice()).await?;
+    let own = working.first().filter(|it| it.holder == visit.actor.name);
     let screen = copy.map(|it| Item::new(it, page).screen(&permissions, own).redacted());
     let sees_draft = permissions.has(Permission::View);
     let listed = screen.as_ref().filter(|_| sees_draft || redaction.released.is_some());

@@ -4,7 +4,9 @@ use axum::{extract::Path, response::Response};
 use custos_core::{
     EvidenceId, EvidenceKind, EvidenceSummary, Timestamp,
     media::Position,
-    records::{CreateGrant, ExternalParty, Grant, Record, RecordGrantArrival},
+    records::{
+        AnyCommand, CreateGrant, ExternalParty, Grant, Record, RecordGrantArrival, RevokeGrant,
+    },
     redaction::{Draft, LABEL_CHARS_MAX, RedactionStep},
     when::Direction,
 };
@@ -58,20 +60,18 @@ pub(super) async fn with_application(sent: Submission) -> Result<Response, Failu
     let Some(Record::Grant(grant)) = record else { return Err(Failure::not_found()) };
     let started = async {
         if let Some(arrived_at) = arrived_at {
-            record_arrival(visit, &grant, arrived_at).await?;
+            let arrival = RecordGrantArrival { grant: grant.id.clone(), arrived_at };
+            execute_on(visit, &grant, arrival.into()).await?;
         }
         begin(visit, original, part, &grant).await
     };
-    started.await.or_else(|failure| {
-        // After a rejection, the form would enter the application a second time.
-        Failure::unless_rejected::<()>(Err(failure.clone()))?;
-        let entered = visit.page.t(
-            "The application is entered, but its redaction has not started. ",
-            "申请已登记，但未能开始脱敏。",
-        );
-        let message = entered.to_owned() + failure.message(visit.page.language);
-        Ok(to_json(&json!({ "message": message, "next": format!("/grants/{}", grant.id) })))
-    })
+    let result = started.await;
+    // Its approval would disclose the whole original. After other failures, the form is sent again.
+    if result.as_ref().is_err_and(Failure::is_rejection) {
+        let reason = visit.page.t("The redaction could not start.", "未能开始脱敏。");
+        end_application(visit, &grant, reason.to_owned()).await?;
+    }
+    result
 }
 
 pub(super) async fn for_application(
@@ -82,7 +82,7 @@ pub(super) async fn for_application(
     // A clip can be cut from the viewing copy.
     let found = visit.console.gateway.derivatives(&visit.actor, &grant.evidence, None).await?;
     let original = found.first().ok_or_else(Failure::not_found)?.original;
-    // The ledger takes the times from the clip.
+    // The ledger takes the times from the clip, or from a redaction that was given up.
     begin(&visit, original, (0, None), &grant).await
 }
 
@@ -123,17 +123,23 @@ async fn arrival(visit: &Visit, form: &Form) -> Result<Option<Timestamp>, Failur
     Ok((day.until <= now).then_some(day.since))
 }
 
-async fn record_arrival(
+pub(super) async fn end_application(
     visit: &Visit,
     grant: &Grant,
-    arrived_at: Timestamp,
+    reason: String,
 ) -> Result<(), Failure> {
+    execute_on(visit, grant, RevokeGrant { grant: grant.id.clone(), reason }.into()).await
+}
+
+/// Executes a command that needs no signature.
+async fn execute_on(visit: &Visit, grant: &Grant, command: AnyCommand) -> Result<(), Failure> {
     // A form that is sent again makes the same request.
-    let hash = blake3::hash(format!("{} {} {arrived_at}", grant.id, grant.applied.at).as_bytes());
+    let request = format!("{} {} {command:?}", visit.actor.name, grant.applied.at);
+    let hash = blake3::hash(request.as_bytes());
     let parts = AnyCommandParts {
         request_id: *hash.as_bytes().first_chunk().expect("a hash has 32 bytes"),
         expected_revision: None,
-        command: RecordGrantArrival { grant: grant.id.clone(), arrived_at }.into(),
+        command,
     };
     visit.console.gateway.execute(&visit.actor, parts).await?;
     Ok(())
