@@ -13,6 +13,11 @@ const STREAM_PROPERTIES: u32 = 0xb7dc_0791;
 const AUDIO: u32 = 0xf869_9e40;
 const VIDEO: u32 = 0xbc19_efc0;
 
+/// The data object has this much before its packets.
+const DATA_HEADER_BYTES: u64 = 50;
+/// Room for the index and the padding after the last packet.
+const TRAILER_BYTES_MAX: u64 = 4 << 20;
+
 const TICKS_PER_MS: u64 = 10_000;
 const MS_1601_TO_1970: i64 = 11_644_473_600_000;
 
@@ -24,9 +29,14 @@ pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     let mut rest = 0..file.size;
     let (_, mut objects) = next_object(file, &mut rest)?;
     objects.start += 6;
+    let mut packet_bytes = None;
     while let Some((id, body)) = next_object(file, &mut objects) {
         match id {
-            FILE_PROPERTIES => times(info, &file.read(&body, FIELD_BYTES_MAX)?)?,
+            FILE_PROPERTIES => {
+                let body = file.read(&body, FIELD_BYTES_MAX)?;
+                packet_bytes = le(&body, 72, 4);
+                times(info, &body)?;
+            }
             STREAM_PROPERTIES => stream(info, &file.read(&body, FIELD_BYTES_MAX)?)?,
             _ => {}
         }
@@ -34,8 +44,36 @@ pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
     // The size of the data reveals truncation. A broadcast states neither it nor a duration.
     if info.duration_ms.is_some() {
         next_object(file, &mut rest)?;
+    } else if let Some(packet_bytes) = packet_bytes {
+        info.duration_ms = duration_of_packets(file, rest.start + DATA_HEADER_BYTES, packet_bytes);
     }
     (info.video_codec.is_some() || info.audio_codec.is_some()).then_some(())
+}
+
+/// All packets have the same size, and each states when it is sent.
+fn duration_of_packets(file: &mut Reader, start: u64, packet_bytes: u64) -> Option<u64> {
+    let count = file.size.checked_sub(start)?.checked_div(packet_bytes)?;
+    let mut times =
+        |number: u64| packet_ms(&file.read(&(start + number * packet_bytes..file.size), 40)?);
+    let first = times(0)?;
+    let last =
+        (0..count).rev().take(1 + (TRAILER_BYTES_MAX / packet_bytes) as usize).find_map(times)?;
+    duration_ms(last.end.checked_sub(first.start)?, 1000)
+}
+
+/// Returns the time that a packet covers, or `None` for other bytes.
+fn packet_ms(bytes: &[u8]) -> Option<std::ops::Range<u64>> {
+    const NO_ERROR_CORRECTION: &[u8] = b"\x82\0\0";
+    const PAYLOAD_LAYOUT: u8 = 0x5d;
+    let [flags @ 0..0x80, PAYLOAD_LAYOUT, rest @ ..] = bytes.strip_prefix(NO_ERROR_CORRECTION)?
+    else {
+        return None;
+    };
+    // The flags have the widths of three fields: length, sequence and padding.
+    let at: usize =
+        [5u8, 1, 3].map(|shift| [0usize, 1, 2, 4][usize::from(*flags >> shift & 3)]).iter().sum();
+    let sent = le(rest, at, 4)?;
+    Some(sent..sent + le(rest, at + 4, 2)?)
 }
 
 fn next_object(file: &mut Reader, rest: &mut Span) -> Option<(u32, Span)> {

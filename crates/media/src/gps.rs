@@ -49,17 +49,21 @@ pub(crate) fn loci(info: &mut Properties, bytes: &[u8]) -> Option<()> {
 
 /// NMEA RMC and GGA sentences with a correct checksum, anywhere in `bytes`.
 pub(crate) fn nmea(info: &mut Properties, bytes: &[u8]) -> Option<()> {
-    for at in memchr::memchr_iter(b'$', bytes) {
-        if matches!(bytes.get(at + 3..at + 7), Some(b"RMC," | b"GGA,")) {
-            nmea_sentence(info, &bytes[at..bytes.len().min(at + SENTENCE_MAX_LEN)]);
-        }
+    for at in sentence_starts(bytes) {
+        nmea_sentence(info, &bytes[at..bytes.len().min(at + SENTENCE_MAX_LEN - 1)]);
     }
     Some(())
 }
 
+/// Finds the names of sentences, such as `GPRMC`. Some cameras write other data in place of the `$`.
+pub(crate) fn sentence_starts(bytes: &[u8]) -> impl Iterator<Item = usize> {
+    let starts = memchr::memchr_iter(b',', bytes).filter_map(|comma| comma.checked_sub(5));
+    starts.filter(|at| matches!(&bytes[at + 2..at + 5], b"RMC" | b"GGA"))
+}
+
 fn nmea_sentence(info: &mut Properties, bytes: &[u8]) -> Option<()> {
     let sentence = bytes.get(..memchr::memchr(b'*', bytes)? + 3).filter(|s| s.is_ascii())?;
-    match nmea::parse_bytes(sentence).ok()? {
+    match nmea::parse_bytes(&[b"$", sentence].concat()).ok()? {
         ParseResult::RMC(fix) if fix.status_of_fix != RmcStatusOfFix::Invalid => {
             info.route.add(fix.lat?, fix.lon?, rmc_time(sentence))
         }

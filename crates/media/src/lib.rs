@@ -63,6 +63,24 @@ struct Properties {
     /// The route without outliers, once the file is parsed.
     track: Vec<[i32; 2]>,
     is_android: bool,
+    picture: TrackChoice,
+    sound: TrackChoice,
+}
+
+/// Chooses among the tracks of one kind as players do: the first default one, or else the first.
+#[derive(Default)]
+struct TrackChoice {
+    /// Of the track that is chosen so far.
+    is_default: Option<bool>,
+}
+
+impl TrackChoice {
+    /// Returns whether the next track replaces the choice.
+    fn takes(&mut self, is_default: bool) -> bool {
+        let is_better = Some(is_default) > self.is_default;
+        self.is_default = self.is_default.max(Some(is_default));
+        is_better
+    }
 }
 
 impl Deref for Properties {
@@ -176,7 +194,7 @@ fn parse_scanned(mut file: Reader, scanner: &Scanner) -> Option<Properties> {
         Format::Mp4 => mp4::parse(file, info),
         Format::Matroska => matroska::parse(file, info),
         Format::MpegTs => mpeg_ts::parse(file, info, scanner),
-        Format::Avi => avi::parse(file, info),
+        Format::Avi => avi::parse(file, info, scanner),
         Format::MpegPs => mpeg_ps::parse(file, info, scanner, mpeg_ps::start(&head)?),
         Format::Dav => dav::parse(file, info, dav::start(&head)?),
         Format::Asf => asf::parse(file, info),

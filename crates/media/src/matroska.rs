@@ -24,6 +24,7 @@ const DATE_UTC: u32 = 0x4461;
 const TRACKS: u32 = 0x1654_ae6b;
 const TRACK_ENTRY: u32 = 0xae;
 const TRACK_TYPE: u32 = 0x83;
+const FLAG_DEFAULT: u32 = 0x88;
 const CODEC_ID: u32 = 0x86;
 const CODEC_PRIVATE: u32 = 0x63a2;
 const DEFAULT_DURATION: u32 = 0x23_e383;
@@ -195,15 +196,16 @@ impl Segment {
             }
             _ => codec::name(id.get(2..)?),
         };
+        let is_default = number(file, body, FLAG_DEFAULT) != Some(0u8);
         match number(file, body, TRACK_TYPE)? {
-            TYPE_VIDEO if info.video_codec.is_none() => {
+            TYPE_VIDEO if info.picture.takes(is_default) => {
                 info.video_codec = Some(name);
                 let video = child(file, body, VIDEO)?;
                 info.width = number(file, &video, PIXEL_WIDTH);
                 info.height = number(file, &video, PIXEL_HEIGHT);
             }
-            TYPE_VIDEO => {}
-            TYPE_AUDIO => _ = info.audio_codec.get_or_insert(name),
+            TYPE_AUDIO if info.sound.takes(is_default) => info.audio_codec = Some(name),
+            TYPE_VIDEO | TYPE_AUDIO => {}
             _ => self.has_text = true,
         }
         Some(())

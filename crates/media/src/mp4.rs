@@ -4,6 +4,7 @@
 //! the size of `moov` does not matter.
 
 pub(crate) mod cutting;
+mod duration;
 mod fragments;
 pub(crate) mod heif;
 mod positions;
@@ -71,6 +72,9 @@ pub(crate) fn parse(file: &mut Reader, info: &mut Properties) -> Option<()> {
             b"gps " => novatek = Some(body),
             _ => {}
         }
+    }
+    if info.duration_ms.is_none() {
+        info.duration_ms = duration::of_tracks(file);
     }
     if let Some(extends) = extends {
         file.incomplete |= fragments::parse(file, info, &mut tracks, extends, rest).is_none();
@@ -149,20 +153,19 @@ fn track(file: &mut Reader, info: &mut Properties, body: &Span) -> Option<Track>
     let format: Kind = array(entry, 4).unwrap_or_default();
     let name = || object_type_name(entry).map_or_else(|| codec::name(&format), str::to_owned);
     let mut gps: Option<gps::Decoder> = None;
+    let is_enabled = is_enabled(file, body);
     match (&handler, &format) {
-        (b"vide", _) if info.video_codec.is_none() => {
+        (b"vide", _) if info.picture.takes(is_enabled) => {
             info.video_codec = Some(name());
             info.width = Some(be(entry, 32, 2)? as u32);
             info.height = Some(be(entry, 34, 2)? as u32);
         }
-        (b"soun", _) => {
-            _ = info
-                .audio_codec
-                .get_or_insert_with(|| codec::quicktime_sound_name(entry).unwrap_or_else(name))
+        (b"soun", _) if info.sound.takes(is_enabled) => {
+            info.audio_codec = Some(codec::quicktime_sound_name(entry).unwrap_or_else(name));
         }
         (_, b"camm") => gps = Some(gps::camm),
         (_, b"gpmd") => gps = Some(gps::gpmf),
-        (b"text" | b"sbtl" | b"subt", _) => gps = Some(gps::subtitle),
+        (b"text" | b"sbtl" | b"subt", _) | (_, b"text" | b"tx3g") => gps = Some(gps::subtitle),
         (_, b"gps ") => gps = Some(gps::dashcam::free_box),
         _ => {}
     }
@@ -172,6 +175,11 @@ fn track(file: &mut Reader, info: &mut Properties, body: &Span) -> Option<Track>
         value(file, &sample_table, b"stts").and_then(|table| be(&table, 4, 4)) > Some(0);
     let timeline = fragments::Timeline::new(has_samples.then_some(0..duration));
     Some(Track { id, timescale, format, sample_table, gps, timeline })
+}
+
+/// Whether players may choose a track. FFmpeg calls such a track "default".
+fn is_enabled(file: &mut Reader, track: &Span) -> bool {
+    value(file, track, b"tkhd").and_then(|it| be(&it, 3, 1)).is_some_and(|flags| flags & 1 == 1)
 }
 
 /// Names the less common codecs that share the formats `mp4a` and `mp4v`.

@@ -15,7 +15,7 @@ use self::boxes::{ClipTrack, PAUSE};
 use self::edits::Edit;
 use self::parts::Part;
 use super::samples::{Movie, Sample, Track};
-use super::{child, value};
+use super::{child, is_enabled, value};
 use crate::playback::{
     ClipError, ClipFile, MEDIA_RANGES_MAX, Playlist, Times, covering_millis, merged, millis, ticks,
 };
@@ -70,10 +70,8 @@ pub(crate) fn clip(file: &mut Reader, marked: &Times) -> Result<ClipFile, ClipEr
 /// all if none is enabled.
 fn played(file: &mut Reader, movie: &Movie, is_of_kind: fn(&Track) -> bool) -> Vec<usize> {
     let numbers = (0..movie.tracks.len()).filter(|it| is_of_kind(&movie.tracks[*it]));
-    let (enabled, disabled): (Vec<_>, _) = numbers.partition(|it| {
-        let header = value(file, &movie.tracks[*it].trak, b"tkhd").unwrap_or_default();
-        header.get(3).is_some_and(|flags| flags & 1 == 1)
-    });
+    let (enabled, disabled): (Vec<_>, _) =
+        numbers.partition(|it| is_enabled(file, &movie.tracks[*it].trak));
     if enabled.is_empty() { disabled } else { enabled }
 }
 

@@ -1,6 +1,8 @@
 //! Finds the samples of GPS tracks through the sample tables or the Novatek index, and the
 //! positions that no table names.
 
+use std::collections::BTreeSet;
+
 use memchr::memmem;
 
 use super::{Track, child, next_box, value};
@@ -13,6 +15,10 @@ use crate::{BLOCK_BYTES, gps};
 /// CAMM mixes positions with many sensor readings. Only positions have these sizes.
 pub(super) const CAMM_POSITION_BYTES: [u64; 2] = [28, 60];
 const CAMM_SEARCH_SAMPLES: u64 = 2048;
+/// A text track can also have many sensor readings between its positions. A sample with a sentence
+/// is at least this much longer than they are.
+const SENTENCE_BYTES_MIN: u64 = 32;
+const TEXT_SEARCH_SAMPLES: u64 = 64;
 /// Boxes at the top of a file that are searched for a log.
 const TOP_BOXES_MAX: usize = 16;
 /// Chunks of each track that are examined to learn whether there are positions between them.
@@ -53,9 +59,18 @@ pub(super) fn sample(
         let Some(table) = Table::read(file, &track.sample_table, READ_BYTES_MAX) else { continue };
         let times =
             child(file, &track.sample_table, b"stts").and_then(|it| file.read(&it, BLOCK_BYTES));
-        file.sample(table.count, sources, |file, mut index| {
-            if &track.format == b"camm" {
-                index = table.nearest_camm_position(file, index).unwrap_or(index);
+        let mut seen = BTreeSet::new();
+        file.sample(table.count, sources, |file, index| {
+            let nearest = match &track.format {
+                b"camm" => table.nearest(file, index, CAMM_SEARCH_SAMPLES, |size| {
+                    CAMM_POSITION_BYTES.contains(&size)
+                }),
+                b"text" | b"tx3g" => table.nearest_sentence(file, index),
+                _ => None,
+            };
+            let index = nearest.unwrap_or(index);
+            if !seen.insert(index) {
+                return Some(());
             }
             let span = table.locate(file, index)?;
             info.route
@@ -232,11 +247,27 @@ impl Table {
         (0..).zip(offsets).map(span).collect()
     }
 
-    fn nearest_camm_position(&self, file: &mut Reader, index: u64) -> Option<u64> {
-        let first = index.saturating_sub(CAMM_SEARCH_SAMPLES);
-        let sizes =
-            self.listed_sizes(file, first, (index + CAMM_SEARCH_SAMPLES).min(self.count - 1))?;
-        let positions = (first..).zip(sizes).filter(|(_, size)| CAMM_POSITION_BYTES.contains(size));
+    fn nearest_sentence(&self, file: &mut Reader, index: u64) -> Option<u64> {
+        let own = self.locate(file, index).and_then(|it| file.read(&it, BLOCK_BYTES))?;
+        if gps::sentence_starts(&own).next().is_some() {
+            return Some(index);
+        }
+        self.nearest(file, index, TEXT_SEARCH_SAMPLES, |size| {
+            size >= own.len() as u64 + SENTENCE_BYTES_MIN
+        })
+    }
+
+    /// Returns the nearest sample within `reach` whose size fits.
+    fn nearest(
+        &self,
+        file: &mut Reader,
+        index: u64,
+        reach: u64,
+        fits: impl Fn(u64) -> bool,
+    ) -> Option<u64> {
+        let first = index.saturating_sub(reach);
+        let sizes = self.listed_sizes(file, first, (index + reach).min(self.count - 1))?;
+        let positions = (first..).zip(sizes).filter(|(_, size)| fits(*size));
         positions.map(|(found, _)| found).min_by_key(|found| found.abs_diff(index))
     }
 

@@ -96,6 +96,45 @@ fn only_valid_fixes_count() {
     assert_eq!(found, [Some((Some(ROUTE), false)); 5]);
 }
 
+/// Returns the area of a file with a text track, whose samples are `distance` bytes apart.
+fn area_of_texts(samples: &[Vec<u8>], distance: u32) -> Option<custos_core::media::Area> {
+    let offsets = Vec::from_iter((1..=samples.len() as u32).map(|it| it * distance));
+    let mut head = gps_head(b"tx3g", 0, &offsets);
+    let sizes = words(&Vec::from_iter(samples.iter().map(|it| it.len() as u32)));
+    let at = memmem::find(&head, b"stsz").expect("a table") + 16;
+    head[at..at + sizes.len()].copy_from_slice(&sizes);
+    let mut parts = vec![(0, &head[..])];
+    parts.extend(offsets.iter().zip(samples).map(|(at, it)| (u64::from(*at), &it[..])));
+    check_sparse(parts.len() as u64 * u64::from(distance), &parts).0?.area
+}
+
+#[test]
+fn a_sentence_counts_whatever_precedes_it_if_its_checksum_is_right() {
+    let prefixes: [&[u8]; 6] = [
+        b"$",
+        b"",
+        b"\0\x70gsensori,4,512,-3,7,99;",
+        b"[1772352000]$GPRMC,$",
+        b"\xff*\0",
+        &[b'x'; 900],
+    ];
+    let mut wrong = rmc(48.5, -2.5, 3);
+    wrong[7] ^= 1;
+    for prefix in prefixes {
+        let sentences = [rmc(48.5, -2.25, 3), wrong.clone(), rmc(48.75, -2.0, 3)];
+        let samples = sentences.map(|it| [prefix, &it[1..], b";CAR,0,0"].concat());
+        assert_eq!(area_of_texts(&samples, 2000), Some(ROUTE), "{}", prefix.escape_ascii());
+    }
+}
+
+#[test]
+fn sentences_are_found_among_many_sensor_readings() {
+    let mut samples = vec![b"gsensori,4,512,-3,7,99;".to_vec(); 20];
+    samples[4].extend(rmc(48.5, -2.25, 3));
+    samples[14].extend(rmc(48.75, -2.0, 3));
+    assert_eq!(area_of_texts(&samples, 100_000), Some(ROUTE));
+}
+
 #[test]
 fn long_tracks_are_sampled_within_the_budget() {
     for (count, expected_blocks) in [(100, 1 + 3 + 12), (4000, 1 + 192)] {

@@ -84,3 +84,50 @@ fn uploads_in_any_pieces_and_resumed_ones_agree_with_a_search() {
         }
     }
 }
+
+#[test]
+fn an_mp4_without_a_duration_in_its_headers_lasts_as_long_as_its_tracks() {
+    let Some(files) = encode(&["-t 4 -c:v mpeg4 -f mp4".to_owned()]) else { return };
+    for unknown in [0, 0xff] {
+        let mut bytes = files[0].clone();
+        for (kind, offset) in [(b"mvhd", 20), (b"tkhd", 24), (b"mdhd", 20)] {
+            for at in memchr::memmem::find_iter(&files[0], kind) {
+                bytes[at + offset..][..4].fill(unknown);
+            }
+            assert_lasts(&properties(&bytes).expect("recognized"), 4000);
+        }
+    }
+}
+
+#[test]
+fn a_file_whose_header_was_never_completed_lasts_as_long_as_its_tracks() {
+    let formats = [
+        "avi",
+        "avi -vn -c:a pcm_s16le",
+        "avi -vn",
+        "asf",
+        "asf -vn",
+        "matroska -c:v mpeg4",
+        "wav",
+    ];
+    let Some(files) = encode(&formats.map(|it| format!("-t 8 -seekable 0 -f {it}"))) else {
+        return;
+    };
+    for (format, bytes) in formats.iter().zip(files) {
+        let read = properties(&bytes).expect(format);
+        assert!(read.duration_ms.is_some_and(|it| it.abs_diff(8000) < 150), "{format}: {read:?}");
+        assert_eq!(uploaded(&bytes, 7).0, read, "{format}");
+    }
+}
+
+#[test]
+fn the_frames_of_a_large_unfinished_avi_are_counted_during_its_upload() {
+    let options = "-t 8 -seekable 0 -s 320x240 -c:v rawvideo -f avi";
+    let Some(files) = encode(&[options.to_owned()]) else { return };
+    // Recorders reserve space in advance.
+    let (file, blocks) = uploaded(&[&files[0][..], &[0; 9000]].concat(), 16_384);
+    assert!(
+        file.duration_ms.is_some_and(|it| it.abs_diff(8000) <= 40) && blocks == 1,
+        "{blocks}: {file:?}"
+    );
+}

@@ -8,6 +8,7 @@ mod fuzz;
 mod kinds;
 mod playback;
 mod real;
+mod tracks;
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
