@@ -1,7 +1,8 @@
 //! The index of spoken words: a directory of tantivy, with one document for each item.
 //!
-//! A document has a keyed hash of each token, and of each pair of neighbours, without their order or
-//! their number. So the files hold no text, and a match is only a candidate.
+//! A document has a keyed hash of each token, of each pair of neighbours, and of up to four digits in
+//! a row, without their order or their number. So the files hold no text, and a match is only a
+//! candidate.
 
 use std::{collections::HashSet, ffi::OsString, fs, io, path::Path};
 
@@ -14,14 +15,14 @@ use tantivy::{
     schema::{FAST, Field, INDEXED, IndexRecordOption, Schema},
 };
 
-use crate::{Phrases, Transcript};
+use crate::{Phrases, Transcript, phrases::PART_DIGITS_MIN, tokens::is_digit};
 
 /// Why the index cannot be read or changed.
 pub type IndexError = tantivy::TantivyError;
 type Result<T> = std::result::Result<T, IndexError>;
 
 /// An index with another format is rebuilt.
-const FORMAT: u32 = 1;
+const FORMAT: u32 = 2;
 const WRITER_BYTES: usize = 32 << 20;
 /// Larger segments are not merged, because a destruction rewrites the segment of its item.
 const MERGED_ITEMS_MAX: usize = 4000;
@@ -269,7 +270,11 @@ impl TranscriptIndex {
             let [a, b, c, d, ..] = *hash.as_bytes();
             u64::from(u32::from_le_bytes([a, b, c, d])).max(UNREAD + 1)
         };
-        let mut terms: Vec<_> = tokens.windows(1).chain(tokens.windows(2)).map(term).collect();
+        // There are only a hundred pairs of digits, so they alone would select too many items.
+        let runs = (3..=PART_DIGITS_MIN).flat_map(|length| tokens.windows(length));
+        let numbers = runs.filter(|run| run.iter().all(|it| is_digit(it)));
+        let mut terms: Vec<_> =
+            tokens.windows(1).chain(tokens.windows(2)).chain(numbers).map(term).collect();
         terms.sort_unstable();
         terms.dedup();
         terms

@@ -1,8 +1,9 @@
-//! Divides speech into tokens: words, numbers and single Chinese characters. Changes here need a new
-//! `index::FORMAT`.
+//! Divides speech into tokens: words, single digits and single Chinese characters. Changes here need a
+//! new `index::FORMAT`.
 //!
 //! Case, accents, character width, English endings and the form of a character do not matter. Neither
 //! does punctuation, unlike in typed text, because a model places it at will.
+//! It also groups and spells digits at will.
 
 use std::{collections::HashMap, sync::LazyLock};
 
@@ -40,25 +41,63 @@ pub fn simplified(words: Vec<Word>) -> Vec<Word> {
     words.into_iter().map(convert).collect()
 }
 
+/// The names of the digits from 0 to 9. In telephone numbers, 幺 stands for 1.
+const DIGIT_NAMES: [&[&str]; 10] = [
+    &["zero", "零", "〇"],
+    &["one", "一", "幺"],
+    &["two", "二", "两", "兩"],
+    &["three", "三"],
+    &["four", "四"],
+    &["five", "五"],
+    &["six", "六"],
+    &["seven", "七"],
+    &["eight", "八"],
+    &["nine", "九"],
+];
+
+pub(crate) fn is_digit(token: &str) -> bool {
+    matches!(token.as_bytes(), [b'0'..=b'9'])
+}
+
 pub(crate) fn tokens(text: &str) -> Vec<String> {
+    divide(text).into_iter().map(|it| it.token).collect()
+}
+
+/// Returns the tokens of a text, without their time and line.
+fn divide(text: &str) -> Vec<Spoken> {
     let is_kept = |c: &char| !is_combining_mark(*c) && !matches!(c, '\u{200b}'..='\u{200f}');
     let plain: Vec<_> = text.nfkd().flat_map(char::to_lowercase).filter(is_kept).collect();
     let is_letter = |c: &char| c.is_alphabetic() && *c < '\u{2e80}';
-    let is_digit = char::is_ascii_digit;
-    let runs = plain.chunk_by(|a, b| is_letter(a) && is_letter(b) || is_digit(a) && is_digit(b));
-    let token = |run: &[char]| match (run, String::from_iter(run)) {
-        ([c], _) if !c.is_ascii() => SIMPLIFIED.get(c).unwrap_or(c).to_string(),
-        (_, word) if word.len() > 3 && word.is_ascii() => {
+    let (mut found, mut previous) = (Vec::new(), ' ');
+    for run in plain.chunk_by(|a, b| is_letter(a) && is_letter(b)) {
+        if run[0].is_alphanumeric() {
+            let continues_group = previous.is_ascii_digit() && run[0].is_ascii_digit();
+            found.push(Spoken { token: token(run), continues_group, at_ms: 0, line: 0 });
+        }
+        previous = run[0];
+    }
+    found
+}
+
+fn token(run: &[char]) -> String {
+    let word = String::from_iter(run);
+    if let Some(digit) = DIGIT_NAMES.iter().position(|it| it.contains(&word.as_str())) {
+        return digit.to_string();
+    }
+    match run {
+        [c] if !c.is_ascii() => SIMPLIFIED.get(c).unwrap_or(c).to_string(),
+        _ if word.len() > 3 && word.is_ascii() => {
             Stemmer::new(Algorithm::Porter).stem(&word).to_string()
         }
-        (_, word) => word,
-    };
-    runs.filter(|run| run[0].is_alphanumeric()).map(token).collect()
+        _ => word,
+    }
 }
 
 /// A token of a transcript.
 pub(crate) struct Spoken {
     pub(crate) token: String,
+    /// It is a figure that directly follows another, as the 2 in `12` does.
+    pub(crate) continues_group: bool,
     pub(crate) at_ms: u64,
     /// Index of its line.
     pub(crate) line: usize,
@@ -68,20 +107,22 @@ impl Transcript {
     /// Returns all tokens of the corrected text. A phrase can continue after a pause.
     pub(crate) fn spoken(&self) -> Vec<Spoken> {
         let lines = self.lines.iter().enumerate().flat_map(|(line, it)| {
-            timed_tokens(it).into_iter().map(move |(token, at_ms)| Spoken { token, at_ms, line })
+            timed_tokens(it).into_iter().map(move |it| Spoken { line, ..it })
         });
         lines.collect()
     }
 }
 
 /// A corrected token gets the time of the machine's token at the same share of the line.
-fn timed_tokens(line: &Line) -> Vec<(String, u64)> {
-    let heard =
-        line.words.iter().flat_map(|word| tokens(&word.1).into_iter().map(|it| (it, word.0)));
+fn timed_tokens(line: &Line) -> Vec<Spoken> {
+    let heard = line
+        .words
+        .iter()
+        .flat_map(|word| divide(&word.1).into_iter().map(|it| Spoken { at_ms: word.0, ..it }));
     let heard: Vec<_> = heard.collect();
     let Some(correction) = &line.correction else { return heard };
-    let corrected = tokens(&correction.text);
+    let corrected = divide(&correction.text);
     let count = corrected.len();
-    let time = |at: usize| heard.get(at * heard.len() / count).map_or(line.start_ms, |it| it.1);
-    corrected.into_iter().enumerate().map(|(at, token)| (token, time(at))).collect()
+    let time = |at: usize| heard.get(at * heard.len() / count).map_or(line.start_ms, |it| it.at_ms);
+    corrected.into_iter().enumerate().map(|(at, it)| Spoken { at_ms: time(at), ..it }).collect()
 }

@@ -173,3 +173,61 @@ fn an_index_opens_only_if_it_is_whole_and_its_key_is_known() {
     assert!(open(5).is_err());
     assert!(found(&create(), "执照").is_empty() && !file.exists());
 }
+
+#[test]
+fn r15_a_number_is_found_however_it_is_grouped_and_written() {
+    let forms = [
+        "13824679512",
+        "138-2467-9512",
+        "138 2467 9512",
+        "1382 46 79 512",
+        "13,824,679,512",
+        "1 3 8 2 4 6 7 9 5 1 2",
+        "138.2467/9512",
+        "１３８－２４６７，９５１２",
+        "幺三八 二四六七 九五幺二",
+        "一三八2467九五一二",
+        "One three eight two four six seven nine five one two",
+    ];
+    let dir = tempfile::tempdir().expect("a directory");
+    let index = TranscriptIndex::create(dir.path(), KEY, Vec::new()).expect("created");
+    update(&index, (0..).zip(forms).map(|(id, text)| entry(id, text)));
+    for typed in forms.into_iter().chain(["9512", "8246 79"]) {
+        for phrases in [vec![typed], typed.split(' ').collect()] {
+            let candidates = index.candidates(&Phrases::new(&phrases).expect("valid"));
+            assert_eq!(candidates.expect("searched").len(), forms.len(), "{phrases:?}");
+            for text in forms {
+                let moments = seconds(&said(&format!("call {text} now")), &phrases);
+                assert_eq!(moments.len(), 1, "{phrases:?} in {text}");
+            }
+        }
+    }
+    assert!(found(&index, "5138").is_empty(), "only its pairs are spoken");
+}
+
+#[test]
+fn r15_a_short_number_is_not_found_within_a_longer_one() {
+    let transcript = said("stall 312 paid 120/gate 7 phone 13824679512");
+    for (phrases, expected) in [
+        (&["12"][..], &[][..]),
+        (&["stall 31"], &[]),
+        (&["13824679513"], &[]),
+        (&["120", "312"], &[1]),
+        (&["7", "138", "2467", "9512"], &[11]),
+    ] {
+        assert_eq!(seconds(&transcript, phrases), expected, "{phrases:?}");
+    }
+}
+
+#[test]
+fn an_index_of_whole_numbers_is_refused_so_that_its_gateway_rebuilds_it() {
+    let dir = tempfile::tempdir().expect("a directory");
+    update(
+        &TranscriptIndex::create(dir.path(), KEY, Vec::new()).expect("created"),
+        [entry(1, "12")],
+    );
+    let path = dir.path().join("meta.json");
+    let current = fs::read_to_string(&path).expect("read");
+    fs::write(&path, current.replace(r#"format\":2"#, r#"format\":1"#)).expect("written");
+    assert!(TranscriptIndex::open(dir.path(), |_| Some(KEY)).is_err());
+}
