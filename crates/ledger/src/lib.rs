@@ -28,6 +28,7 @@ mod stamp;
 mod stored;
 mod supervision;
 
+pub use access::reserved::OWN_PURPOSES;
 pub use access::{accounts, sign_on, standing, tokens};
 pub use access::{facts, keys::ListApprovalKeys};
 pub use apply::apply;

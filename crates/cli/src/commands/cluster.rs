@@ -44,7 +44,7 @@ pub(super) async fn run(session: &Session<'_>, command: ClusterCommand) -> Resul
 /// Shows health issues, then the whole status.
 async fn status(session: &Session<'_>) -> Result<()> {
     let context = session.client.signing_context().await?;
-    let (unsigned, of_keys, media) = tokio::join!(
+    let (unsigned, mut of_keys, media) = tokio::join!(
         signing_issue(session),
         key_issues(session, &context),
         derived::status(session)
@@ -54,7 +54,10 @@ async fn status(session: &Session<'_>) -> Result<()> {
     let shared = std::mem::take(&mut response.shared_file_systems);
     let recommended = std::mem::take(&mut response.recommended_settings);
     let alarms = Vec::<ClusterAlarm>::from_proto(std::mem::take(&mut response.alarms));
-    let alarms = alarms.map_err(ClientError::from)?.into_iter().map(HealthIssue::from);
+    let alarms = alarms.map_err(ClientError::from)?;
+    // From protocol 3 on, the ledger reports missing administrators itself.
+    of_keys.retain(|issue| alarms.iter().all(|it| it.kind != issue.kind));
+    let alarms = alarms.into_iter().map(HealthIssue::from);
     let status = ClusterStatus::from_proto(response).map_err(ClientError::from)?;
     let mut health_issues = HealthIssue::all_of(&status);
     health_issues.extend(unsigned.into_iter().chain(of_keys).chain(alarms));

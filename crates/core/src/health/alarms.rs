@@ -29,6 +29,8 @@ alarm_kinds! {
     BackupStale = "backup-stale", Error;
     /// A gateway cannot send its alarms. Only that gateway reports it.
     AlarmsUndelivered = "alarms-undelivered", Error;
+    /// Fewer than two administrators can approve changes.
+    AdministratorsMissing = "administrators-missing", Error;
 }
 
 /// A failure that lasts until its cause ends. Every role may read it.

@@ -17,6 +17,7 @@ const MEANINGS: &[(&[&str], &str, &str)] = &[
     (&["witness-split"], "A witness has seen another custody log|Inform the auditor at once.", "见证方发现日志分叉|请立即通知审计员。"),
     (&["witness-", "time-stamp-"], "The custody log is not confirmed from outside|Ask the operator of that service.", "见证方或时间戳服务无响应|请联系该服务的运维人员。"),
     (&["key-", "kek-"], "A key needs attention|Tell all administrators.", "密钥需要处理|请通知所有管理员。"),
+    (&["administrators-"], "Fewer than two administrators can sign in|No change of people or the policy can be approved. Inform the auditor, and restore an administrator with the recovery key.", "可登录的管理员不足两人|人员和管理规则的变更均无法批准。请通知审计员，并使用恢复密钥恢复一位管理员。"),
     (&["alarms-"], "Alarms do not reach a recipient|Check the mail server or the webhook, and send a test alarm.", "告警未送达|请检查邮件服务器或通知地址，并发送测试告警。"),
     (&["unreadable"], "Some evidence cannot be read|Bring the missing disks or servers back, and erase no disk.", "部分证据无法读取|请恢复离线的磁盘或服务器，切勿清空任何磁盘。"),
     (&["last-failure"], "One more failure would make evidence unreadable|Bring the failed disks back, or replace them.", "再发生一次故障，部分证据将无法读取|请尽快恢复或更换故障磁盘。"),

@@ -10,10 +10,8 @@ use custos_core::{
         Derivation, Derivatives, DerivedFile, DerivedKind, JobKind, JobState, MediaStatus,
         TranscriptChange,
     },
-    records::Setting,
 };
 use custos_ledger::{
-    GetSettings,
     derived::{
         DerivedOutcome, GetDerivatives, GetMediaStatus, ListTranscriptChanges, ReadDerived,
         ReleasedFile, RequestJob,
@@ -195,16 +193,10 @@ impl Gateway {
         self.read(GetMediaStatus { now: self.cluster_time() }).await
     }
 
-    /// The ledger releases a withheld original for the gateway's own purposes, so a client must not
-    /// stream under one of them.
-    pub(crate) async fn check_client_purpose(
-        &self,
-        purpose: Option<&str>,
-    ) -> Result<(), GatewayError> {
-        if matches!(purpose, Some(READ_BACK | CLIP_INDEX | REINSPECTION))
-            && self.protocol().await? >= PROTOCOL_2
-            && self.read(GetSettings).await?.is_on(Setting::ViewCopiesOnly)
-        {
+    /// A client must not stream under one of the gateway's own purposes. Its view would look like a
+    /// routine check, and the ledger would release a withheld original.
+    pub(crate) fn check_client_purpose(purpose: Option<&str>) -> Result<(), GatewayError> {
+        if matches!(purpose, Some(READ_BACK | CLIP_INDEX | REINSPECTION)) {
             let reason = "is reserved for the checks of the gateway; state another one";
             return Err(
                 Rejection::new(RejectionCode::InvalidValue, Rule::R18, "purpose", reason).into()

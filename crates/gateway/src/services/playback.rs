@@ -69,7 +69,7 @@ impl PlaybackService for Api {
     ) -> Reply<Self::StreamEvidenceStream> {
         let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
         let request = request.into_inner();
-        gateway.check_client_purpose(request.purpose.as_deref()).await?;
+        crate::Gateway::check_client_purpose(request.purpose.as_deref())?;
         let view = ViewRequest {
             evidence_id: parse("evidence", request.evidence)?,
             start: request.start,

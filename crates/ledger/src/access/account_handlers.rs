@@ -11,7 +11,7 @@ use custos_wire::{ProtoField, v1};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
-use super::{guessing, invitations, token_handlers};
+use super::{guessing, invitations, setup, token_handlers};
 use crate::{
     Envelope, Kv, KvRead, Outcome,
     accounts::{
@@ -209,6 +209,9 @@ fn identify(
             && let Some(person) = find_person(kv, &name)
             && cluster::use_signature(kv, &challenge)
         {
+            if setup::pending_change(kv, &name).is_some() {
+                return awaits_approval(credentials);
+            }
             accounts::save(kv, &name, &account);
             guessed.inspect(|it| accounts::clear_failures(kv, *it));
             return Ok(person);
@@ -217,12 +220,16 @@ fn identify(
             && let Some(mut enrolled) = invitation.enrolled
             && enrolled.accept(context, &challenge, proof).is_some()
         {
-            let reason = format!("is pending, with the check code {}", check_code(&enrolled.key));
-            return reject(RejectionCode::InvalidState, Rule::I8, "approval", reason);
+            return awaits_approval(&enrolled);
         }
     }
     guessed.inspect(|it| guessing::count(kv, *it, context.now));
     not_accepted(proof)
+}
+
+fn awaits_approval<T>(credentials: &Credentials) -> Result<T, Rejection> {
+    let reason = format!("is pending, with the check code {}", check_code(&credentials.key));
+    reject(RejectionCode::InvalidState, Rule::I8, "approval", reason)
 }
 
 /// Returns the digits by which an administrator and a person agree on an enrolment.
@@ -351,7 +358,10 @@ fn status(kv: &impl KvRead, name: &str, account: Account, now: Timestamp) -> Opt
         has_password: credentials.as_ref().is_some_and(|it| it.password.is_some()),
         key: credentials.map(|it| it.key),
         invited_until: invitation.filter(|it| it.is_open(kv, now)).map(|it| it.expires_at),
-        change: invitation.and_then(|it| it.pending_change(kv)).map(|it| it.id),
+        change: invitation
+            .and_then(|it| it.pending_change(kv))
+            .or_else(|| setup::pending_change(kv, name))
+            .map(|it| it.id),
         failures: guessing::recent(kv, name_tag(name), now).map_or(0, |it| it.count),
     };
     (status.key.is_some() || status.invited_until.is_some() || status.change.is_some())

@@ -11,7 +11,7 @@ use custos_core::{
 use custos_wire::{ProtoField, statement};
 use prost::Message;
 
-use super::{keys, rehearsal};
+use super::{keys, rehearsal, setup};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -27,7 +27,7 @@ use crate::{
 
 handlers! {
     ApproveChange => approve(clock),
-    RejectChange => reject_change,
+    RejectChange => reject_change(clock),
 }
 
 /// Numbers the entry of an approval, after those of the approved command.
@@ -148,6 +148,7 @@ fn approve(
 fn reject_change(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
+    clock: &mut Clock,
     RejectChange { change, reason }: &RejectChange,
 ) -> Result<Outcome, Rejection> {
     let change = pending(kv, context, change)?;
@@ -155,6 +156,8 @@ fn reject_change(
     end_proposal(kv, &change);
     let (state, decided) = (ChangeState::Rejected, Some(context.attribution(reason)));
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);
-    let record = Record::Change(Change { state, decided, ..change });
-    context.save(kv, parameters, record)
+    let record = Record::Change(Change { state, decided, ..change.clone() });
+    let outcome = context.save(kv, parameters, record)?;
+    setup::follow_rejection(kv, context.envelope, clock, &change)?;
+    Ok(outcome)
 }

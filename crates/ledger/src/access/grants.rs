@@ -52,6 +52,7 @@ fn create(
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, context.principal.org_unit.as_deref())?;
     check_text(Rule::R18, "purpose", &request.purpose, REASON_BYTES_MAX)?;
+    super::reserved::check_purpose(kv, &request.purpose)?;
     if let Some(party) = &request.external_party {
         check_text(Rule::R26, "name", &party.name, TITLE_BYTES_MAX)
             .and_then(|()| check_text(Rule::R26, "relationship", &party.relationship, ID_BYTES_MAX))

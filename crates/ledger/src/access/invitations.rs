@@ -2,14 +2,15 @@
 //!
 //! Anybody who sees a link can enrol with it, the inviter too. So in production an enrolment only
 //! proposes a change, which a second administrator approves after asking the invited person.
+//! `setup.rs` makes up for that with the accounts of the setup.
 
 use custos_core::{
     Actor, CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
     Sha256Hash, Timestamp,
     records::{
-        AnyCommand, CancelInvitation, Change, ChangeState, Classification, ClockState, ClusterMode,
-        ConfirmEnrolment, InviteFirstAdministrator, InvitePerson, Key, OrgUnit, Person, Record,
-        RecordKind, RecordName, RevokeKey, UpdateOrgUnit, UpdatePerson,
+        AnyCommand, Attribution, CancelInvitation, Change, ChangeState, Classification, ClockState,
+        ClusterMode, ConfirmEnrolment, InviteFirstAdministrator, InvitePerson, Key, OrgUnit,
+        Person, Record, RecordKind, RecordName, RevokeKey, UpdateOrgUnit, UpdatePerson,
     },
 };
 use custos_wire::{ProtoField, statement};
@@ -20,6 +21,7 @@ use super::{
     account_handlers::{self, acting, check_code, key_of},
     keys,
     principal::Principal,
+    setup,
 };
 use crate::{
     Envelope, Kv, KvRead, Outcome,
@@ -69,7 +71,7 @@ impl Invitation {
     }
 }
 
-fn revision_of(kv: &impl KvRead, person: &str) -> u32 {
+pub(super) fn revision_of(kv: &impl KvRead, person: &str) -> u32 {
     revisions::load(kv, RecordKind::Person, person).map_or(0, |it| it.version)
 }
 
@@ -215,14 +217,19 @@ fn replace(
 ) -> Outcome {
     let log_index = context.enter(kv, context.action, None, None, parameters, 0);
     if let Some(change) = accounts::load(kv, name).invitation.and_then(|it| it.pending_change(kv)) {
-        const REASON: &str = "invitation-ended";
-        let (state, decided) = (ChangeState::Rejected, Some(context.attribution(REASON)));
-        let parameters = Parameters::default().with(ParameterKey::Reason, REASON);
-        let record = Record::Change(Change { state, decided, ..change });
-        context.save_part(kv, CustodyAction::ChangeRejected, parameters, record, 1);
+        end_change(kv, context, change);
     }
     save(kv, name, invitation);
     Outcome::RecordsChanged { log_index, record: None }
+}
+
+/// Rejects the change of an enrolment that no longer matters.
+pub(super) fn end_change(kv: &mut impl Kv, context: &CommandContext<'_>, change: Change) {
+    const REASON: &str = "invitation-ended";
+    let (state, decided) = (ChangeState::Rejected, Some(context.attribution(REASON)));
+    let parameters = Parameters::default().with(ParameterKey::Reason, REASON);
+    let record = Record::Change(Change { state, decided, ..change });
+    context.save_part(kv, CustodyAction::ChangeRejected, parameters, record, 1);
 }
 
 pub(super) fn enrol(
@@ -307,28 +314,46 @@ fn propose(
     person: Person,
     credentials: Credentials,
 ) -> Outcome {
-    let (name, key) = (person.id.clone(), credentials.key.clone());
-    let command = AnyCommand::from(ConfirmEnrolment { person, check_code: check_code(&key), key });
-    let expected_revision = Some(invitation.revision);
+    let (name, proposer) =
+        (person.id.clone(), (invitation.invited.clone(), invitation.inviter.key_id()));
+    let (change, parameters) =
+        confirmation(kv, (person, invitation.revision), &credentials.key, proposer);
+    let parameters = parameters.with(ParameterKey::Source, &browser.address);
+    let enrolled =
+        Invitation { enrolled: Some(credentials), change: Some(change.id.clone()), ..invitation };
+    save(kv, &name, Some(enrolled));
+    context.save_part(kv, CustodyAction::ChangeProposed, parameters, Record::Change(change), 0)
+}
+
+/// Returns the change that confirms an account, and the parameters of its entry. It can be approved
+/// while the person has this revision, and `key` is not revoked.
+pub(super) fn confirmation(
+    kv: &mut impl Kv,
+    (person, revision): (Person, u32),
+    account: &str,
+    (proposed, key): (Attribution, String),
+) -> (Change, Parameters) {
+    let (name, expected_revision) = (person.id.clone(), Some(revision));
+    let command = AnyCommand::from(ConfirmEnrolment {
+        person,
+        check_code: check_code(account),
+        key: account.to_owned(),
+    });
+    let parameters = Parameters::default()
+        .with(ParameterKey::Command, command.name())
+        .with(ParameterKey::Person, name)
+        .with(ParameterKey::RequestedBy, &proposed.actor);
     let change = Change {
         id: revisions::next_id(kv, RecordKind::Change),
         request: statement::of_command(&command, None).expect("it is signed").to_string(),
         command: proto::RecordsCommand { command: Some(command.to_proto()), expected_revision }
             .encode_to_vec(),
-        proposed: invitation.invited.clone(),
-        key: invitation.inviter.key_id(),
+        proposed,
+        key,
         state: ChangeState::Pending,
         decided: None,
     };
-    let parameters = Parameters::default()
-        .with(ParameterKey::Command, command.name())
-        .with(ParameterKey::Person, &name)
-        .with(ParameterKey::RequestedBy, &change.proposed.actor)
-        .with(ParameterKey::Source, &browser.address);
-    let enrolled =
-        Invitation { enrolled: Some(credentials), change: Some(change.id.clone()), ..invitation };
-    save(kv, &name, Some(enrolled));
-    context.save_part(kv, CustodyAction::ChangeProposed, parameters, Record::Change(change), 0)
+    (change, parameters)
 }
 
 fn confirm(
@@ -339,6 +364,13 @@ fn confirm(
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
     let person = &request.person;
+    let name = RecordName { kind: RecordKind::Person, id: person.id.clone() };
+    if setup::pending_change(kv, &person.id)
+        .is_some_and(|it| super::changes::command_of(&it).0 == AnyCommand::from(request.clone()))
+    {
+        context.check_revision(kv, &name)?;
+        return Ok(setup::confirm(kv, context, &person.id));
+    }
     let invitation = accounts::load(kv, &person.id).invitation;
     let enrolled =
         invitation.filter(|it| it.person.as_ref() == Some(person)).and_then(|it| it.enrolled);
@@ -352,7 +384,7 @@ fn confirm(
             "is not that of a waiting enrolment",
         );
     };
-    context.check_revision(kv, &RecordName { kind: RecordKind::Person, id: person.id.clone() })?;
+    context.check_revision(kv, &name)?;
     Activation { by: context.principal.actor, new_unit: None, person, credentials }.execute(
         kv,
         context.envelope,
@@ -360,7 +392,7 @@ fn confirm(
     )
 }
 
-fn approved<'a>(
+pub(super) fn approved<'a>(
     kv: &impl KvRead,
     envelope: &'a Envelope,
     clock: &Clock,
@@ -415,15 +447,17 @@ impl Activation<'_> {
         }
         let key = keys::new_key(kv, &credentials.key, &person.id, person.role)?;
         let parameters = keys::parameters(&key).with(ParameterKey::Kind, "account");
+        let of_key = of_key?;
         let outcome =
-            of_key?.save_as(kv, CustodyAction::DirectoryChanged, parameters, Record::Key(key))?;
+            of_key.save_as(kv, CustodyAction::DirectoryChanged, parameters, Record::Key(key))?;
         accounts::save(
             kv,
             &person.id,
             &Account { credentials: Some(credentials.clone()), invitation: None },
         );
         accounts::clear_failures(kv, name_tag(&person.id));
-        keys::end_setup_if_ready(kv);
+        setup::supersede(kv, &of_key, &person.id);
+        setup::end_if_ready(kv, envelope, clock);
         Ok(outcome)
     }
 }

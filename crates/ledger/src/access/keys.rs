@@ -15,7 +15,7 @@ use custos_verify::note::is_signature;
 use custos_wire::statement;
 
 use super::{
-    account_handlers, reading::Reader, sign_on_handlers, single_server,
+    account_handlers, reading::Reader, setup, sign_on_handlers, single_server,
     token_handlers::delete_of_owner,
 };
 use crate::{
@@ -28,7 +28,8 @@ use crate::{
     custody,
     retention::dispositions,
     stored::{
-        clock, cluster,
+        clock::{self, Clock},
+        cluster,
         record_index::{self, SecondaryIndex},
         revisions, signatures,
         tokens::{self, TokenClass},
@@ -36,7 +37,7 @@ use crate::{
 };
 
 handlers! {
-    AddKey => add,
+    AddKey => add(clock),
     RevokeKey => revoke,
     RecoverKey => recover,
 }
@@ -116,25 +117,21 @@ fn check_key_id(id: &str) -> Result<(), Rejection> {
 fn add(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
+    clock: &Clock,
     AddKey { key, holder, role }: &AddKey,
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
     let key = new_key(kv, key, holder, *role)?;
     let outcome = context.save(kv, parameters(&key), Record::Key(key))?;
     if *role == Role::Administrator {
-        end_setup_if_ready(kv);
+        setup::end_if_ready(kv, context.envelope, clock);
     }
     Ok(outcome)
 }
 
-/// Ends the setup once two administrators can sign changes.
-pub(crate) fn end_setup_if_ready(kv: &mut impl Kv) {
-    if cluster::mode(kv) == ClusterMode::Setup
-        && count_administrators(kv, |key| single_server::sessions_sign(kv) || can_sign(kv, key))
-            >= 2
-    {
-        cluster::end_setup(kv);
-    }
+/// Returns whether an administrator who has only this key can sign changes.
+pub(super) fn approves_changes(kv: &impl KvRead, key: &Key) -> bool {
+    single_server::sessions_sign(kv) || can_sign(kv, key)
 }
 
 /// The key of an account only stands for its sign-ins.
@@ -158,9 +155,15 @@ fn administrator(key: &Revision) -> Option<&str> {
     }
 }
 
-/// Counts the administrators who have a selected key.
-pub(super) fn count_administrators(kv: &impl KvRead, is_selected: impl Fn(&Key) -> bool) -> usize {
-    valid(kv, is_selected).iter().filter_map(administrator).collect::<BTreeSet<_>>().len()
+/// Returns the administrators who have a selected key, in the order in which they were registered.
+pub(super) fn administrators(kv: &impl KvRead, is_selected: impl Fn(&Key) -> bool) -> Vec<String> {
+    let keys = valid(kv, is_selected);
+    let names: BTreeSet<_> = keys.iter().filter_map(administrator).map(str::to_owned).collect();
+    let mut names = Vec::from_iter(names);
+    names.sort_by_cached_key(|it| {
+        revisions::version(kv, RecordKind::Person, it, 1).map(|it| it.log_index)
+    });
+    names
 }
 
 /// Requests one page of the keys with which people can sign outside the console: those of

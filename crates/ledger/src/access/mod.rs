@@ -6,6 +6,7 @@
 
 pub(crate) mod account_handlers;
 pub mod accounts;
+pub(crate) mod administrators;
 pub(crate) mod approvals;
 pub(crate) mod changes;
 pub(crate) mod expiry;
@@ -19,6 +20,8 @@ pub(crate) mod principal;
 pub(crate) mod reading;
 pub(crate) mod registers;
 mod rehearsal;
+pub(crate) mod reserved;
+mod setup;
 pub mod sign_on;
 pub(crate) mod sign_on_handlers;
 pub(crate) mod single_server;

@@ -28,6 +28,7 @@ impl<'a> Principal<'a> {
     ///
     /// # Errors
     /// R26 if a person is not registered with this role, or if a person or station is inactive.
+    /// I8 if a person from the setup is not confirmed.
     pub(crate) fn new(kv: &impl KvRead, actor: &'a Actor) -> Result<Self, Rejection> {
         let name = || custody::actor_name(actor);
         let inactive = || {
@@ -61,6 +62,7 @@ impl<'a> Principal<'a> {
                 if !found.active {
                     return inactive();
                 }
+                super::setup::check_confirmed(kv, &found.id)?;
                 org_unit = Some(found.org_unit.clone());
                 person = Some(found);
             }

@@ -9,7 +9,7 @@ use custos_core::{
     reference::ReferenceKind,
 };
 
-use super::{keys, single_server};
+use super::{administrators, keys, reserved, single_server};
 use crate::{
     Kv, KvRead, Outcome,
     apply::{
@@ -71,6 +71,7 @@ fn update_person(
     context.check_permission(kv, None)?;
     check_id("id", &person.id, ID_BYTES_MAX)?;
     references::check_new(kv, ReferenceKind::Person, "id", &person.id)?;
+    reserved::check_name(kv, person)?;
     check_optional("title", person.title.as_deref(), TITLE_BYTES_MAX)?;
     if !person.role.is_person() {
         let reason = format!("{} is not a role of a person", person.role);
@@ -93,6 +94,7 @@ fn update_person(
         .with(ParameterKey::Active, person.active);
     let (before, record) = (find_person(kv, &person.id), Record::Person(person.clone()));
     let outcome = context.save(kv, parameters, record)?;
+    administrators::index(kv, person);
     let is_lost = |role: Role| role.is_person() && !(person.active && role == person.role);
     keys::revoke_all(kv, context, &person.id, is_lost);
     if before.is_some_and(|it| is_lost(it.role)) && single_server::sessions_may_have_signed(kv) {

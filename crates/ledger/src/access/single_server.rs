@@ -82,7 +82,7 @@ pub(crate) fn end(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) {
 }
 
 fn check_approvers(kv: &impl KvRead) -> Result<(), Rejection> {
-    let count = keys::count_administrators(kv, |key| keys::can_sign(kv, key));
+    let count = keys::administrators(kv, |key| keys::can_sign(kv, key)).len();
     if count >= 2 || cluster::mode(kv) != ClusterMode::Production {
         return Ok(());
     }

@@ -172,6 +172,7 @@ fn create_link(
 ) -> Result<LogIndex, Rejection> {
     check_text(Rule::R26, "purpose", &target.purpose, VIEW_PURPOSE_BYTES_MAX)?;
     let access = views::check_link(kv, &context.principal, context.now, target, None)?;
+    super::reserved::check_purpose(kv, &target.purpose)?;
     let grant = target.grant.as_deref().and_then(|id| find_grant(kv, id));
     let is_external = grant.as_ref().is_some_and(|it| it.external_party.is_some());
     if target.code.is_some() != (is_external && target.session.is_none()) {

@@ -9,6 +9,7 @@ use custos_core::{
 use super::operation::enter_change;
 use crate::{
     Envelope, Kv, KvRead,
+    access::administrators,
     apply::checks::{check_count, check_line, reject},
     filing::stations,
     stored::endorser_faults,
@@ -29,7 +30,8 @@ pub struct GetAlarms {
 /// Answers [`GetAlarms`].
 pub(crate) fn all(kv: &impl KvRead, now: Timestamp) -> Vec<ClusterAlarm> {
     let faults = EndorserFaults::read(kv).faults;
-    faults.iter().map(EndorserFault::alarm).chain(stations::alarms(kv, now)).collect()
+    let others = administrators::alarm(kv, now).into_iter().chain(stations::alarms(kv, now));
+    faults.iter().map(EndorserFault::alarm).chain(others).collect()
 }
 
 /// All witnesses and time-stamp authorities that fail. As a command, it replaces the previous list.

@@ -171,6 +171,7 @@ fn raise_protocol(kv: &mut impl Kv, envelope: &Envelope, now: Timestamp) {
     };
     if is_complete {
         cluster::save_protocol(kv, common);
+        crate::access::administrators::index_all(kv);
         let parameters = Parameters::default().with(ParameterKey::Revision, common);
         enter_change(kv, envelope, now, "raise_protocol", parameters);
     }

@@ -19,8 +19,12 @@ use crate::{
         context::{CommandContext, effective_classification, find_grant, metadata_of, sealed},
     },
     evidence::{queries::summary_of, views},
+    maintenance::PROTOCOL_3,
     retention::settings,
-    stored::derived::{DerivedState, original_of},
+    stored::{
+        cluster,
+        derived::{DerivedState, original_of},
+    },
 };
 
 /// Returns whether the policy lets a view of evidence deliver only its viewing copy (rule R18).
@@ -144,27 +148,44 @@ pub(super) fn read(
         let state = DerivedState::load(kv, id);
         files.extend(kinds.iter().filter(is_allowed).filter_map(|it| state.file(*it).cloned()));
     }
-    let mut read: Vec<_> = files.iter().map(|it| it.original).collect();
-    read.dedup();
-    let found = kinds.iter().filter(|kind| files.iter().any(|it| it.derivation.kind == **kind));
-    let parameters = Parameters::default()
-        .with(ParameterKey::Command, "read_derived_files")
-        .with_all(ParameterKey::Kind, found.clone());
-    let log_index = match read[..] {
-        [] => return Ok(None.into()),
-        // The history of an item shows who has read what was said in it.
-        [id] if !is_index && found.copied().any(DerivedKind::is_text) => {
-            let grant = grant.map(|id| RecordName { kind: RecordKind::Grant, id: id.to_owned() });
-            context.enter(kv, CustodyAction::Viewed, Some(id), grant, parameters, 0)
-        }
-        _ => {
-            let parameters = parameters.with_all(ParameterKey::Evidence, &read);
-            context.enter(kv, CustodyAction::RecordsExported, None, None, parameters, 0)
-        }
+    if files.is_empty() {
+        return Ok(None.into());
+    }
+    let parameters = |files: &[DerivedFile]| {
+        let found = kinds.iter().filter(|kind| files.iter().any(|it| it.derivation.kind == **kind));
+        Parameters::default()
+            .with(ParameterKey::Command, "read_derived_files")
+            .with_all(ParameterKey::Kind, found)
     };
-    let release = |file| ReleasedFile { view: session(kv, &file, log_index), file };
-    let files = files.into_iter().map(release).collect();
-    Ok(Outcome::Derived(Box::new(DerivedOutcome { files, ..DerivedOutcome::default() })))
+    let items: Vec<_> = files.chunk_by(|a, b| a.original == b.original).collect();
+    // The history of an item shows who has read what was said in it, also in a search.
+    let is_view = !is_index
+        && files.iter().any(|it| it.derivation.kind.is_text())
+        && (items.len() == 1 || cluster::protocol(kv) >= PROTOCOL_3);
+    let shared_entry = (!is_view).then(|| {
+        let parameters = parameters(&files)
+            .with_all(ParameterKey::Evidence, items.iter().map(|it| it[0].original));
+        context.enter(kv, CustodyAction::RecordsExported, None, None, parameters, 0)
+    });
+    let mut released = Vec::new();
+    for (own, part) in items.into_iter().zip(0..) {
+        let log_index = shared_entry.unwrap_or_else(|| {
+            let grant = grant.map(|id| RecordName { kind: RecordKind::Grant, id: id.to_owned() });
+            context.enter(
+                kv,
+                CustodyAction::Viewed,
+                Some(own[0].original),
+                grant,
+                parameters(own),
+                part,
+            )
+        });
+        released.extend(
+            own.iter()
+                .map(|it| ReleasedFile { view: session(kv, it, log_index), file: it.clone() }),
+        );
+    }
+    Ok(Outcome::Derived(Box::new(DerivedOutcome { files: released, ..DerivedOutcome::default() })))
 }
 
 /// Returns whether the policy shows the pictures of an item without a view of it.

@@ -160,6 +160,9 @@ pub(crate) fn record(
     request: &ViewRequest,
 ) -> Result<Outcome, Rejection> {
     check_line("purpose", purpose_of(kv, request).1.unwrap_or_default(), VIEW_PURPOSE_BYTES_MAX)?;
+    if !(is_internal(request) && request.scope == GrantScope::View && request.grant.is_none()) {
+        crate::access::reserved::check_purpose(kv, purpose_of(kv, request).1.unwrap_or_default())?;
+    }
     let mut access = check_stream(kv, context, request)?;
     if request.purpose.as_deref() == Some(READ_BACK) {
         check_opener(&access.record.actor, &context.envelope.actor)?;
@@ -238,13 +241,15 @@ fn check_stream(
     request: &ViewRequest,
 ) -> Result<Access, Rejection> {
     let access = check(kv, &context.principal, context.now, request)?;
-    // For these purposes, the content stays in the gateway.
-    let is_internal =
-        matches!(request.purpose.as_deref(), Some(READ_BACK | CLIP_INDEX | REINSPECTION));
-    if access.is_withheld && !is_internal {
+    if access.is_withheld && !is_internal(request) {
         return original_needs_grant();
     }
     Ok(Access { is_withheld: false, ..access })
+}
+
+/// For these purposes, the content stays in the gateway.
+fn is_internal(request: &ViewRequest) -> bool {
+    matches!(request.purpose.as_deref(), Some(READ_BACK | CLIP_INDEX | REINSPECTION))
 }
 
 fn original_needs_grant<T>() -> Result<T, Rejection> {

@@ -32,6 +32,7 @@ pub(crate) mod ledger_member;
 pub(crate) mod listing;
 pub(crate) mod maintenance;
 pub(crate) mod medium_failures;
+pub(crate) mod people;
 pub(crate) mod proposals;
 pub(crate) mod reach;
 pub(crate) mod record_index;
@@ -140,6 +141,8 @@ mod prefix {
     pub(super) const CONSOLE_ACCOUNT: u8 = 0xb0;
     pub(super) const ACCOUNT_HANDLE: u8 = 0xb1;
     pub(super) const SIGN_IN_FAILURES: u8 = 0xb2;
+    pub(super) const UNCONFIRMED: u8 = 0xb3;
+    pub(super) const ADMINISTRATOR: u8 = 0xb4;
     pub(super) const PROPOSAL: u8 = 0xb8;
     pub(super) const JOIN_CODE: u8 = 0xbc;
     pub(super) const JOINED_KEY: u8 = 0xbd;

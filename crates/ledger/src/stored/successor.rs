@@ -213,6 +213,9 @@ impl<K: KvRead> States<'_, K> {
             | prefix::CONSOLE_ACCOUNT
             | prefix::ACCOUNT_HANDLE
             | prefix::SIGN_IN_FAILURES
+            | prefix::UNCONFIRMED
+            | prefix::PROPOSAL
+            | prefix::JOIN_CODE
             | prefix::TOKEN
             | prefix::TOKEN_OF_OWNER
             | prefix::DAMAGE_COUNT

@@ -1,5 +1,7 @@
 //! Invitations and accounts, outside development mode.
 
+mod setup;
+
 use custos_core::{
     Actor, LogIndex, Rejection, RejectionCode as Code, Role, Timestamp, TokenId,
     records::{
@@ -60,9 +62,13 @@ struct Office {
 
 impl Office {
     fn in_setup() -> Self {
+        Self::in_setup_with(PROTOCOL_2)
+    }
+
+    fn in_setup_with(protocol: u32) -> Self {
         let (challenged_at, address) = (Timestamp::from_millis(0), "192.0.2.7".to_owned());
         let browser = Browser { session: TokenId([0; 16]), key: [0; 65], challenged_at, address };
-        let mut office = Self { cluster: Cluster::in_setup_with(PROTOCOL_2), browser };
+        let mut office = Self { cluster: Cluster::in_setup_with(protocol), browser };
         office.next_browser(0);
         office
     }
@@ -159,10 +165,11 @@ impl Office {
     }
 
     fn approve(&mut self, by: &Administrator, change: &Change) -> Done {
-        self.cluster.signed(
-            by,
-            ApproveChange { change: change.id.clone(), request: change.request.clone() },
-        )
+        let before = self.cluster.kv.clone();
+        let approval = ApproveChange { change: change.id.clone(), request: change.request.clone() };
+        let done = self.cluster.signed(by, approval);
+        assert_eq!(check_successor(&before, &self.cluster.kv), Ok(()));
+        done
     }
 
     fn sign_in(&mut self, proof: Proof) -> Done {

@@ -8,11 +8,12 @@ use custos_core::{
     records::{ByteRange, Classification, CreateGrant, GrantScope, HoldReason, Setting},
 };
 use custos_ledger::{
-    Command, GetShardPolicy, LedgerQuery, ListEvidence, Outcome, Query, QueryResponse, ReadAs,
-    check_successor,
+    Command, GetShardPolicy, LedgerQuery, ListEntries, ListEvidence, Outcome, Query, QueryResponse,
+    ReadAs, check_successor,
     derived::*,
     feed::{self, Event},
     holdings::Written,
+    maintenance::{PROTOCOL_2, PROTOCOL_3},
     tokens::{CreateLink, GetToken, LinkTarget, id_of},
 };
 
@@ -20,7 +21,9 @@ use crate::{
     agency::*,
     settings::{self, set},
     tokens::run,
-    world::{WRAPPED_KEY, ask, complete, has_wrapped_key, id, numbered_id, parts, station},
+    world::{
+        WRAPPED_KEY, World, ask, complete, has_wrapped_key, id, numbered_id, parts, policy, station,
+    },
 };
 
 const LEASE_SECONDS: u32 = 30;
@@ -399,6 +402,29 @@ fn r19_a_page_of_posters_is_one_entry_and_has_only_what_the_reader_may_watch() {
             expected,
             "{setting}"
         );
+    }
+}
+
+#[test]
+fn i4_the_log_of_each_item_has_the_search_that_has_read_its_transcript() {
+    for (protocol, expected) in [(PROTOCOL_2, &[][..]), (PROTOCOL_3, &[CustodyAction::Viewed])] {
+        let mut agency = Agency::in_world(World::begun_with(policy(), protocol));
+        agency.create_case("C-1");
+        let page = [(); 2].map(|()| agency.sealed_in_case("C-1").evidence_id);
+        for original in page {
+            agency.make(original, DerivedKind::Transcript);
+        }
+        let from = LogIndex(agency.checkpoint().size);
+        for reader in [head(), Actor::system()] {
+            assert_eq!(agency.files_for(&reader, &page, DerivedKind::Transcript), 2);
+        }
+        for id in page {
+            let log = ask(
+                &agency.kv,
+                ListEntries { from, limit: 9, evidence_id: Some(id), record: None },
+            );
+            assert_eq!(Vec::from_iter(log.items.iter().map(|it| it.action)), expected);
+        }
     }
 }
 

@@ -31,7 +31,10 @@ fn invite(cluster: &mut Cluster, station: &str, code: u8) -> Result<Outcome, Rej
 fn join(cluster: &mut Cluster, request: JoinStation) -> Option<String> {
     let envelope =
         cluster.envelope(Actor::system(), MaintenanceCommand::JoinStation(request).into());
-    cluster.apply(&envelope).err().map(|it| it.field.to_string())
+    let before = cluster.kv.clone();
+    let rejection = cluster.apply(&envelope).err();
+    assert_eq!(custos_ledger::check_successor(&before, &cluster.kv), Ok(()));
+    rejection.map(|it| it.field.to_string())
 }
 
 #[test]

@@ -48,6 +48,7 @@ mod rejections;
 mod repair;
 mod repeats;
 mod reported_changes;
+mod reserved;
 mod retention;
 mod sequences;
 mod settings;
