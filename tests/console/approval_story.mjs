@@ -99,9 +99,9 @@ export async function beforeGrowth(browser, link) {
   const { pages, accounts, keys } = office;
   await step('the office enrols', async () => {
     await join(office, 'ann', link);
+    await invite(office, 'bob', '鲍波', 'administrator');
     await invite(office, 'li', '李娜', 'custodian');
     await invite(office, 'wu', '吴刚', 'unit-head');
-    await invite(office, 'bob', '鲍波', 'administrator');
     await invite(office, 'zheng', '郑华', 'auditor');
   });
   const { ann, bob, li, wu, zheng } = pages;
@@ -111,7 +111,7 @@ export async function beforeGrowth(browser, link) {
     assert.equal(await ann.locator('button[name=changes]').count(), 0);
     assert.equal(await signedBySession(ann, '/approvals', { changes }), 'SELF_APPROVAL');
     await approveAll(bob);
-    await signIn(zheng, accounts.zheng);
+    for (const id of ['li', 'wu', 'zheng']) await signIn(pages[id], accounts[id]);
   });
 
   await step('in the console, the release of a hold needs a second person', async () => {

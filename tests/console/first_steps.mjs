@@ -11,7 +11,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
-import { enrol, signIn, signOut } from './accounts.mjs';
+import { checkCodes, enrol, signIn, signOut } from './accounts.mjs';
 import { approveAll } from './approving.mjs';
 import { driver, inspect, isLong, newPage, run, screenshots, step, submit, tab, until, watch, words } from './harness.mjs';
 
@@ -60,7 +60,12 @@ const first = await step('the first administrator enrols, and names the agency',
   const who = await enrol(admin, link, { id: 'wang.fei', title: '王飞' });
   await admin.waitForURL(/first-steps$/);
   await admin.getByText('This browser does not trust the server yet.').waitFor();
-  assert.match(await admin.innerText('.steps'), /Start with a custodian.*Invite the second administrator/s);
+  assert.match(await admin.innerText('.steps'), /Invite the second administrator.*Start with a custodian/s);
+  assert.match(await admin.innerText('#precautions'), /than the records\?\s+No: they are on the same drive.*alarms arrive\?\s+No:/s);
+  assert(await admin.getByLabel('Are the backups').isDisabled());
+  await admin.getByLabel('Has the folder of keys').check();
+  await admin.reload();
+  assert(await admin.getByLabel('Has the folder of keys').isChecked());
   await inspectIfLong(admin, 'first-steps-new');
   await admin.getByLabel('Name of the agency').fill('南城市场监管局');
   await admin.getByLabel('Time zone').selectOption('UTC+06:00');
@@ -105,6 +110,7 @@ const invited = await step('alone, the administrator adds a unit and invites a c
 });
 
 const second = await step('the second administrator enrols', async () => {
+  for (const page of [admin, custodian]) await page.getByText('The setup is not finished').waitFor();
   await click(admin, 'Invite an administrator');
   const page = await newPage(browser);
   await enrol(page, await invite(admin, '刘洋', 'liu.yang'));
@@ -112,6 +118,22 @@ const second = await step('the second administrator enrols', async () => {
   await page.locator('#administrators-state').getByText('Done').waitFor();
   assert.equal(await missingRole(page, '(Custodian|Administrator)').count(), 0);
   return page;
+});
+
+await step('the custodian is suspended until the second administrator has heard the check code', async () => {
+  await custodian.reload();
+  await custodian.locator('#with-password').waitFor();
+  const desk = await newPage(browser);
+  const refusal = await signIn(desk, structuredClone(invited)).catch((error) => error.message);
+  checkCodes.set(invited.id, refusal.match(/has not confirmed.* (\d{4}-\d{4})/)[1]);
+  await desk.close();
+  await second.getByRole('row', { name: /李娜.*Ordinary/i }).getByRole('link', { name: 'Waits for approval' }).click();
+  await second.getByText('Confirm a person whom one administrator has admitted').waitFor();
+  await inspectIfLong(second, 'approvals-setup');
+  await approveAll(second);
+  await custodian.goto(origin);
+  await custodian.locator('#home').waitFor();
+  assert.equal(await custodian.locator('#setup-open').count(), 0);
 });
 
 const auditor = await pastWarning(untrusting);

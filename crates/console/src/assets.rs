@@ -32,6 +32,7 @@ const ASSETS: &[(&str, &str)] = &assets![
     "administration.css",
     "import.js",
     "policy.js",
+    "precautions.js",
     "track.js",
     "transcript.css",
     "transcript.js",

@@ -106,6 +106,9 @@ const EXPLANATIONS: &[(Option<Code>, &str, &str, &str)] = &[
         "此密钥已登记或已被吊销。每人须使用各自新生成的密钥。",
     ),
     // Supervision, notes and grants.
+    (Some(Code::InvalidValue), "purpose",
+        "State the purpose in one line of your own words. Those of the automatic checks are reserved.",
+        "请用一行文字写明实际用途，不能使用系统自动校验的专用表述。"),
     (Some(Code::InvalidValue), "period",
         "Type a period such as 2026-03, 2026-Q1, 2026 or 2026-03-01..2026-03-15.",
         "无法识别此期间。请按“2026年3月”“2026年”或“2026-03-01..2026-03-15”的格式填写。"),

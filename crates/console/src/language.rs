@@ -124,6 +124,7 @@ const CHINESE: &str = "
     error=故障 notice=提示
     witness-split=见证方发现日志分叉 witness-silent=见证方未联署 time-stamp-silent=时间戳服务未签发
     station-silent=采集站失联 station-behind=采集站上传积压 backup-stale=备份未完成 alarms-undelivered=告警未送达
+    administrators-missing=可登录的管理员不足两人
 
     viewing-copy=播放副本 poster=缩略图 sprite=进度条预览图 pictures=缩略图 transcript=语音转写 correction=转写更正
     detection=人脸检测 proposals=人脸检测结果 redaction=脱敏 redacted-copy=脱敏副本

@@ -34,7 +34,7 @@ mod wording;
 
 use std::{
     path::PathBuf,
-    sync::{Arc, OnceLock},
+    sync::{Arc, OnceLock, atomic::AtomicBool},
 };
 
 use axum::{
@@ -52,6 +52,7 @@ use custos_core::{
 use custos_gateway::Gateway;
 use custos_transport::WebClient;
 
+pub use crate::pages::precautions::{BackupPlace, Precautions};
 pub use crate::throttles::{ClientAddress, Throttles};
 use crate::{failure::Failure, page::Page, throughput::Throughput};
 
@@ -59,7 +60,7 @@ use crate::{failure::Failure, page::Page, throughput::Throughput};
 const BODY_BYTES_MAX: usize = 32 << 10;
 
 /// Options of the console.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone)]
 pub struct ConsoleOptions {
     /// Where browsers reach it: scheme, host and port.
     pub url: String,
@@ -69,6 +70,8 @@ pub struct ConsoleOptions {
     pub tile_url: Option<String>,
     /// Has the secret of the client at the provider of single sign-on, if that needs one.
     pub client_secret_file: Option<PathBuf>,
+    /// What the page First steps says about the server.
+    pub precautions: Precautions,
 }
 
 /// The console of a gateway. Clones share their state.
@@ -80,6 +83,8 @@ pub struct Console {
     throughput: Arc<Throughput>,
     /// For the provider of single sign-on.
     web: Arc<OnceLock<WebClient>>,
+    /// A setup never begins again, so pages stop asking for it.
+    is_past_setup: Arc<AtomicBool>,
 }
 
 impl Console {
@@ -92,6 +97,7 @@ impl Console {
             throttles: Arc::new(throttles),
             throughput: Arc::default(),
             web: Arc::default(),
+            is_past_setup: Arc::default(),
         }
     }
 

@@ -334,9 +334,12 @@ fn download_name(access: &TokenAccess, file: &LinkFile) -> String {
     }
 }
 
-/// Names a file that a browser plays, or else saves (RFC 6266).
+/// Names a file that a browser plays, or else saves (RFC 6266). The name is no path on any system, and
+/// not that of a hidden file.
 pub(crate) fn disposition(name: &str) -> String {
-    let name = name.replace(printable::is_disturbing, "_");
+    let name = name.replace(|c| printable::is_disturbing(c) || "/\\:".contains(c), "_");
+    let visible = name.trim_start_matches('.');
+    let name = "_".repeat(name.len() - visible.len()) + visible;
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     let plain = name.replace(|c| !is_plain(c) && !" ()".contains(c), "_");
     let encode = |byte: u8| match char::from(byte) {

@@ -26,6 +26,20 @@ use parking_lot::Mutex;
 
 use crate::{Console, failure::Failure, page::Page};
 
+const WORKER: [&str; 2] = ["Media worker", "媒体处理服务"];
+const SETUP: [&str; 2] = ["Setup", "安装程序"];
+const OPERATOR: [&str; 2] = ["Operator", "运维账号"];
+
+/// Adds the user name to a full name that reads like a part of Custos.
+fn distinct(title: String, id: &str) -> String {
+    let letters = |text: &str| text.to_lowercase().replace(|it: char| !it.is_alphanumeric(), "");
+    let (own, labels) = (letters(&title), [WORKER, SETUP, OPERATOR, ["System", "系统"]]);
+    match labels.as_flattened().iter().any(|it| letters(it) == own) {
+        true => format!("{id} (“{title}”)"),
+        false => title,
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Subject {
     Person,
@@ -71,7 +85,7 @@ impl Placeholders {
             match record {
                 Record::OrgUnit(it) => titles.extend([((Subject::Unit, it.id), it.title)]),
                 Record::Person(it) => {
-                    let title = it.title.unwrap_or_else(|| it.id.clone());
+                    let title = distinct(it.title.unwrap_or_else(|| it.id.clone()), &it.id);
                     if let Some(number) = it.certificate_no {
                         let text = format!("{title} {number}");
                         titles.insert((Subject::Officer, number), text);
@@ -94,16 +108,15 @@ impl Page {
     /// Takes an ID, or an actor of the custody log such as `li.na (custodian)`.
     pub(crate) fn person(&self, id: impl Display) -> String {
         let id = id.to_string();
-        match id.rsplit_once(" (").unwrap_or((&id, "")) {
-            (id, _) if id.starts_with(WORKER_PREFIX) => {
-                self.t("Media worker", "媒体处理服务").to_owned()
-            }
-            (_, "system)") => self.name("system"),
+        let [english, chinese] = match id.rsplit_once(" (").unwrap_or((&id, "")) {
+            (id, "system)" | "playback)") if id.starts_with(WORKER_PREFIX) => WORKER,
+            (_, "system)") => return self.name("system"),
             // `custosd init` makes these two identities.
-            ("setup", "administrator)") => self.t("Setup", "安装程序").to_owned(),
-            ("operator", "operator)") => self.t("Operator", "运维账号").to_owned(),
-            (id, _) => self.placeholders.add(Subject::Person, id),
-        }
+            ("setup", "administrator)") => SETUP,
+            ("operator", "operator)") => OPERATOR,
+            (id, _) => return self.placeholders.add(Subject::Person, id),
+        };
+        self.t(english, chinese).to_owned()
     }
 
     pub(crate) fn unit(&self, id: impl Display) -> String {

@@ -32,6 +32,8 @@ pub(crate) struct Page {
     pub(crate) now: Timestamp,
     /// Empty on pages that need no session.
     pub(crate) doubtful: DoubtfulTimes,
+    /// One administrator can still admit people alone. False on pages that need no session.
+    pub(crate) is_in_setup: bool,
     /// The agency's time zone, on pages that need a session.
     pub(crate) utc_offset_minutes: Option<i32>,
     pub(crate) proof_cookie: String,
@@ -49,6 +51,7 @@ impl Page {
             own_clock: console.gateway.now(),
             now: console.gateway.cluster_time(),
             doubtful: DoubtfulTimes::default(),
+            is_in_setup: false,
             utc_offset_minutes: None,
             proof_cookie: console.cookie_name("proof"),
             path: path.to_owned(),

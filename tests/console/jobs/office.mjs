@@ -25,9 +25,10 @@ delete process.env.CUSTOS_MEDIA;
 
 export const AGENCY = '南城市场监管局';
 export const UNIT = '一中队';
-/** The setup ends when the last one enrols. */
+/** The setup ends when the second one enrols, who then approves the others. */
 export const PEOPLE = {
   admin: { id: 'wang.fei', title: '王飞' },
+  admin2: { id: 'liu.yang', title: '刘洋', role: 'administrator', org_unit: 'agency' },
   custodian: { id: 'li.na', title: '李娜', role: 'custodian', org_unit: UNIT, clearance: 'privacy' },
   officer: { id: 'zhao.min', title: '赵敏', role: 'officer', org_unit: UNIT, certificate_no: '110421' },
   partner: { id: 'sun.li', title: '孙丽', role: 'officer', org_unit: UNIT, certificate_no: '110422' },
@@ -35,7 +36,6 @@ export const PEOPLE = {
   head: { id: 'wu.gang', title: '吴刚', role: 'unit-head', org_unit: UNIT, clearance: 'state-secret' },
   reviewer: { id: 'he.jing', title: '何静', role: 'reviewer', org_unit: UNIT },
   auditor: { id: 'zheng.yi', title: '郑义', role: 'auditor', org_unit: 'agency', clearance: 'state-secret' },
-  admin2: { id: 'liu.yang', title: '刘洋', role: 'administrator', org_unit: 'agency' },
 };
 
 /** @type {(scope: Page, name: string | RegExp) => Promise<void>} */
@@ -141,6 +141,7 @@ export class Office {
     await fillIn(admin, 'add-unit', { title: UNIT });
     await closed(admin);
     for (const who of /** @type {Who[]} */ (Object.keys(PEOPLE).slice(1))) await this.#enrol(who, await this.invite(PEOPLE[who]));
+    await this.approve();
     await this.tidy();
   }
 
@@ -150,7 +151,7 @@ export class Office {
     const account = await enrol(page, link, { method: 'passkey', ...PEOPLE[who] });
     const { credentials: [passkey] } = await (await plugInSecurityKey(page))('getCredentials');
     this.#enrolled[who] = { account, passkey };
-    this.#pages.set(who, page);
+    if (!account.checkCode) this.#pages.set(who, page);
     return page;
   }
 

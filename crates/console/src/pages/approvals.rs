@@ -165,9 +165,29 @@ impl Waiting {
         self.request["check_code"].is_string()
     }
 
+    /// Of all accounts that wait for approval, only those of the setup have a key already.
+    async fn warn_of_setup(&mut self, visit: &Visit) -> Result<(), Failure> {
+        let (page, id) = (&visit.page, self.request["key"].as_str().unwrap_or_default().to_owned());
+        let key = visit.read(RecordName { kind: RecordKind::Key, id }).await;
+        if Failure::unless_rejected(key)?.flatten().is_some() {
+            self.title = page
+                .t(
+                    "Confirm a person whom one administrator has admitted",
+                    "确认由一位管理员单独邀请的人员",
+                )
+                .to_owned();
+            self.warning = Some(page.t(
+                "Check the role and the clearance. Have the person try to sign in, and tell you the check code that appears. If there is no such person, or no code appears, reject this and inform the auditor: somebody else may have used the account. A rejection ends the account, its links and its approvals.",
+                "请核对角色和密级，并请本人尝试登录，当面或电话告知页面显示的校验码。如查无此人或本人得不到校验码，账号可能已被他人使用，请驳回并通知审计员。驳回后，该账号及其创建的链接、作出的批准均告失效。",
+            ));
+        }
+        Ok(())
+    }
+
     async fn describe_change(&mut self, visit: &Visit) -> Result<(), Failure> {
         let mut request = self.request.clone();
         if self.needs_check_code() {
+            self.warn_of_setup(visit).await?;
             // The approver must get the code from the person. Nobody compares the key of an account.
             request["check_code"].take();
             request["key"].take();

@@ -163,7 +163,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, Failure> {
     let unlisted = is_whole.then_some(counted.saturating_sub(listed.count()));
     let mut items: Vec<_> =
         evidence.items.into_iter().map(|it| Item::new(it, &visit.page)).collect();
-    items.sort_by_key(Item::captured_at);
+    items.sort_by_key(Item::listed_at);
     let findings = FindingKind::ALL.to_vec();
     let filter = SearchFilter { case: Some(id), findings, ..SearchFilter::default() };
     for found in search(&visit, filter, PAGE_ITEMS).await? {

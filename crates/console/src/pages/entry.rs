@@ -4,7 +4,7 @@ use custos_core::{
     CustodyAction, CustodyEntry, ParameterKey as Key, RejectionCode, Role,
     derived::{DerivedKind, JobKind},
 };
-use custos_wire::statement;
+use custos_ledger::OWN_PURPOSES;
 
 use super::redaction::words;
 use crate::{advice, failure::sentences, language::Language, page::Page};
@@ -26,7 +26,7 @@ impl EntryRow {
         let record = entry.record.as_deref().and_then(|it| it.split_once('/'));
         let record = record.filter(|it| matches!(it.0, "grant" | "hold" | "disposition"));
         let mut parts: Vec<_> = record.iter().map(|it| it.1.to_owned()).collect();
-        parts.extend(texts.filter_map(|(_, text)| match own_text(page, text) {
+        parts.extend(texts.filter_map(|(_, text)| match own_text(page, entry, text) {
             Some(known) => Some(known.to_owned()),
             // The parameters, which are one click away, still have it.
             None if is_automatic && page.language != Language::English && text.is_ascii() => None,
@@ -76,11 +76,15 @@ fn decision(page: &Page, command: &str) -> Option<&'static str> {
 }
 
 /// Translates a purpose or reason that Custos has written itself.
-fn own_text(page: &Page, text: &str) -> Option<&'static str> {
+fn own_text(page: &Page, entry: &CustodyEntry, text: &str) -> Option<&'static str> {
+    if let Some((english, chinese)) = OWN_PURPOSES.into_iter().find(|it| it.0 == text) {
+        // Before protocol 3, people could type these. A gateway needs neither a grant nor a link.
+        let has_link = entry.parameters.0.iter().any(|it| it.0 == Key::Link);
+        let is_own = entry.action == CustodyAction::Viewed && entry.record.is_none() && !has_link;
+        return is_own.then(|| page.t(english, chinese));
+    }
     Some(match text {
-        statement::CLIP_INDEX => page.t(statement::CLIP_INDEX, "为截取片段读取索引"),
-        statement::READ_BACK => page.t(statement::READ_BACK, "上传后回读校验"),
-        statement::REINSPECTION => page.t(statement::REINSPECTION, "重新读取文件属性"),
+        "not-confirmed" => page.t("the person was not confirmed", "人员未获确认"),
         "invitation-ended" => page.t("the invitation has ended", "邀请已失效"),
         "server-added" => page.t("a server was added", "已添加服务器"),
         "expired" => page.t("expired", "已过期"),

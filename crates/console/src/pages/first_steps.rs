@@ -1,5 +1,7 @@
 //! What a new office must do before its daily work. The state of each step follows from the records.
 
+use std::sync::atomic::Ordering;
+
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
@@ -13,11 +15,13 @@ use super::{
     Visit,
     directory::{Pending, Units},
     people::{self, Member},
+    precautions::{self, Question},
     roles,
     stations::Stations,
     units::Agency,
 };
 use crate::{
+    Console,
     failure::Failure,
     page::{Page, render},
     table::Table,
@@ -30,7 +34,8 @@ const ROWS_MAX: usize = 12;
 #[template(path = "first_steps.html")]
 struct FirstSteps {
     page: Page,
-    mode: ClusterMode,
+    questions: [Question; 3],
+    recognizes_speech: bool,
     agency: Agency,
     units: Units,
     staffing: Staffing,
@@ -64,10 +69,10 @@ impl FirstSteps {
             Pending::read(&visit, RecordKind::ALL),
         )?;
         let agency = Agency::read(&visit, &units).await?;
-        let mode = visit.console.gateway.signing_context().await?.mode;
         Ok(Self {
+            questions: precautions::questions(&visit).await?,
+            recognizes_speech: precautions::recognizes_speech(&visit).await,
             page: visit.page,
-            mode,
             agency,
             units,
             staffing,
@@ -83,7 +88,7 @@ impl FirstSteps {
     }
 
     fn has_second_administrator(&self) -> bool {
-        self.mode != ClusterMode::Setup && roles::count(&self.staffing, Role::Administrator) >= 2
+        !self.page.is_in_setup && roles::count(&self.staffing, Role::Administrator) >= 2
     }
 
     fn has_custodian(&self) -> bool {
@@ -118,6 +123,17 @@ impl FirstSteps {
 
     fn first_stations(&self) -> Table {
         self.stations.brief_table(&self.page, &self.units, ROWS_MAX)
+    }
+}
+
+impl Console {
+    pub(super) async fn is_in_setup(&self) -> Result<bool, Failure> {
+        if self.is_past_setup.load(Ordering::Relaxed) {
+            return Ok(false);
+        }
+        let is_open = self.gateway.signing_context().await?.mode == ClusterMode::Setup;
+        self.is_past_setup.store(!is_open, Ordering::Relaxed);
+        Ok(is_open)
     }
 }
 

@@ -20,6 +20,8 @@ pub(super) struct Item {
     pub(super) findings: Vec<Finding>,
     /// The end of its retention, in the list of expired evidence.
     pub(super) expired_at: Option<Timestamp>,
+    /// The time of capture by which a search has sorted it. The summary lacks that of some formats.
+    pub(super) found_at: Option<Timestamp>,
 }
 
 impl Item {
@@ -30,12 +32,23 @@ impl Item {
             _ => None,
         };
         let officers = page.officers(&descriptor.officers);
-        Self { evidence, descriptor, metadata, officers, findings: Vec::new(), expired_at: None }
+        Self {
+            evidence,
+            descriptor,
+            metadata,
+            officers,
+            findings: Vec::new(),
+            expired_at: None,
+            found_at: None,
+        }
     }
 
     pub(super) fn of_results(results: Vec<SearchResult>, page: &Page) -> Vec<Self> {
-        let item =
-            |it: SearchResult| Self { findings: it.findings, ..Self::new(it.evidence, page) };
+        let item = |it: SearchResult| Self {
+            findings: it.findings,
+            found_at: Some(it.captured_at).filter(|at| *at != it.evidence.sealed_at),
+            ..Self::new(it.evidence, page)
+        };
         results.into_iter().map(item).collect()
     }
 
@@ -50,7 +63,13 @@ impl Item {
 
     /// By the descriptor, or else by the file.
     pub(super) fn captured_at(&self) -> Option<Timestamp> {
-        self.descriptor.captured_at.or(self.evidence.media.as_ref().and_then(|it| it.captured_at))
+        let of_file = self.evidence.media.as_ref().and_then(|it| it.captured_at);
+        self.descriptor.captured_at.or(of_file).or(self.found_at)
+    }
+
+    /// Returns the time that tables show and sort by.
+    pub(super) fn listed_at(&self) -> Timestamp {
+        self.captured_at().unwrap_or(self.evidence.sealed_at)
     }
 
     /// By the file, or else by the descriptor.

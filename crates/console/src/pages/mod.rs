@@ -29,6 +29,7 @@ pub(crate) mod package_contents;
 pub(crate) mod people;
 mod picker;
 mod policy;
+pub(crate) mod precautions;
 mod recorders;
 pub(crate) mod redaction;
 pub(crate) mod reviews;
@@ -77,6 +78,7 @@ impl FromRequestParts<Console> for Visit {
         let (doubtful, policy) =
             tokio::join!(console.gateway.doubtful_times(), console.policy(&actor));
         page.doubtful = doubtful?;
+        page.is_in_setup = console.is_in_setup().await?;
         page.utc_offset_minutes = policy.ok().map(|it| it.supervision.utc_offset_minutes);
         Ok(Self { console: console.clone(), page, actor, query })
     }

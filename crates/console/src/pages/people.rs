@@ -161,11 +161,12 @@ pub(super) fn table<'a>(
     members: impl Iterator<Item = &'a Member>,
 ) -> Table {
     let row = |member: &Member| {
-        let Person { id, role, org_unit, certificate_no, .. } = &member.person;
+        let Person { id, role, org_unit, certificate_no, clearance, .. } = &member.person;
         let cells = [
             Cell::text(member.name()).id(id),
             Cell::text(page.name(role)).note(certificate_no.as_deref().unwrap_or_default()),
             Cell::text(units.title(org_unit)),
+            Cell::text(page.name(clearance)),
             member.state(page),
         ];
         (cells, member.buttons(page))
@@ -174,6 +175,7 @@ pub(super) fn table<'a>(
         page.t("Name", "姓名"),
         page.t("Role", "角色"),
         page.t("Unit", "部门"),
+        page.t("Clearance", "可查阅密级"),
         page.t("State", "状态"),
     ];
     Table::new(page, headings, members.map(row))

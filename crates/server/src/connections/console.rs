@@ -4,7 +4,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use axum::{Extension, Router};
-use custos_console::{ClientAddress, Console, ConsoleOptions, Throttles};
+use custos_console::{ClientAddress, Console, ConsoleOptions, Precautions, Throttles};
 use custos_gateway::Gateway;
 use hyper::server::conn::http1;
 use hyper_util::{
@@ -55,6 +55,7 @@ impl ConsoleServer {
         config: &ConsoleConfig,
         own: &TlsFiles,
         listener: TcpListener,
+        precautions: Precautions,
     ) -> Result<Self, ServerError> {
         let port = listener.local_addr().map_err(ServerError::internal)?.port();
         let url = config.url.clone().unwrap_or_else(|| format!("http://localhost:{port}"));
@@ -75,6 +76,7 @@ impl ConsoleServer {
                     .then(|| own.ca.clone()),
                 tile_url: config.tile_url.clone(),
                 client_secret_file: config.client_secret_file.clone(),
+                precautions,
             },
             tls,
         })

@@ -11,6 +11,7 @@ mod first_start;
 mod layout;
 mod machine;
 mod plan;
+mod precautions;
 mod questions;
 mod report;
 mod restoring;
@@ -33,6 +34,7 @@ pub(crate) use self::{
     args::InitArgs,
     checks::check_empty,
     layout::Layout,
+    precautions::precautions,
     service::{Service, ServiceKind},
 };
 use self::{

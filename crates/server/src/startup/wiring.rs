@@ -77,7 +77,9 @@ pub(crate) async fn build(
     let services = Services::new(config.gateway.is_some(), deps.page.calls.clone(), certificates)?;
     let raft_listener = deps.sockets.raft.take();
     let console = config.console().zip(deps.sockets.console.take());
-    let console = console.map(|(it, listener)| ConsoleServer::new(it, &config.tls, listener));
+    let console = console.map(|(it, listener)| {
+        ConsoleServer::new(it, &config.tls, listener, crate::init::precautions(&config))
+    });
     let console = console.transpose()?;
     let recovery_key = recovery_key::public(config.recovery_key_file.as_deref())?;
     let log_listener = deps.sockets.log.take();
