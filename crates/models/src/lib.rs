@@ -5,9 +5,11 @@
 
 mod catalogue;
 mod faces;
+mod flatbuffer;
 mod folder;
 mod manifest;
 mod onnx;
+mod persons;
 mod safetensors;
 mod whisper;
 
@@ -21,6 +23,7 @@ pub use catalogue::{CATALOGUE, DEFAULT_MODELS, HUB, KnownFile, KnownModel};
 pub use faces::{FACE_DETECTOR_FILE, FaceModel};
 pub use folder::{DEFAULT_FOLDER, FOLDER_VARIABLE, ModelFolder};
 pub use manifest::{Format, Manifest, Model, Purpose, sha256};
+pub use persons::{PERSON_DETECTOR_FILE, PersonModel};
 
 /// Why a model cannot be installed or used.
 #[derive(Debug, thiserror::Error)]

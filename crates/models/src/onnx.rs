@@ -110,6 +110,7 @@ pub(crate) enum Element {
     Float = 1,
     Byte = 2,
     Integer = 7,
+    Half = 10,
 }
 
 pub(crate) fn number(name: &str, value: i64) -> Attribute {
@@ -190,6 +191,12 @@ impl Graph {
         self.constant(Element::Float, shape, bytes.into_flattened())
     }
 
+    /// Returns floats that are stored with 16 bits.
+    pub(crate) fn halves(&self, shape: &[usize], bytes: &[u8]) -> Value {
+        let stored = self.constant(Element::Half, shape, bytes.into());
+        self.op_with("Cast", &[stored], [number("to", Element::Float as i64)])
+    }
+
     pub(crate) fn float(&self, value: f32) -> Value {
         self.floats(&[], &[value])
     }
@@ -238,15 +245,23 @@ impl Graph {
         value
     }
 
-    /// Writes the graph to a file, and empties it.
-    pub(crate) fn write(&self, path: &Path, metadata: Vec<(&str, String)>) -> Result<()> {
+    fn take_model(&self, metadata: Vec<(&str, String)>) -> ModelProto {
         let set = |(domain, version): (&str, _)| OperatorSet { domain: domain.into(), version };
-        let model = ModelProto {
+        ModelProto {
             ir_version: 8,
             graph: Some(GraphProto { name: "main".into(), ..self.0.take() }),
             operator_sets: [("", 17), (RUNTIME_DOMAIN, 1)].map(set).into(),
             metadata: metadata.into_iter().map(|(key, value)| (key.into(), value)).collect(),
-        };
+        }
+    }
+
+    pub(crate) fn into_bytes(self) -> Vec<u8> {
+        self.take_model(Vec::new()).encode_to_vec()
+    }
+
+    /// Writes the graph to a file, and empties it.
+    pub(crate) fn write(&self, path: &Path, metadata: Vec<(&str, String)>) -> Result<()> {
+        let model = self.take_model(metadata);
         if model.encoded_len() as u64 > FILE_BYTES_MAX {
             return Err(invalid(
                 path,

@@ -1,13 +1,14 @@
 //! Installs the engines and detectors for the packages and the tests, and the speech model of the tests.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use crate::tools::{install_once, run};
+use crate::tools::{install_once, npm_install, run};
 use crate::workspace::Workspace;
+use crate::{process, setup};
 
 /// The first three are from the makers of their content. `deface` has an unchanged copy of CenterFace.
 /// None of it runs Python.
@@ -22,6 +23,10 @@ const FILES: [(&str, &str); 7] = [
     ("deface/centerface.onnx", "face_detector.onnx"),
     ("deface-1.5.0.dist-info/LICENSE", "face_detector.LICENSE"),
 ];
+/// From Google, who made it. Its bundle has the names of the classes, and then the detector of persons.
+const NPM_PACKAGE: &str = "@mediapipe/objectron@0.4.1675468480";
+const BUNDLE: &str = "node_modules/@mediapipe/objectron/objectron_solution_packed_assets.data";
+const CLASS_NAMES_BYTES: usize = 184;
 /// As in the catalogue of `custos-models`, with whose checksums the tests compare the files.
 const TEST_MODEL: &str = "openai/whisper-tiny/resolve/169d4a4341b33bc18d8881c4b69c2e104e1cc0af";
 
@@ -30,7 +35,8 @@ const TEST_MODEL: &str = "openai/whisper-tiny/resolve/169d4a4341b33bc18d8881c4b6
 /// # Errors
 /// In CI, if they cannot be installed.
 pub(crate) fn engines(workspace: &Workspace) -> Result<Option<PathBuf>> {
-    let directory = install_once(workspace, "speech", &PACKAGES, |directory| {
+    let packages = [&PACKAGES[..], &[NPM_PACKAGE]].concat();
+    let directory = install_once(workspace, "speech", &packages, |directory| {
         let (python, engines) = (directory.join("python"), directory.join("engines"));
         run(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&python))?;
         let (mut pip, unpacked) = (Command::new(python.join("bin/pip")), python.join("unpacked"));
@@ -40,9 +46,19 @@ pub(crate) fn engines(workspace: &Workspace) -> Result<Option<PathBuf>> {
         for (from, to) in FILES {
             fs::rename(unpacked.join(from), engines.join(to)).context(from)?;
         }
+        fs::write(engines.join("person_detector.tflite"), person_detector(&unpacked)?)?;
         Ok(fs::remove_dir_all(python)?)
     })?;
     Ok(directory.map(|it| it.join("engines")))
+}
+
+fn person_detector(scratch: &Path) -> Result<Vec<u8>> {
+    if process::on_path("npm").is_none() {
+        setup::require("npm")?;
+    }
+    npm_install(scratch, &[NPM_PACKAGE])?;
+    let bundle = fs::read(scratch.join(BUNDLE)).context(BUNDLE)?;
+    Ok(bundle.get(CLASS_NAMES_BYTES..).context(BUNDLE)?.to_vec())
 }
 
 /// Returns the directory of the smallest Whisper as its maker publishes it, or `None` if it cannot

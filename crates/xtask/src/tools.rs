@@ -126,12 +126,14 @@ pub(crate) fn from_npm(
     name: &str,
     packages: &[&str],
 ) -> Result<Option<PathBuf>> {
-    install_once(workspace, name, packages, |directory| {
-        std::fs::create_dir_all(directory)?;
-        let mut npm = Command::new("npm");
-        npm.args(["install", "--silent", "--no-fund", "--no-audit", "--prefix"]);
-        run(npm.arg(directory).args(packages))
-    })
+    install_once(workspace, name, packages, |directory| npm_install(directory, packages))
+}
+
+pub(crate) fn npm_install(directory: &Path, packages: &[&str]) -> Result<()> {
+    std::fs::create_dir_all(directory)?;
+    let mut npm = Command::new("npm");
+    npm.args(["install", "--silent", "--no-fund", "--no-audit", "--prefix"]);
+    run(npm.arg(directory).args(packages))
 }
 
 /// Installs Python packages in a virtual environment, and returns the directory of its programs.

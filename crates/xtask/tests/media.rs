@@ -33,7 +33,7 @@ fn the_engines_are_the_same_in_each_format_and_run_where_they_are_unpacked() {
         rpm --dbpath "$PWD/rpm" -qp --queryformat '[%{FILEDIGESTS}  deb%{FILENAMES}\n]' ./*.rpm |
             grep -v '^ ' | sort | diff - <(find deb -type f -exec sha256sum {} + | sort)
         cd deb/usr/lib/custos/engines
-        ls silero_vad.onnx face_detector.onnx NotoSansCJK-Regular.ttc
+        ls silero_vad.onnx face_detector.onnx person_detector.tflite NotoSansCJK-Regular.ttc
         ./sherpa-onnx-offline --help 2>&1 | grep whisper-encoder"#;
     let status = Command::new("bash").args(["-euo", "pipefail", "-c", script, XTASK]).status();
     assert!(status.unwrap().success());

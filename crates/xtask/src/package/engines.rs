@@ -1,4 +1,4 @@
-//! The optional package `custos-engines`: the speech engine, two detectors and a Chinese font.
+//! The optional package `custos-engines`: the speech engine, three detectors and a Chinese font.
 
 use std::env::consts::ARCH;
 use std::fs;
@@ -15,8 +15,7 @@ use crate::{process, setup, speech};
 
 const NAME: &str = "custos-engines";
 const SUMMARY: &str = "Speech recognition and face detection for Custos";
-const DESCRIPTION: &str =
-    "The speech engine, the detectors of speech and faces, and a Chinese font for the role media.";
+const DESCRIPTION: &str = "The speech engine, the detectors of speech, faces and persons, and a Chinese font for the role media.";
 /// The default of `media.engines_dir`, below `/usr`.
 const FOLDER: &str = "lib/custos/engines";
 const FONT_FILES: [(&str, &str); 2] = [
@@ -28,6 +27,7 @@ sherpa-onnx-*            sherpa-onnx, by the k2-fsa project; Apache-2.0 (sherpa-
 libonnxruntime.so        ONNX Runtime, Copyright (c) Microsoft Corporation; MIT, whose terms are in silero_vad.LICENSE
 silero_vad.onnx          Silero VAD; MIT (silero_vad.LICENSE)
 face_detector.onnx       CenterFace, by Star-Clouds, as the project deface distributes it; MIT (face_detector.LICENSE)
+person_detector.tflite   the object detector of MediaPipe Objectron, by Google; Apache-2.0, whose terms are in sherpa-onnx.LICENSE
 NotoSansCJK-Regular.ttc  Noto Sans CJK; OFL-1.1 (NotoSansCJK.LICENSE)
 ";
 
