@@ -27,14 +27,17 @@ SCENE = """
     [b]hflip,scale=240:300[near]; [c]scale=48:60[far];
     [street][a]overlay='200+90*sin(t)':300[one];
     [one][near]overlay='520+60*cos(t)':200[two];
-    [two][far]overlay='1000+90*sin(t/2)':350,crop=1280:720:'32+20*sin(7*t)':'18+12*sin(11*t)',noise=alls=6:allf=t
+    [two][far]overlay='1000+90*sin(t/2)':350,crop=1280:720:'32+20*sin(7*t)':'18+12*sin(11*t)',
+    {light},noise=alls=6:allf=t
 """
+DARK = "lutyuv=y=16+(val-16)/5:u=128+(val-128)/5:v=128+(val-128)/5"
 
 
-def film(path: Path, seconds: int) -> None:
+def film(path: Path, seconds: int, light: str) -> None:
+    scene = SCENE.format(light=light)
     inputs = ["-i", f"{FOOTAGE}/bikes.mp4", "-i", f"{FOOTAGE}/carphone_pristine.mp4", "-f", "lavfi", "-i", "anoisesrc"]
     coding = "-c:v libx265 -x265-params log-level=none -preset ultrafast -b:v 2M -g 50 -c:a aac"
-    command = [*FFMPEG, *inputs, "-filter_complex", SCENE, "-t", str(seconds), *coding.split(), str(path)]
+    command = [*FFMPEG, *inputs, "-filter_complex", scene, "-t", str(seconds), *coding.split(), str(path)]
     subprocess.run(command, check=True)
 
 
@@ -79,10 +82,12 @@ def redaction_seconds(clip: Path, server: int) -> tuple[float, float]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=int, default=20, help="length of the footage")
-    seconds = parser.parse_args().seconds
+    parser.add_argument("--dark", action="store_true", help="a fifth of the brightness, with the same noise")
+    options = parser.parse_args()
+    seconds = options.seconds
     with tempfile.TemporaryDirectory() as folder:
         clip = Path(folder, "clip.mp4")
-        film(clip, seconds)
+        film(clip, seconds, DARK if options.dark else "null")
         environment = {"CUSTOS_MODELS_DIR": folder, **os.environ, "CUSTOS_MEDIA": "on"}
         serve = [f"{PROGRAMS}/custosd", "dev", f"--data={folder}/data", "--listen=127.0.0.1:0", "--console=127.0.0.1:0"]
         with subprocess.Popen(serve, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as server:

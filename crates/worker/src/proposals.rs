@@ -1,9 +1,12 @@
-//! Proposes masks for the faces of a video or photo (ADR 59).
+//! Proposes masks for the faces and persons of a video or photo (ADR 59).
 
 use std::sync::Arc;
 
 use custos_core::derived::{Derivation, DerivedKind};
-use custos_models::{FACE_DETECTOR_FILE, FaceModel, ModelError, ModelFolder, Purpose, sha256};
+use custos_models::{
+    FACE_DETECTOR_FILE, FaceModel, ModelError, ModelFolder, PERSON_DETECTOR_FILE, PersonModel,
+    Purpose, sha256,
+};
 use custos_redactor::{FaceDetector, Work};
 
 use crate::{
@@ -35,10 +38,19 @@ fn detector(tools: &Tools) -> Result<(FaceDetector, String), String> {
     let model = FaceModel::read(&file).map_err(text)?;
     let name = format!("{:?}", model.format).to_lowercase();
     let settings = format!("detector {name} sha256:{}", sha256(&file).map_err(text)?);
-    match FaceDetector::new(tools.sandbox.clone(), &tools.engines_dir, model) {
-        Ok(detector) => Ok((detector, settings)),
-        Err(error) => Err(format!("the face detector {} does not run: {error}", file.display())),
+    let detector = FaceDetector::new(tools.sandbox.clone(), &tools.engines_dir, model)
+        .map_err(|error| format!("the face detector {} does not run: {error}", file.display()))?;
+    // The engines of an earlier release have no detector of persons.
+    let file = tools.engines_dir.join(PERSON_DETECTOR_FILE);
+    if !file.is_file() {
+        return Ok((detector, settings));
     }
+    let persons = PersonModel::read(&file)
+        .map_err(|error| format!("the detector of persons cannot be used: {error}"))?;
+    Ok((
+        detector.with_persons(persons),
+        format!("{settings}, persons sha256:{}", PersonModel::SHA256),
+    ))
 }
 
 impl Maker for Proposer {

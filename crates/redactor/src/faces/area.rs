@@ -1,5 +1,7 @@
 //! Rectangles with fractions of pixels.
 
+use crate::picture::Picture;
+
 /// A shaking camera moves a small face as far as a large one.
 const DISTANCE_UNIT_PIXELS_MIN: f32 = 32.0;
 
@@ -13,6 +15,15 @@ pub(super) struct Area {
 }
 
 impl Area {
+    pub(super) fn of(picture: &Picture) -> Self {
+        Self::between([0.0, 0.0, picture.width as f32, picture.height as f32])
+    }
+
+    fn between([left, top, right, bottom]: [f32; 4]) -> Self {
+        let (width, height) = (right - left, bottom - top);
+        Self { x: left + width / 2.0, y: top + height / 2.0, width, height }
+    }
+
     /// Returns its longer side, in which distances and margins are measured.
     pub(super) fn size(self) -> f32 {
         self.width.max(self.height)
@@ -39,17 +50,20 @@ impl Area {
 
     pub(super) fn union(self, other: Self) -> Self {
         let (a, b) = (self.edges(), other.edges());
-        let (left, top) = (a[0].min(b[0]), a[1].min(b[1]));
-        let (width, height) = (a[2].max(b[2]) - left, a[3].max(b[3]) - top);
-        Self { x: left + width / 2.0, y: top + height / 2.0, width, height }
+        Self::between([a[0].min(b[0]), a[1].min(b[1]), a[2].max(b[2]), a[3].max(b[3])])
+    }
+
+    /// Returns what both cover.
+    pub(super) fn within(self, other: Self) -> Option<Self> {
+        let (a, b) = (self.edges(), other.edges());
+        let both = Self::between([a[0].max(b[0]), a[1].max(b[1]), a[2].min(b[2]), a[3].min(b[3])]);
+        (both.width > 0.0 && both.height > 0.0).then_some(both)
     }
 
     /// Returns the share of the smaller one that both cover.
     pub(super) fn overlap(self, other: Self) -> f32 {
-        let (a, b) = (self.edges(), other.edges());
-        let [width, height] =
-            [0, 1].map(|it| (a[it + 2].min(b[it + 2]) - a[it].max(b[it])).max(0.0));
-        width * height / (self.width * self.height).min(other.width * other.height)
+        let pixels = |it: Self| it.width * it.height;
+        self.within(other).map_or(0.0, pixels) / pixels(self).min(pixels(other))
     }
 
     /// Returns how many times larger the larger one is.

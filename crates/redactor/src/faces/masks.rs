@@ -6,7 +6,8 @@ use custos_core::redaction::{KEY_FRAMES_MAX, KeyFrame, Mask, MaskKind, MaskReaso
 
 use super::{
     area::Area,
-    network::{Face, SURE},
+    detection::{Detection, Subject},
+    reel::{Cut, Findings},
     too_many,
     track::{Sighting, Track, expect},
 };
@@ -45,13 +46,19 @@ struct Point {
     size: f32,
 }
 
-pub(super) fn of_tracks(
-    tracks: &[Track],
+/// Returns the masks of the faces, and then those of the persons if all of them fit too.
+pub(super) fn of_findings(
+    findings: &Findings,
     size: PictureSize,
     span: &RangeInclusive<u64>,
 ) -> Result<Vec<Mask>> {
     let mask = |Track { sightings, .. }: &Track, number: usize, tolerance: f32| {
-        let path = path(sightings, size, span);
+        let path = path(sightings, size, &scene(sightings, &findings.cuts, span));
+        let subject = sightings[0].found.subject;
+        let (id, kind) = match subject {
+            Subject::Face => (format!("face-{number}"), MaskKind::Face),
+            Subject::Person => (format!("person-{number}"), MaskKind::Area),
+        };
         let key = |it: Point| {
             key_frame(it.at_ms, it.area.padded((MARGIN + tolerance) * it.size + MARGIN_PIXELS))
         };
@@ -61,21 +68,36 @@ pub(super) fn of_tracks(
             picture: Some(size),
             key_frames: corners(&path, tolerance).into_iter().map(key).collect(),
             doubtful_ms: doubts(sightings),
-            ..Mask::new(format!("face-{number}"), MaskKind::Face, MaskReason::Privacy)
+            off: subject == Subject::Person,
+            ..Mask::new(id, kind, MaskReason::Privacy)
         }
     };
-    let all =
-        |tolerance| Vec::from_iter(tracks.iter().zip(1..).map(|it| mask(it.0, it.1, tolerance)));
-    let moments = |it: &Mask| it.key_frames.len() + it.doubtful_ms.len();
-    let fits = |masks: &Vec<Mask>| masks.iter().map(moments).sum::<usize>() <= MOMENTS_MAX;
-    TOLERANCES.into_iter().map(all).find(fits).ok_or_else(too_many)
+    let moments = |masks: &[Mask]| -> usize {
+        masks.iter().map(|it| it.key_frames.len() + it.doubtful_ms.len()).sum()
+    };
+    let fitting = |tracks: &[Track], room: usize| {
+        let all = |tolerance| {
+            Vec::from_iter(tracks.iter().zip(1..).map(|it| mask(it.0, it.1, tolerance)))
+        };
+        TOLERANCES.into_iter().map(all).find(|it| moments(it) <= room)
+    };
+    let mut masks = fitting(&findings.faces, MOMENTS_MAX).ok_or_else(too_many)?;
+    masks.extend(fitting(&findings.persons, MOMENTS_MAX - moments(&masks)).unwrap_or_default());
+    Ok(masks)
+}
+
+/// Returns the part of the span between the cuts around a track.
+fn scene(sightings: &[Sighting], cuts: &[Cut], span: &RangeInclusive<u64>) -> RangeInclusive<u64> {
+    let (earlier, later) = cuts.split_at(cuts.partition_point(|it| it[1] <= sightings[0].at_ms()));
+    let start = earlier.last().map_or(*span.start(), |[before, _]| before + 1);
+    start..=later.first().map_or(*span.end(), |[_, after]| after - 1)
 }
 
 /// Returns the places of a face, also before, between and after its sightings.
 fn path(sightings: &[Sighting], size: PictureSize, span: &RangeInclusive<u64>) -> Vec<Point> {
     let (first, last) = (&sightings[0], &sightings[sightings.len() - 1]);
     let lead = |it: &Sighting| {
-        let [left, top, right, bottom] = it.face.area.grown(MARGIN).edges();
+        let [left, top, right, bottom] = it.found.area.grown(MARGIN).edges();
         let is_inside =
             left.min(top) > 0.0 && right < size.width as f32 && bottom < size.height as f32;
         if is_inside { LEAD_MS } else { EDGE_LEAD_MS }
@@ -83,34 +105,32 @@ fn path(sightings: &[Sighting], size: PictureSize, span: &RangeInclusive<u64>) -
     let start = first.at_ms().saturating_sub(lead(first)).max(*span.start());
     let end = (last.shown_ms[1] + lead(last)).min(*span.end());
     let mut path = Vec::<Point>::new();
-    let mut add = |at_ms, area, face: &Face| {
+    let mut add = |at_ms, area, found: &Detection| {
         if path.last().is_none_or(|it| it.at_ms < at_ms) {
-            path.push(Point { at_ms, area, size: face.area.size() });
+            path.push(Point { at_ms, area, size: found.unit() });
         }
     };
     // An unseen face can have stood still, or have moved on.
     if start < first.at_ms() {
-        add(start, first.face.area.union(expect(sightings.iter(), start)), &first.face);
+        add(start, first.found.area.union(expect(sightings.iter(), start)), &first.found);
     }
-    for (number, Sighting { shown_ms: [from, to], face, is_contested }) in
-        sightings.iter().enumerate()
-    {
-        let is_unsure = *is_contested || face.score < SURE;
-        let area = if is_unsure { face.area.grown(UNSURE_MARGIN) } else { face.area };
-        add(*from, area, face);
+    let widened = |it: &Detection| it.area.padded(UNSURE_MARGIN * it.unit());
+    for (number, sighting) in sightings.iter().enumerate() {
+        let Sighting { shown_ms: [from, to], found, is_contested, .. } = sighting;
+        let area = if *is_contested || sighting.is_faint() { widened(found) } else { found.area };
+        add(*from, area, found);
         if to - from > PAUSE_MS {
-            add(*to, area, face);
+            add(*to, area, found);
         }
         if let Some(next) = sightings.get(number + 1).filter(|it| it.at_ms() > to + PAUSE_MS) {
             let after = sightings[number + 1..].iter().take(GAP_SIGHTINGS);
             let around = sightings[..=number].iter().rev().take(GAP_SIGHTINGS).chain(after);
-            let anywhere =
-                around.map(|it| it.face.area.grown(UNSURE_MARGIN)).fold(area, Area::union);
-            add(to + PAUSE_MS / 4, anywhere, face);
-            add(next.at_ms() - PAUSE_MS / 4, anywhere, &next.face);
+            let anywhere = around.map(|it| widened(&it.found)).fold(area, Area::union);
+            add(to + PAUSE_MS / 4, anywhere, found);
+            add(next.at_ms() - PAUSE_MS / 4, anywhere, &next.found);
         }
     }
-    add(end, last.face.area.union(expect(sightings.iter().rev(), end)), &last.face);
+    add(end, last.found.area.union(expect(sightings.iter().rev(), end)), &last.found);
     path
 }
 
@@ -147,10 +167,9 @@ fn key_frame(at_ms: u64, area: Area) -> KeyFrame {
 
 /// Returns where the face is lost, becomes faint, or meets another one.
 fn doubts(sightings: &[Sighting]) -> Vec<u64> {
-    let is_faint = |it: &Sighting| it.face.score < SURE;
     let mut moments = Vec::from_iter(sightings.array_windows().filter_map(|[before, next]| {
         let is_doubtful = next.at_ms() > before.shown_ms[1] + PAUSE_MS
-            || is_faint(next) && !is_faint(before)
+            || next.is_faint() && !before.is_faint()
             || next.is_contested != before.is_contested;
         is_doubtful.then_some(before.shown_ms[1] + 1)
     }));

@@ -1,25 +1,55 @@
-//! Cuts a part out of a picture, and scales it for the detector.
+//! Cuts a part out of a picture, and scales and turns it for the detector.
 
-use std::ops::Range;
+use std::ops::{Range, Sub};
 
-use super::area::Area;
+use super::{area::Area, detection::Detection};
 use crate::picture::{Colours, Picture, Plane};
 
 /// A dark view is brightened until a fiftieth of it reaches this level.
 const BRIGHT_LEVEL: f32 = 170.0;
 const GAIN_MAX: f32 = 6.0;
-/// The noise of a darker view misleads the models if it is enlarged, so it is smoothed.
+/// The noise of a darker view misleads the models unless it is reduced, so it is smoothed.
 const NOISY_GAIN: f32 = 2.0;
+const NOISY_STEP_MAX: f32 = 1.49;
+const NOISE_PIXELS: f32 = 3.5;
+
+/// Where the top of a head points in the picture. The models find only faces that are about upright.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Turn {
+    Upright,
+    Left,
+    Right,
+    UpsideDown,
+}
+
+impl Turn {
+    pub(super) const ALL: [Self; 4] = [Self::Upright, Self::Left, Self::Right, Self::UpsideDown];
+
+    fn sides<T>(self, [width, height]: [T; 2]) -> [T; 2] {
+        if matches!(self, Self::Left | Self::Right) { [height, width] } else { [width, height] }
+    }
+
+    /// Returns where a point was before a view with this far corner was set upright.
+    fn undo<T: Sub<Output = T>>(self, [x, y]: [T; 2], [right, bottom]: [T; 2]) -> [T; 2] {
+        match self {
+            Self::Upright => [x, y],
+            Self::Left => [y, bottom - x],
+            Self::Right => [right - y, x],
+            Self::UpsideDown => [right - x, bottom - y],
+        }
+    }
+}
 
 /// A part of a picture, which can reach beyond its edges.
 #[derive(Clone, Copy)]
 pub(super) struct View {
     /// Its upper left corner in the picture.
     pub(super) corner: [f32; 2],
-    /// Pixels of the picture for one of its own.
-    pub(super) step: f32,
-    /// Its own width and height.
+    /// Pixels of the picture for one of its own, across and down.
+    pub(super) step: [f32; 2],
+    /// Its own width and height, before it is set upright.
     pub(super) size: [usize; 2],
+    pub(super) turn: Turn,
 }
 
 /// The samples of a row or column that make up one pixel of a view.
@@ -29,30 +59,48 @@ struct Taps {
 }
 
 impl View {
-    /// Returns a square of `side` pixels, in whose middle the area has the size `pixels`.
-    pub(super) fn around(area: Area, pixels: f32, side: usize) -> Self {
-        let step = area.size() / pixels;
-        let corner = [area.x, area.y].map(|it| it - step * side as f32 / 2.0);
-        Self { corner, step, size: [side; 2] }
+    /// Returns a square of `side` pixels, in whose middle something is upright and has the size `pixels`.
+    pub(super) fn around(found: &Detection, pixels: f32, side: usize) -> Self {
+        let width = found.area.size() / pixels * side as f32;
+        let square = Area { width, height: width, ..found.area };
+        Self { turn: found.turn, ..Self::stretched(square, [side; 2]) }
     }
 
-    /// Returns where an area of the view is in the picture.
-    pub(super) fn locate(self, Area { x, y, width, height }: Area) -> Area {
-        let [x, y, width, height] = [x, y, width, height].map(|it| it * self.step);
-        Area { x, y, width, height }.moved(self.corner)
+    pub(super) fn stretched(area: Area, size: [usize; 2]) -> Self {
+        let [left, top, ..] = area.edges();
+        let step = [area.width / size[0] as f32, area.height / size[1] as f32];
+        Self { corner: [left, top], step, size, turn: Turn::Upright }
     }
 
-    /// Returns its pixels in RGB. Those outside the picture are black.
+    /// Returns where something that was found in the view is in the picture.
+    pub(super) fn locate(self, found: Detection) -> Detection {
+        let (Area { x, y, width, height }, turn) = (found.area, self.turn);
+        let unturned =
+            [turn.undo([x, y], self.size.map(|it| it as f32)), turn.sides([width, height])];
+        let [[x, y], [width, height]] = unturned.map(|[x, y]| [x * self.step[0], y * self.step[1]]);
+        Detection { area: Area { x, y, width, height }.moved(self.corner), turn, ..found }
+    }
+
+    /// Returns its upright pixels in RGB. Those outside the picture are black.
     pub(super) fn of(self, picture: &Picture) -> Picture {
         let mut planes = self.levels(picture, 1.0);
         let (gain, mut bytes) = (gain(&planes[1]), Vec::with_capacity(3 * planes[1].len()));
-        if gain > NOISY_GAIN && self.step < 1.0 {
-            planes = self.levels(picture, 2.0);
+        if gain > NOISY_GAIN && self.step[0] < NOISY_STEP_MAX {
+            planes = self.levels(picture, NOISE_PIXELS);
         }
+        let ([width, height], last) = (self.turn.sides(self.size), self.size.map(|it| it - 1));
         for plane in planes {
-            bytes.extend(plane.iter().map(|it| (it * gain) as u8));
+            for row in 0..height {
+                let sources = (0..width).map(|column| self.turn.undo([column, row], last));
+                bytes.extend(sources.map(|[x, y]| (plane[y * self.size[0] + x] * gain) as u8));
+            }
         }
-        Picture { width: self.size[0], height: self.size[1], colours: Colours::Rgb, bytes }
+        Picture { width, height, colours: Colours::Rgb, bytes }
+    }
+
+    /// Returns the levels of the first plane, which in a video is the brightness.
+    pub(super) fn brightness(self, picture: &Picture) -> Vec<f32> {
+        self.scaled(picture, picture.planes()[0], 1.0)
     }
 
     pub(super) fn is_dark(self, picture: &Picture) -> bool {
@@ -95,7 +143,7 @@ impl View {
     /// Each pixel is the mean of what it covers, which is at least the width of one sample.
     fn taps(self, axis: usize, plane: Plane, blur: f32) -> Vec<Taps> {
         let count = [plane.width, plane.height][axis];
-        let [start, step] = [self.corner[axis], self.step].map(|it| it / plane.step as f32);
+        let [start, step] = [self.corner[axis], self.step[axis]].map(|it| it / plane.step as f32);
         let width = step.max(blur / plane.step as f32).max(1.0);
         let taps = (0..self.size[axis]).map(|pixel| {
             let from = start + (pixel as f32 + 0.5) * step - width / 2.0;

@@ -1,5 +1,8 @@
 //! Proposals cover the faces, and little else. The tests print the figures of the documentation.
 
+mod body_camera;
+mod persons;
+
 use custos_core::redaction::{Mask, PictureSize, Plan, Rectangle};
 use custos_testkit::{is_long, short_or_long};
 use data_encoding::BASE64;
@@ -88,7 +91,7 @@ fn three_people<T>(size: [usize; 2], seconds: f64, with: impl FnOnce(Scene) -> T
 fn the_real_clip_is_covered() {
     let masks = studio!().masks(CARPHONE);
     let faces = [Vec::from_iter((0..CARPHONE_FRAMES).map(carphone_face))];
-    Score::new("carphone", &masks, &faces, 30.0 / 1.001, CARPHONE_SIZE).check();
+    Score::new("carphone", &masks, &faces, CARPHONE_RATE, CARPHONE_SIZE).check();
     assert!(masks[0].key_frames.len() < 12 && masks[0].picture.is_some());
 }
 
@@ -120,8 +123,9 @@ fn difficult_footage_is_covered() {
             },
         );
     full.check();
-    // The target of 99 % does not apply to these. The limits keep the documented figures from falling.
-    assert!(dark.covered > 0.9 && shaky.covered > 0.9 && both.covered > 0.4);
+    for score in [dark, shaky, both] {
+        assert!(score.covered > 0.9 && score.area_ratio <= 6.0, "{score:?}");
+    }
 }
 
 #[test]

@@ -10,6 +10,7 @@ pub(crate) type Edges = [f64; 4];
 pub(crate) type Walk<'a> = &'a dyn Fn(f64) -> [f64; 3];
 
 pub(crate) const CARPHONE_SIZE: [usize; 2] = [176, 144];
+pub(crate) const CARPHONE_RATE: f64 = 30.0 / 1.001;
 pub(crate) const CARPHONE_FRAMES: usize = 120;
 /// From cheek to cheek and from hairline to chin, in every tenth frame. They are model-labelled from
 /// enlarged frames with a grid, without any face detector.

@@ -11,7 +11,7 @@ use std::{
 
 use custos_core::redaction::{Draft, KeyFrame, Mask, MaskKind, MaskReason, Plan, Proposals};
 use custos_decoder::{Control, DecodeError, Ffmpeg, Recording, Sandbox};
-use custos_models::{FACE_DETECTOR_FILE, FaceModel};
+use custos_models::{FACE_DETECTOR_FILE, FaceModel, PERSON_DETECTOR_FILE, PersonModel};
 use custos_redactor::{Difference, FaceDetector, Work, compare, find_font, render};
 use tempfile::TempDir;
 
@@ -110,11 +110,23 @@ impl Studio {
     }
 
     /// `CUSTOS_FACE_DETECTOR` names the file of another detector to measure.
-    pub(crate) fn propose(&self, name: &str, plan: &Plan) -> Proposals {
+    fn detector(&self) -> FaceDetector {
         let other = env::var_os("CUSTOS_FACE_DETECTOR").map(PathBuf::from);
         let model =
             FaceModel::read(&other.unwrap_or(self.engines.join(FACE_DETECTOR_FILE))).unwrap();
-        let detector = FaceDetector::new(Sandbox::detect().unwrap(), &self.engines, model).unwrap();
+        FaceDetector::new(Sandbox::detect().unwrap(), &self.engines, model).unwrap()
+    }
+
+    pub(crate) fn propose(&self, name: &str, plan: &Plan) -> Proposals {
+        self.propose_with(&self.detector(), name, plan)
+    }
+
+    pub(crate) fn propose_everybody(&self, name: &str, plan: &Plan) -> Proposals {
+        let persons = PersonModel::read(&self.engines.join(PERSON_DETECTOR_FILE)).unwrap();
+        self.propose_with(&self.detector().with_persons(persons), name, plan)
+    }
+
+    fn propose_with(&self, detector: &FaceDetector, name: &str, plan: &Plan) -> Proposals {
         let proposals = work(&self.open(name), plan, |it| detector.propose(it)).unwrap();
         let masks = proposals.tracks.iter().map(|it| it.mask.clone()).collect();
         Draft { label: None, masks }.check().unwrap();
