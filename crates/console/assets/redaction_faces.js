@@ -1,4 +1,4 @@
-// The face tracks of the detector, and their pictures.
+// The tracks of faces and of whole persons. Each has several pictures side by side.
 
 import { post } from './session.js';
 

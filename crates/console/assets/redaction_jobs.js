@@ -4,7 +4,7 @@ import { find, showState } from './elements.js';
 import { openDialog, showFailure } from './forms.js';
 import { player } from './player.js';
 import { drawFace, readFaces } from './redaction_faces.js';
-import { changesOf } from './redaction_masks.js';
+import { changesOf, isPerson, isTrack, kindOf } from './redaction_masks.js';
 import { button, text } from './redaction_workspace.js';
 import { post, request } from './session.js';
 
@@ -134,14 +134,14 @@ export class Jobs {
     const work = this.#work;
     work.faces = await readFaces(work.url);
     this.#hasFaces = true;
-    work.draft.propose([...work.faces.values()].map(({ mask }) => (work.isAllowed(mask) ? mask : { ...mask, reason: work.reason })));
+    work.draft.propose(work.proposed.filter((it) => !isPerson(it)));
     // A unit head who only looks must not become an editor, who could not release.
     if (work.root.dataset.mayRelease !== 'true') work.draft.saveSoon();
   }
 
   #detectionState() {
     const job = this.#progress?.detection;
-    if (this.#hasFaces) return this.#work.faces.size > 0 ? 'found' : 'none';
+    if (this.#hasFaces) return this.#work.proposed.every(isPerson) ? 'none' : 'found';
     if (!job) return this.#lacksFaces && !this.#isOpened ? 'closed' : '';
     if (job.state === 'failed') return 'failed';
     return isUnderWay(job) ? 'waiting' : 'hindered';
@@ -167,13 +167,13 @@ export class Jobs {
   #sumUp() {
     const [work, form] = [this.#work, this.#dialog];
     this.#confirmed = work.draft.current;
-    const counts = ['face', 'area', 'picture', 'mute'].flatMap((kind) => {
-      const { length } = work.masks.filter((it) => it.kind === kind && !it.off);
+    const counts = ['face', 'person', 'area', 'picture', 'mute'].flatMap((kind) => {
+      const { length } = work.masks.filter((it) => kindOf(it) === kind && !it.off);
       return length > 0 ? `${text(kind)} × ${length}` : [];
     });
     find('output', HTMLElement, form).textContent = counts.join('\n');
     find('#nothing-withheld', HTMLElement).hidden = counts.length > 0;
-    const visible = work.masks.filter((it) => it.kind === 'face' && it.off).map((mask) => {
+    const visible = work.masks.filter((it) => isTrack(it) && it.off).map((mask) => {
       const [item, canvas] = [document.createElement('li'), document.createElement('canvas')];
       drawFace(canvas, work.faces.get(mask.id));
       item.append(canvas, work.name(mask));

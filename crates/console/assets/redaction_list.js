@@ -2,6 +2,7 @@
 
 import { find } from './elements.js';
 import { drawFace } from './redaction_faces.js';
+import { isPerson, kindOf } from './redaction_masks.js';
 import { button, text } from './redaction_workspace.js';
 
 /**
@@ -13,7 +14,7 @@ import { button, text } from './redaction_workspace.js';
 function fill(work, row, mask) {
   const [opener, box] = [find('button', HTMLElement, row), find('input', HTMLInputElement, row)];
   const [name, verb] = [work.name(mask), text(mask.kind === 'mute' ? 'muted' : 'masked')];
-  Object.assign(row.dataset, { mask: mask.id, kind: mask.kind });
+  Object.assign(row.dataset, { mask: mask.id, kind: kindOf(mask) });
   find('strong', HTMLElement, row).textContent = name;
   Object.assign(find('small', HTMLElement, row), { textContent: work.describe(mask), className: mask.off || !work.isAllowed(mask) ? 'alert' : '' });
   find('label span', HTMLElement, row).textContent = verb;
@@ -32,8 +33,33 @@ function scrollTo(list, { offsetTop, offsetHeight }) {
   list.scrollTop = Math.min(offsetTop, Math.max(list.scrollTop, offsetTop + offsetHeight - list.clientHeight));
 }
 
+/**
+ * The masks of whole persons are in the draft only while this box is ticked.
+ * @param {Workspace} work
+ */
+function connectEverybody(work) {
+  const box = find('#everybody input', HTMLInputElement);
+  box.onchange = () => work.draft.change(box.checked ? { changed: work.proposed.filter(isPerson) } : { removed: work.masks.filter(isPerson).map((it) => it.id) });
+  work.addEventListener('change', () => {
+    box.checked = work.masks.some(isPerson);
+    box.disabled = !box.checked && !work.proposed.some(isPerson);
+    find('#chosen-people', HTMLElement).hidden = !box.checked;
+    find('#no-persons', HTMLElement).hidden = !box.disabled;
+  });
+}
+
+/** @param {Workspace} work */
+function showPortraits({ faces, chosen }) {
+  const [strip, track] = [find('#portraits', HTMLElement), faces.get(chosen?.id ?? '')];
+  if (strip.querySelector('canvas')?.dataset.face === track?.mask.id) return;
+  strip.replaceChildren();
+  if (track) drawFace(strip.appendChild(document.createElement('canvas')), track);
+}
+
 /** @param {Workspace} work */
 export function startList(work) {
+  connectEverybody(work);
+  work.addEventListener('change', () => showPortraits(work));
   const [list, pattern] = [find('#masks', HTMLElement), find('li', HTMLElement, find('#mask-row', HTMLTemplateElement).content)];
   /** @type {Map<string, { row: HTMLElement, mask?: Mask, context?: string }>} */
   let shown = new Map();

@@ -29,6 +29,18 @@ export const clamp = (value, least, most) => Math.min(Math.max(value, least), mo
 export const overlaps = (mask, from, to = from) => mask.start_ms <= to && from <= (mask.end_ms ?? Infinity);
 
 /**
+ * Returns the kind that the editor shows. To the server, the detector's mask for a whole person is an area.
+ * @type {(mask: Mask) => Kind | 'person'}
+ */
+export const kindOf = ({ id, kind }) => (kind === 'area' && id.startsWith('person-') ? 'person' : kind);
+
+/** @param {Mask} mask */
+export const isPerson = (mask) => kindOf(mask) === 'person';
+
+/** @param {Mask} mask */
+export const isTrack = (mask) => mask.kind === 'face' || isPerson(mask);
+
+/**
  * Returns where a mask is at a moment, as the server computes it.
  * @type {(mask: Mask, ms: number, original: Size) => Box}
  */

@@ -4,6 +4,7 @@ import { find, showState } from './elements.js';
 import { showFailure } from './forms.js';
 import { player } from './player.js';
 import { drawFace, readFaces } from './redaction_faces.js';
+import { isPerson } from './redaction_masks.js';
 import { request } from './session.js';
 import { formatPosition } from './times.js';
 
@@ -86,7 +87,8 @@ async function showFaces() {
     const [faces, { draft }] = await Promise.all([readFaces(url), request(`${url}/draft`).then((it) => it.json())]);
     for (const it of section.querySelectorAll('button')) drawFace(find('canvas', HTMLCanvasElement, it), faces.get(it.dataset.mask ?? ''));
     for (const { id } of draft.masks) faces.delete(id);
-    for (const track of faces.values()) {
+    const hasPersons = draft.masks.some(isPerson);
+    for (const track of [...faces.values()].filter((it) => hasPersons || !isPerson(it.mask))) {
       const item = document.importNode(find('template', HTMLTemplateElement, section).content, true);
       find('button', HTMLElement, item).dataset.seek = String(track.mask.start_ms - Number(root.dataset.from));
       drawFace(find('canvas', HTMLCanvasElement, item), track);

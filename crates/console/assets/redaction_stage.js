@@ -3,7 +3,7 @@
 import { find } from './elements.js';
 import { notify } from './forms.js';
 import { player } from './player.js';
-import { boxAt, clamp, keyFrameAt, overlaps, placed } from './redaction_masks.js';
+import { boxAt, clamp, keyFrameAt, kindOf, overlaps, placed } from './redaction_masks.js';
 import { announce, button, drag, span, text } from './redaction_workspace.js';
 
 /** @import { Box, Mask } from './redaction_masks.js' */
@@ -121,7 +121,8 @@ export class Stage {
   }
 
   /** @param {Mask} mask */
-  #addBox({ id, kind }) {
+  #addBox(mask) {
+    const [id, kind] = [mask.id, kindOf(mask)];
     const element = this.#layer.appendChild(span('box'));
     Object.assign(element.dataset, { mask: id, kind });
     if (kind !== 'picture') element.append(...CORNERS.map((it) => span(`corner ${it}`)));
@@ -152,8 +153,8 @@ export class Stage {
     player.play(false);
     const id = target.closest('.box')?.getAttribute('data-mask');
     const [hit, start] = [work.masks.find((it) => it.id === id), this.#point(down)];
-    // A face track moves only after it was chosen. Otherwise a drag draws over it.
-    const taken = hit && !hit.off && (hit.kind === 'area' || hit === work.chosen) ? hit : undefined;
+    // A track moves only after it was chosen. Otherwise a drag draws over it.
+    const taken = hit && !hit.off && (kindOf(hit) === 'area' || hit === work.chosen) ? hit : undefined;
     const unplaced = work.chosen === this.#unplaced && this.#unplaced && keyFrameAt(this.#unplaced, work.now) ? this.#unplaced : undefined;
     const mask = taken ?? unplaced ?? work.create('area');
     const box = boxAt(mask, work.now, work.originalSize);

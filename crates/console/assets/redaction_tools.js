@@ -3,7 +3,7 @@
 import { find, showState } from './elements.js';
 import { notify } from './forms.js';
 import { player } from './player.js';
-import { SAME_MOMENT_MS, boxAt, keyFrameAt, placed } from './redaction_masks.js';
+import { SAME_MOMENT_MS, boxAt, isTrack, keyFrameAt, kindOf, placed } from './redaction_masks.js';
 import { announce, button, text } from './redaction_workspace.js';
 import { formatPosition, parsePosition } from './times.js';
 
@@ -37,8 +37,8 @@ function connectMasks(work) {
   }
   onChosen(work, 'switch', (mask) => work.put({ ...mask, off: !mask.off }));
   onChosen(work, 'remove', (mask) => {
-    // The second person must learn of each face that stays visible.
-    if (mask.kind === 'face') work.put({ ...mask, off: true });
+    // The second person must learn of everybody who stays visible.
+    if (isTrack(mask)) work.put({ ...mask, off: true });
     else work.draft.change({ removed: [mask.id] });
     toPlayer();
   });
@@ -48,7 +48,9 @@ function connectMasks(work) {
     if (work.chosen) work.put({ ...work.chosen, reason: select.value });
   };
   onChosen(work, 'to-reason', () => select.focus());
-  onChosen(work, 'for-all', ({ reason }) => work.draft.change({ changed: work.masks.filter((it) => it.kind === 'face').map((it) => ({ ...it, reason })) }));
+  for (const id of ['for-all', 'for-everybody']) {
+    onChosen(work, id, (mask) => work.draft.change({ changed: work.masks.filter((it) => kindOf(it) === kindOf(mask)).map((it) => ({ ...it, reason: mask.reason })) }));
+  }
   const label = find('#label', HTMLInputElement);
   const typed = () => label.value.replace(/\p{Cc}/gu, ' ').trim() || null;
   label.oninput = () => work.draft.change({ label: typed() }, label);
@@ -58,7 +60,7 @@ function connectMasks(work) {
     if (typed() !== draft.current.label) label.value = draft.current.label ?? '';
     form.hidden = !chosen;
     if (!chosen) return;
-    showState(form, chosen.kind);
+    showState(form, kindOf(chosen));
     find('#chosen-name', HTMLElement).textContent = work.name(chosen);
     select.value = chosen.reason;
   });

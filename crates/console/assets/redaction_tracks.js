@@ -2,7 +2,7 @@
 
 import { find } from './elements.js';
 import { player } from './player.js';
-import { clamp } from './redaction_masks.js';
+import { clamp, kindOf } from './redaction_masks.js';
 import { button, drag, span } from './redaction_workspace.js';
 import { formatPosition } from './times.js';
 
@@ -104,11 +104,11 @@ export class Tracks {
   /** @param {Mask} mask */
   #bar(mask) {
     const [bar, left, right] = [span(mask.off ? 'bar off' : 'bar'), this.#percent(mask.start_ms), this.#percent(this.#work.endOf(mask))];
-    Object.assign(bar.dataset, { mask: mask.id, kind: mask.kind });
+    Object.assign(bar.dataset, { mask: mask.id, kind: kindOf(mask) });
     Object.assign(bar.style, { left: `${left}%`, width: `${right - left}%` });
-    const moments = mask.kind === 'area' ? mask.key_frames?.map((it) => it.at_ms) : mask.doubtful_ms;
+    const moments = kindOf(mask) === 'area' ? mask.key_frames?.map((it) => it.at_ms) : mask.doubtful_ms;
     for (const ms of moments?.slice(0, KEY_FRAMES_SHOWN_MAX) ?? []) {
-      bar.appendChild(span(mask.kind === 'area' ? 'key' : 'unsure')).style.left = `${100 * (this.#percent(ms) - left) / (right - left)}%`;
+      bar.appendChild(span(kindOf(mask) === 'area' ? 'key' : 'unsure')).style.left = `${100 * (this.#percent(ms) - left) / (right - left)}%`;
     }
     bar.append(span('grip start'), span('grip end'));
     this.#bars.set(mask, bar);

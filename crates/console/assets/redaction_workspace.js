@@ -2,7 +2,7 @@
 
 import { find } from './elements.js';
 import { player } from './player.js';
-import { clamp, overlaps } from './redaction_masks.js';
+import { clamp, isTrack, kindOf, overlaps } from './redaction_masks.js';
 import { formatPosition } from './times.js';
 
 /** @import { Kind, Mask, Size } from './redaction_masks.js' */
@@ -105,6 +105,11 @@ export class Workspace extends EventTarget {
     return this.draft.current.masks;
   }
 
+  /** The masks of the detectors, switched on and with a reason that the policy allows. */
+  get proposed() {
+    return [...this.faces.values()].map(({ mask }) => ({ ...mask, off: false, reason: this.isAllowed(mask) ? mask.reason : this.reason }));
+  }
+
   get chosen() {
     return this.masks.find((it) => it.id === this.#chosenId);
   }
@@ -114,14 +119,14 @@ export class Workspace extends EventTarget {
     const { dataset } = this.root;
     if (this.screen.state === 'ready') dataset.kind = this.photo ? 'photo' : this.shownSize.width ? 'video' : 'audio';
     if (this.screen.state === 'ready') dataset.hasSound = String(Boolean(this.screen.hasSound));
-    const counts = { face: 0, area: 0, picture: 0, mute: 0 };
-    this.#numbers = new Map(this.masks.map((it) => [it.id, ++counts[it.kind]]));
+    const counts = { face: 0, person: 0, area: 0, picture: 0, mute: 0 };
+    this.#numbers = new Map(this.masks.map((it) => [it.id, ++counts[kindOf(it)]]));
     this.dispatchEvent(new Event('change'));
   }
 
   /** @param {Mask} mask */
   name(mask) {
-    return `${text(mask.kind)} ${this.#numbers.get(mask.id)}`;
+    return `${text(kindOf(mask))} ${this.#numbers.get(mask.id)}`;
   }
 
   /** @param {Mask} mask */
@@ -159,7 +164,7 @@ export class Workspace extends EventTarget {
    */
   reveal(mask) {
     this.choose(mask);
-    if (!overlaps(mask, this.now)) this.seek(mask.kind === 'face' ? (mask.start_ms + this.endOf(mask)) / 2 : mask.start_ms);
+    if (!overlaps(mask, this.now)) this.seek(isTrack(mask) ? (mask.start_ms + this.endOf(mask)) / 2 : mask.start_ms);
   }
 
   /**

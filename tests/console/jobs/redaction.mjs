@@ -89,7 +89,7 @@ async function sendBack(office, url) {
   await press(page, 'g 9 Enter');
   await until('the end is played', () => page.locator('video').evaluate((it) => it.currentTime > 9.9));
   assert(await page.isDisabled('[data-opens=release-copy]'), 'a jump to the end is not watching');
-  await page.locator('#visible canvas[data-face]').waitFor();
+  assert.equal(await page.getAttribute('#visible canvas[data-face][width]', 'width'), String(4 * 96), 'a track has four pictures');
   assert.equal(await page.locator('#visible button').count(), 1);
   await page.locator('#doubts').getByText('局部画面 1：遮挡结束').click();
   await page.click('#play');

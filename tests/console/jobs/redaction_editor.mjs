@@ -50,6 +50,34 @@ extra('redact-photo', async (office) => {
   assert.equal(await auditor.locator('[data-has-proposals]').count(), 0, 'the page asks for nothing that the ledger would reject');
 });
 
+extra('redact-everybody', async (office) => {
+  const sideBySide = 'fps=10,setsar=1,split[left][other];[other]hflip[right];[left]pad=304[wide];[wide][right]hstack,pad=480:270:0:126';
+  await ffmpeg(['-i', `${process.env.CUSTOS_FOOTAGE_DIR}/carphone_pristine.mp4`, ...words(`-t 2 -vf ${sideBySide} 两人.mp4`)]);
+  const page = await startRedaction(office, (await office.upload('officer', '两人.mp4'))[0]);
+  await page.locator('#detection[data-state=found]').waitFor(SLOW);
+  const masked = async () => (await saved(page)).filter((it) => !it.off).map((it) => it.id);
+  for (const isEverybody of [false, true, false, true]) {
+    await page.getByLabel('遮挡所有人的全身').setChecked(isEverybody);
+    assert.deepEqual(await masked(), ['face-1', 'face-2', ...(isEverybody ? ['person-1', 'person-2'] : [])]);
+  }
+  for (const name of ['人脸 1', '人物 1']) await page.getByLabel(`遮挡 ${name}`).uncheck();
+  assert.deepEqual(await masked(), ['face-2', 'person-2']);
+  await page.locator('#portraits [data-face=person-1][width="384"]').waitFor();
+  await office.inspect(page, 'redaction-everybody');
+  const url = new URL(page.url()).pathname;
+  await submitCopy(page);
+
+  const head = await office.as('head', `${url}/copy`);
+  await click(head, '查阅');
+  await head.locator('#visible [data-face=person-1][width="384"]').waitFor();
+  assert.deepEqual(await head.locator('#visible button').allInnerTexts(), ['人脸 1', '人物 1']);
+  await office.inspect(head, 'redaction-everybody-release');
+  await releaseCopy(head);
+  await page.reload();
+  await saveShown(await deliver(office, page), 'everybody.mp4');
+  assert.deepEqual([await isBlack('everybody.mp4', 1, 90, 262), await isBlack('everybody.mp4', 1, 390, 262)], [false, true], 'their shirts');
+});
+
 extra('redact-words', (office) => office.aside(async () => {
   const models = path.resolve('models');
   await run('env', `CUSTOS_MODELS_DIR=${models}`, custosProgram, 'model', 'import', process.env.CUSTOS_WHISPER_DIR);

@@ -43,6 +43,15 @@ fn r27_an_application_is_answered_with_a_copy_that_hides_a_face() {
     cluster.daemon.restart_with_media();
     let proposed = custodian.within(JOB_LIMIT).run_json_lines(&["redaction", "propose", &id]);
     assert!(proposed[0]["key_frames"][0]["width"].is_u64(), "{proposed:?}");
+    let states = |options: &[&str]| {
+        let masks = custodian.run_json_lines(&[&["redaction", "propose", "RD1"], options].concat());
+        Vec::from_iter(masks.iter().map(|it| format!("{} {}", text(it, "id"), it["off"] != true)))
+    };
+    assert_eq!(states(&[]), ["face-1 true"]);
+    assert_eq!(states(&["--everybody"]), ["face-1 true", "person-1 true"]);
+    assert_eq!(states(&["--everybody", "--except=person-1"]), ["face-1 true", "person-1 false"]);
+    let unknown = custodian.run(["redaction", "propose", "RD1", "--except=face-1,face-9"]);
+    unknown.expect_exit(2).expect_message(&["--except", "face-9"]);
     let mute = scratch.text_file("mute.json", r#"{"kind":"mute","reason":"witness"}"#);
     redaction(custodian, &["set", "RD1", &mute.to_string_lossy()]);
     let failed = custodian.within(JOB_LIMIT).run(["redaction", "render", "RD1", "--wait"]);

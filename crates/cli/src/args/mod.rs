@@ -67,7 +67,7 @@ pub(crate) use records::*;
 pub(crate) use records::{
     FindingCommand, ReviewCommand, SampleCommand, SampleDrawArgs, VolumeCommand,
 };
-pub(crate) use redaction::{OnlineRedactionCommand, RedactionCommand, RedactionPart};
+pub(crate) use redaction::{MaskedPeople, OnlineRedactionCommand, RedactionCommand, RedactionPart};
 pub(crate) use repair::{DrainArgs, RepairCommand};
 pub(crate) use scrub::{ScrubCommand, ScrubPace, ScrubTarget};
 pub(crate) use stats::{AssessmentArgs, FilterArgs, StatsArgs, StatsCommand};

@@ -58,6 +58,8 @@ pub(crate) enum OnlineRedactionCommand {
         /// Search again if the search has failed
         #[arg(long)]
         retry: bool,
+        #[command(flatten)]
+        people: MaskedPeople,
     },
     /// Replace all masks with those of a file
     #[command(after_help = MASKS_HELP)]
@@ -122,6 +124,16 @@ pub(crate) struct RedactionDecision {
     /// Reason; the recipient can read that of a release
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct MaskedPeople {
+    /// Also mask each whole person, even where no face shows
+    #[arg(long)]
+    pub(crate) everybody: bool,
+    /// Switch these masks off, such as face-1,person-2
+    #[arg(long, value_name = "MASKS", value_delimiter = ',')]
+    pub(crate) except: Vec<String>,
 }
 
 #[derive(Debug, Args)]

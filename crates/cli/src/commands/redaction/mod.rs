@@ -10,7 +10,10 @@ use custos_core::{
     EvidenceId,
     derived::{Job, JobState},
     records::ApproveGrant,
-    redaction::{Draft, Mask, Redaction, RedactionDetails, RedactionState, RedactionStep},
+    redaction::{
+        Draft, FaceTrack, Mask, MaskKind, Redaction, RedactionDetails, RedactionState,
+        RedactionStep,
+    },
 };
 use custos_wire::v1::GetGrantRequest;
 use futures::stream;
@@ -18,7 +21,7 @@ use tokio::time::sleep;
 
 use super::{Session, derived};
 use crate::{
-    args::{OnlineRedactionCommand as Command, RedactionPart},
+    args::{MaskedPeople, OnlineRedactionCommand as Command, RedactionPart},
     error::{CliError, Result},
     table::joined,
 };
@@ -26,7 +29,9 @@ use crate::{
 pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
     let details = match command {
         Command::Start { evidence_id, part } => start(session, evidence_id, part).await?,
-        Command::Propose { id, part, retry } => return propose(session, &id, part, retry).await,
+        Command::Propose { id, part, retry, people } => {
+            return propose(session, &id, part, retry, &people).await;
+        }
         Command::Set { redaction, file, label } => {
             let (masks, found) = (mask_file::read(&file)?, find(session, &redaction.id).await?);
             let label = label.or(found.draft.label.clone()).filter(|it| !it.is_empty());
@@ -116,7 +121,13 @@ async fn advance(
     Ok(session.client.advance_redaction(&found.redaction.id, &step).await?)
 }
 
-async fn propose(session: &Session<'_>, id: &str, part: RedactionPart, retry: bool) -> Result<()> {
+async fn propose(
+    session: &Session<'_>,
+    id: &str,
+    part: RedactionPart,
+    retry: bool,
+    people: &MaskedPeople,
+) -> Result<()> {
     let has_part = part.clip.is_some() || part.grant.is_some();
     let is_new = has_part || open_ones(session, id).await?.is_empty();
     let mut found = match tidy(id).parse() {
@@ -135,7 +146,12 @@ async fn propose(session: &Session<'_>, id: &str, part: RedactionPart, retry: bo
     let RedactionDetails { redaction: Redaction { id, .. }, reasons, .. } =
         finish(session, found, |it| &it.detection, derived::NEEDS_RETRY).await?;
     let tracks = session.client.redaction_proposals(&id).await?.tracks;
-    let mut masks: Vec<_> = tracks.into_iter().map(|it| it.mask).collect();
+    if people.everybody && tracks.iter().all(is_face) {
+        session.console.warn(
+            "no whole person is proposed: none was found, there are too many, or the worker lacks their detector",
+        );
+    }
+    let mut masks = chosen(tracks, people)?;
     for mask in masks.iter_mut().filter(|it| !reasons.contains(&it.reason)) {
         mask.reason = reasons.first().copied().unwrap_or(mask.reason);
     }
@@ -146,7 +162,23 @@ async fn propose(session: &Session<'_>, id: &str, part: RedactionPart, retry: bo
     Ok(())
 }
 
+/// The other tracks are whole persons.
+fn is_face(track: &FaceTrack) -> bool {
+    track.mask.kind == MaskKind::Face
+}
+
+fn chosen(mut tracks: Vec<FaceTrack>, people: &MaskedPeople) -> Result<Vec<Mask>> {
+    let MaskedPeople { everybody, except } = people;
+    tracks.retain(|it| *everybody || is_face(it));
+    if let Some(id) = except.iter().find(|id| tracks.iter().all(|it| it.mask.id != **id)) {
+        let reason = format!("names {id:?}, which is not proposed; leave it out to list the masks");
+        return Err(CliError::Argument { argument: "--except", reason });
+    }
+    Ok(tracks.into_iter().map(|it| Mask { off: except.contains(&it.mask.id), ..it.mask }).collect())
+}
+
 /// Adds the proposed faces that the draft lacks as switched off, so that the second person sees them.
+/// The same goes for whole persons, if the draft has any.
 async fn note_unmasked_faces(
     session: &Session<'_>,
     found: RedactionDetails,
@@ -160,13 +192,15 @@ async fn note_unmasked_faces(
         return Ok(found);
     }
     let mut tracks = session.client.redaction_proposals(id).await?.tracks;
-    tracks.retain(|track| found.draft.masks.iter().all(|it| it.id != track.mask.id));
+    let is_saved = |track: &FaceTrack| found.draft.masks.iter().any(|it| it.id == track.mask.id);
+    let has_persons = tracks.iter().any(|it| !is_face(it) && is_saved(it));
+    tracks.retain(|it| !is_saved(it) && (has_persons || is_face(it)));
     if tracks.is_empty() {
         return Ok(found);
     }
     let names = joined(tracks.iter().map(|it| &it.mask.id), ", ");
     session.console.warn(&format!(
-        "these detected faces stay visible, unless another mask covers them: {names}"
+        "these detected people stay visible, unless another mask covers them: {names}"
     ));
     let mut draft = found.draft.clone();
     draft.masks.extend(tracks.into_iter().map(|it| Mask { off: true, ..it.mask }));

@@ -6,7 +6,7 @@ use askama::Template;
 use axum::{extract::Path, response::Response};
 use custos_core::{
     records::ApproveGrant,
-    redaction::{Draft, MaskKind, RedactionDetails, RedactionState},
+    redaction::{Draft, Mask, MaskKind, RedactionDetails, RedactionState},
     when::Direction,
 };
 use custos_ledger::tokens::Permission;
@@ -51,7 +51,7 @@ struct Moment {
     texts: Vec<String>,
 }
 
-/// A face track that is switched off.
+/// The track of a face or person that is switched off.
 struct Visible {
     id: String,
     name: String,
@@ -108,12 +108,22 @@ pub(super) async fn screen(visit: Visit, details: RedactionDetails) -> Result<Re
     }))
 }
 
+/// Whether it is the detector's mask for a whole person.
+fn is_person(mask: &Mask) -> bool {
+    mask.kind == MaskKind::Area && mask.id.starts_with("person-")
+}
+
 /// Names each mask by its kind and its number among those, as the editor does.
 fn names(page: &Page, draft: &Draft) -> HashMap<String, String> {
     let mut counts = BTreeMap::new();
     let named = draft.masks.iter().map(|mask| {
-        let number = counts.entry(mask.kind).and_modify(|it| *it += 1).or_insert(1_usize);
-        (mask.id.clone(), format!("{} {number}", page.either(mask.kind.title())))
+        let title = if is_person(mask) {
+            page.t("Person", "人物")
+        } else {
+            page.either(mask.kind.title())
+        };
+        let number = counts.entry(title).and_modify(|it| *it += 1).or_insert(1_usize);
+        (mask.id.clone(), format!("{title} {number}"))
     });
     named.collect()
 }
@@ -138,8 +148,8 @@ fn doubts(
 
 fn visible(details: &RedactionDetails, names: &HashMap<String, String>) -> Vec<Visible> {
     let (start, end) = (details.redaction.start_ms, details.redaction.end_ms.unwrap_or(u64::MAX));
-    let masks = details.draft.masks.iter();
-    let shown = masks.filter(|it| it.kind == MaskKind::Face && it.off && it.overlaps(start, end));
+    let masks = details.draft.masks.iter().filter(|it| it.kind == MaskKind::Face || is_person(it));
+    let shown = masks.filter(|it| it.off && it.overlaps(start, end));
     let shown = shown.map(|it| Visible {
         id: it.id.clone(),
         name: names[&it.id].clone(),
