@@ -134,8 +134,8 @@ pub(crate) fn reason(code: &str) -> (&'static str, &'static str) {
             "文件在封存前已损坏，无法解码。",
         ),
         "unmappable" => (
-            "Its picture and sound cannot be put on one timeline, because its time stamps are out of order, a track begins very late, or it has more than eight sound tracks. Export it again from its recorder.",
-            "文件的时间戳错乱、某条轨道开始得过晚，或音轨超过八条，无法对齐画面和声音。请从录制设备重新导出。",
+            "Its picture and sound cannot be put on one timeline, because its time stamps are out of order, it joins different recordings, a track begins very late, or it has more than eight sound tracks. Export it again from its recorder.",
+            "文件的时间戳错乱、由不同录像拼接而成、某条轨道开始得过晚，或音轨超过八条，无法对齐画面和声音。请从录制设备重新导出。",
         ),
         "upgrading" => (
             "The copy for the editor can be made when all servers are upgraded.",

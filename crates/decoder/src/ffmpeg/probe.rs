@@ -48,7 +48,7 @@ pub struct Probe {
     /// The file's own clock at its start.
     pub(super) start_seconds: f64,
     pub(super) stated_duration: Option<Duration>,
-    pub(super) picture_tracks: usize,
+    pub(super) picture_tracks: Vec<u32>,
     pub(super) has_picture_gap: bool,
     /// The options with which ffmpeg finds all tracks.
     pub(super) reach: &'static str,
@@ -108,9 +108,10 @@ impl Probe {
         matches!(&*self.format, "mpeg" | "mpegts")
     }
 
-    /// Whether it is sound without stamps, whose duration ffmpeg guesses from the first packets.
+    /// Whether it is sound whose stamps and duration ffmpeg derives from its first packets.
     pub(super) fn is_bare_sound(&self) -> bool {
-        matches!(&*self.format, "mp3" | "aac" | "ac3" | "amr")
+        matches!(&*self.format, "mp3" | "aac" | "ac3" | "amr" | "ogg")
+            && self.picture_tracks.is_empty()
     }
 
     /// Whether a seek finds the key frame before a time.
@@ -264,7 +265,7 @@ fn parse(answer: &str) -> Result<Probe> {
         format: format.name("format_name"),
         duration: stated_duration.unwrap_or_default(),
         stated_duration,
-        picture_tracks: tracks(answer, "video").count(),
+        picture_tracks: tracks(answer, "video").filter_map(|it| it.number("index")).collect(),
         start_seconds: format.seconds("start_time").unwrap_or(0.0),
         tracks: section(answer, "stream").count(),
         ..Probe::default()

@@ -9,7 +9,7 @@ use std::{
 use super::{Recording, probe::Line};
 use crate::{
     Control,
-    error::Result,
+    error::{Reason, Result},
     sandbox::append,
     timeline::{Packet, Survey, Timeline},
 };
@@ -109,7 +109,13 @@ impl Recording {
         let mut survey = if probe.has_index() { Survey::default() } else { Survey::of_stream() };
         let (mut found, mut shapes, mut lengths) =
             (BTreeSet::new(), BTreeMap::new(), BTreeMap::new());
+        let mut extents = BTreeMap::new();
         self.lines(&format!("-show_entries {PACKETS}{further}"), control, |line| {
+            let picture =
+                line.number("stream_index").filter(|it| probe.picture_tracks.contains(it));
+            if let Some((track, offset)) = picture.zip(line.number("pos")) {
+                extents.entry(track).or_insert([offset; 2])[1] = offset;
+            }
             let Some(packet @ Packet { track, is_picture, length, .. }) = self.packet(line) else {
                 return Ok(());
             };
@@ -132,6 +138,7 @@ impl Recording {
             }
             Ok(())
         })?;
+        self.check_one_recording(&extents)?;
         let stated_origin = (!probe.is_stream()).then_some(probe.start_seconds);
         let all = survey.finish(stated_origin);
         let duration = Duration::try_from_secs_f64(all.duration).unwrap_or_default();
@@ -139,7 +146,7 @@ impl Recording {
         let of_file = [
             (LateStart, all.latest_start.max(stated_origin.unwrap_or(0.0)) > DRIFT_SECONDS_MAX),
             (ClockJump, all.timeline.has_jumps),
-            (SeveralTracks, probe.picture_tracks.max(probe.sounds.len()) > 1),
+            (SeveralTracks, probe.picture_tracks.len().max(probe.sounds.len()) > 1),
             (
                 WrongLength,
                 probe.stated_duration.is_some_and(|it| it.abs_diff(real) > LENGTH_ERROR_MAX),
@@ -147,6 +154,18 @@ impl Recording {
         ];
         found.extend(of_file.into_iter().filter(|it| it.1).map(|it| it.0));
         Ok((all.timeline, duration, found))
+    }
+
+    /// Takes the offsets of the first and the last packet of each picture track. In joined streams, these
+    /// tracks can follow each other, so that the chosen one has only a part of the recording.
+    fn check_one_recording(&self, extents: &BTreeMap<u32, [u64; 2]>) -> Result<()> {
+        let follows = |[first, _]: &[u64; 2]| extents.values().any(|[_, last]| last < first);
+        match self.probe.is_stream() && extents.values().any(follows) {
+            true => Err(Reason::Unmappable.because(
+                "the picture goes on in another track, as in recordings that were joined; upload each of them",
+            )),
+            false => Ok(()),
+        }
     }
 
     /// Returns `None` for a track that is not used, and for a packet that an edit list leaves out.

@@ -76,9 +76,11 @@ impl Studio {
     }
 
     pub(crate) fn open(&self, name: &str) -> Recording {
-        FFMPEG
-            .open(Arc::new(File::open(self.path(name)).unwrap()), &Control::interactive())
-            .unwrap()
+        self.try_open(name).unwrap()
+    }
+
+    pub(crate) fn try_open(&self, name: &str) -> Result<Recording, DecodeError> {
+        FFMPEG.open(Arc::new(File::open(self.path(name)).unwrap()), &Control::interactive())
     }
 
     /// Writes the file `copy`, and returns its media type.

@@ -371,3 +371,22 @@ fn sound_that_begins_after_many_megabytes_of_a_program_stream_is_found() {
     assert!(studio.read("large.mpg").len() > 10 << 20);
     assert_second(studio.view(&studio.open("large.mpg"), 8).tone, 1000);
 }
+
+#[test]
+fn joined_files_are_whole_or_refused() {
+    let studio = studio!();
+    let join = |parts: [String; 2]| {
+        studio.write(
+            "joined",
+            &parts.map(|it| studio.ffmpeg(&format!("-f lavfi -i {it} -"))).concat(),
+        );
+        studio
+            .try_open("joined")
+            .map(|it| it.probe().duration.as_secs_f64().round())
+            .map_err(|it| it.reason)
+    };
+    assert_eq!(join([16_000, 44_100].map(|it| format!("sine=r={it}:d=2 -f ogg"))), Ok(4.0));
+    let streams =
+        [256, 512].map(|it| format!("testsrc2=64x48:d=1 -mpegts_start_pid {it} -f mpegts"));
+    assert_eq!(join(streams), Err(Reason::Unmappable));
+}
