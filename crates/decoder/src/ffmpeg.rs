@@ -168,7 +168,10 @@ impl Recording {
     /// Returns the options with which ffmpeg keeps the stamps of the file, counted from time 0. Its own
     /// repairs depend on the container, on the chosen tracks and on where it starts.
     fn own_clock(&self) -> String {
-        format!("-copyts -itsoffset {:.6}", 0.0 - self.timeline.origin)
+        // If the offset is exactly the start of a stream, ffmpeg replaces it by that of the chosen track.
+        // A microsecond prevents that, and is less than a tick.
+        let nudge = if self.probe.has_index() { 0.0 } else { 1e-6 };
+        format!("-copyts -itsoffset {:.6}", nudge - self.timeline.origin)
     }
 
     /// Starts to decode one track. ffmpeg writes Matroska in milliseconds, so the filters in `output`

@@ -307,7 +307,11 @@ fn video(track: Line, answer: &str, file: &Probe) -> Result<Video> {
         return Err(too_large());
     }
     if width.min(height) == 0 {
-        return Err(super::nothing_decoded());
+        return Err(match &*codec {
+            "webp" => Reason::Unrecognized
+                .because("the WebP file has no still picture; animations are not supported"),
+            _ => super::nothing_decoded(),
+        });
     }
     let base_rate = track.rate("r_frame_rate").filter(|it| *it <= FRAMES_PER_SECOND_MAX);
     let average_rate = track.rate("avg_frame_rate").or(base_rate).unwrap_or(25.0);

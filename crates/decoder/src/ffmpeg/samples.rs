@@ -187,10 +187,9 @@ impl Recording {
     ) -> Result<Track> {
         // The stamps that ffmpeg guesses are wrong after a change of the sample rate.
         let stamps = if self.probe.is_mpeg_stream() { "-fflags +nofillin" } else { "" };
-        // It takes the last of three microphones for a subwoofer, which it would leave out.
-        let third = u8::from(audio.channels == 3);
+        // It would leave out a microphone whose channel it takes for that of a subwoofer.
         let output = format!(
-            "-af aresample={rate}:lfe_mix_level={third},aformat=s16:{rate}:mono|stereo,\
+            "-af aresample={rate}:lfe_mix_level=1,aformat=s16:{rate}:mono|stereo,\
              pan=stereo|FL=FL+FC|FR=FR+FC,asetpts=1000*PTS -c:a pcm_s16le -flush_packets 0"
         );
         let drift = match self.probe.is_reconstructed {

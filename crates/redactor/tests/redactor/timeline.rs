@@ -390,3 +390,23 @@ fn joined_files_are_whole_or_refused() {
         [256, 512].map(|it| format!("testsrc2=64x48:d=1 -mpegts_start_pid {it} -f mpegts"));
     assert_eq!(join(streams), Err(Reason::Unmappable));
 }
+
+#[test]
+fn a_picture_that_begins_just_after_the_sound_keeps_its_exact_times() {
+    let studio = studio!();
+    studio.ffmpeg(
+        "-f lavfi -i sine=r=48000:d=1 -itsoffset 0.2 -f lavfi -i testsrc2=64x48:10:d=0.5 \
+         -fps_mode passthrough -c:v libx264 -bf 0 -c:a aac late.ts",
+    );
+    studio.render(&studio.open("late.ts"), &Plan::default()).unwrap();
+    let times = studio.frame_times("copy").into_iter().map(|it| (it * 1e3).round() as u32);
+    // The sound begins with the 21 ms that its encoder has added.
+    assert_eq!(Vec::from_iter(times), [0, 321, 421, 521, 621]);
+}
+
+#[test]
+fn the_fourth_of_six_channels_is_heard() {
+    let studio = studio!();
+    studio.ffmpeg("-f lavfi -i aevalsrc=0|0|0|sin(2000*PI*t)|0|0:d=1 six.wav");
+    assert_second(studio.view(&studio.open("six.wav"), 0).tone, 0);
+}
