@@ -1,4 +1,4 @@
-"""Recomputes a sample from the public leaves of the custody log (docs/supervision.md).
+"""Recomputes a sample from the public leaves of the custody log (docs/guides/supervision.md).
 
     custos log show --json | python3 recompute_sample.py S1
 """

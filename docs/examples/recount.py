@@ -1,5 +1,5 @@
 """Recounts all figures of an export from its rows with DuckDB, and compares them with those of Custos.
-The formulas are read from docs/statistics.md.
+The formulas are read from docs/reference/statistics.md.
 
     pip install duckdb && python3 recount.py export-2026
 """
@@ -7,7 +7,7 @@ import json, math, os, pathlib, re, sys
 
 import duckdb
 
-page = (pathlib.Path(__file__).resolve().parent.parent / "statistics.md").read_text(encoding="utf-8")
+page = (pathlib.Path(__file__).resolve().parent.parent / "reference/statistics.md").read_text(encoding="utf-8")
 os.chdir(sys.argv[1])
 manifest = json.loads(pathlib.Path("export.json").read_text(encoding="utf-8"))
 assert manifest["schema_version"] == 1

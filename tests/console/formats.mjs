@@ -1,4 +1,4 @@
-// Makes a file of each format, and compares what players do with the table in docs/footage.md.
+// Makes a file of each format, and compares what players do with the table in docs/reference/footage.md.
 // The long form adds Firefox and VLC.
 
 import assert from 'node:assert/strict';
@@ -111,7 +111,7 @@ async function checkRestart(page) {
 await checkRestart(browsers.Chromium);
 
 const cells = (line) => line.split('|').slice(1, -1).map((it) => it.trim());
-const lines = fs.readFileSync(`${repository}/docs/footage.md`, 'utf8').split('\n');
+const lines = fs.readFileSync(`${repository}/docs/reference/footage.md`, 'utf8').split('\n');
 const columns = cells(lines.find((it) => it.startsWith('| format |')));
 const wrong = [];
 for (const format of FORMATS.filter(([, file]) => file.includes(process.env.CUSTOS_FORMAT ?? ''))) {
@@ -120,7 +120,7 @@ for (const format of FORMATS.filter(([, file]) => file.includes(process.env.CUST
   const documented = cells(lines.find((it) => it.startsWith(`| ${row.format} |`)) ?? '');
   if (columns.some((it, at) => row[it] && row[it] !== documented[at])) wrong.push(row.format);
 }
-assert.deepEqual(wrong, [], 'rows that differ from docs/footage.md');
+assert.deepEqual(wrong, [], 'rows that differ from docs/reference/footage.md');
 
 // What a browser cannot show is offered for another program.
 const page = browsers.Chromium;

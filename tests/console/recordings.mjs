@@ -1,4 +1,4 @@
-// A recording in each format of the table in docs/footage.md.
+// A recording in each format of the table in docs/reference/footage.md.
 
 import { ffmpeg, words } from './harness.mjs';
 

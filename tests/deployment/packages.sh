@@ -151,7 +151,7 @@ first_video() {
 
 service_from_archive() {
     cat "$CUSTOS_PACKAGE_DIR"/*.tar.gz | office 'cat >custos-0.tar.gz'
-    office "$(grep -o 'tar -xzf[^`]*' "$checkout/docs/install.md")"
+    office "$(grep -o 'tar -xzf[^`]*' "$checkout/docs/start/install.md")"
     office custosd init --yes --host custos-1
     office 'systemctl is-active custosd; custos --config /etc/custos/admin/operator.toml cluster status'
 }

@@ -1,4 +1,4 @@
-"""Rejected requests as a Python client sees them. Runs after the examples of `docs/api.md`."""
+"""Rejected requests as a Python client sees them. Runs after the examples of `docs/reference/api.md`."""
 
 import importlib
 import os

@@ -1,4 +1,4 @@
-# Continues the examples of `docs/api.md`. Kills their consumer while evidence is uploaded and changed.
+# Continues the examples of `docs/reference/api.md`. Kills their consumer while evidence is uploaded and changed.
 
 import inspect, random, subprocess, sys, threading
 from concurrent.futures import ThreadPoolExecutor

@@ -20,7 +20,7 @@ shards, raft_service = proto("internal.v1.shard_service"), proto("internal.v1.ra
 raft, command, playback = proto("internal.v1.raft"), proto("store.v1.command"), proto("v1.playback_service")
 read = lambda path: open(path, "rb").read()
 
-# What docs/security.md says that the roles may do.
+# What docs/reference/security.md says that the roles may do.
 ALLOWED = {
     # An empty request is about placement group 0, in which every node has a slot. For ListAll, it is about all groups.
     "storage": {"LedgerService/Submit", "LedgerService/Query", "ShardService/GetStatus", "ShardService/Read", "ShardService/List",

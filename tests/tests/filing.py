@@ -1,4 +1,4 @@
-"""Footage is attributed and filed in a cluster outside development mode. The dispatch system and the station's report follow docs/filing.md."""
+"""Footage is attributed and filed in a cluster outside development mode. The dispatch system and the station's report follow docs/reference/filing.md."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""A cluster outside development mode, with an agency. Signatures follow docs/approvals.md.
+"""A cluster outside development mode, with an agency. Signatures follow docs/reference/approvals.md.
 
 Arguments: custosd, custos, the directory with the modules that drive browsers, free ports.
 """

@@ -1,4 +1,4 @@
-"""Tests the calls to other services: proxies, time-stamps, and the examples of docs/sign-on.md. `production.py` has the arguments."""
+"""Tests the calls to other services: proxies, time-stamps, and the examples of docs/operating/sign-on.md. `production.py` has the arguments."""
 
 import atexit
 import hashlib
@@ -153,7 +153,7 @@ def damaged_time_stamps_are_not_stored() -> None:
 
 
 def use_example(heading: str, old: str = "", new: str = "") -> None:
-    section = (ROOT / "docs/sign-on.md").read_text().split(f"## {heading}\n")[1]
+    section = (ROOT / "docs/operating/sign-on.md").read_text().split(f"## {heading}\n")[1]
     example = re.sub('issuer = ".*"', f'issuer = "{ISSUER}"', section.split("```toml")[1].split("```")[0])
     Path("policy.toml").write_text((ROOT / "docs/examples/policy.toml").read_text() + example.replace(old, new))
     custos("dev", "policy set policy.toml")

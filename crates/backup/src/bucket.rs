@@ -23,7 +23,7 @@ pub(crate) struct BucketTarget {
 }
 
 impl BucketTarget {
-    /// Connects to a bucket. The environment configures the connection (`docs/buckets.md`).
+    /// Connects to a bucket. The environment configures the connection (`docs/operating/buckets.md`).
     pub(crate) async fn connect(bucket: &str, prefix: &str) -> Result<Self, BackupError> {
         let set = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
         let keys = (set("AWS_ACCESS_KEY_ID"), set("AWS_SECRET_ACCESS_KEY"));

@@ -1,6 +1,6 @@
 //! The client library: the only crate that programs outside Custos should import.
 //!
-//! [`Client::call`] calls any method of the public API (`docs/api.md`). The other methods of
+//! [`Client::call`] calls any method of the public API (`docs/reference/api.md`). The other methods of
 //! [`Client`] add what a caller would otherwise have to write: retries, pages, conversion to the
 //! types of [`core`], resumable uploads and verified streams. Bytes from the server are not
 //! trusted: [`VerifiedStream`] returns only content that it has verified against the hash of the

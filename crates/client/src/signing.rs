@@ -1,4 +1,4 @@
-//! Signs requests with the key of the client certificate (`docs/approvals.md`).
+//! Signs requests with the key of the client certificate (`docs/reference/approvals.md`).
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-// Starts the editor of a redaction (`docs/redacting.md`), and shows whether its work is saved.
+// Starts the editor of a redaction (`docs/guides/redacting.md`), and shows whether its work is saved.
 
 import { find, showState } from './elements.js';
 import { notify, showFailure } from './forms.js';

@@ -1,4 +1,4 @@
-//! The console for browsers, and playback over HTTP (`docs/console.md`, ADR 22).
+//! The console for browsers, and playback over HTTP (`docs/guides/console.md`, ADR 22).
 //!
 //! Owns URLs, cookies, HTML, and the scripts in `assets/`. Must not know sockets and TLS, and
 //! decides nothing about access: each request asks the ledger through the gateway.

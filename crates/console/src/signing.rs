@@ -214,7 +214,7 @@ impl Console {
         Ok(!signs_alone && settings.is_some_and(|it| !it.is_on(Setting::ConsoleApprovals)))
     }
 
-    /// Returns the text that a person pastes into the approval page (`docs/approvals.md`).
+    /// Returns the text that a person pastes into the approval page (`docs/reference/approvals.md`).
     async fn request_for_page(
         &self,
         actor: &Actor,

@@ -219,7 +219,7 @@ mod tests {
     /// A test of the ledger keeps that table of the manual complete.
     #[test]
     fn every_signed_command_and_its_members_have_words() {
-        let manual = include_str!("../../../docs/records.md");
+        let manual = include_str!("../../../docs/reference/records.md");
         let section = manual.split("\n## ").find(|it| it.starts_with("Signed commands"));
         let rows = section.expect("the section").lines().filter(|it| it.starts_with("| `"));
         let rows: Vec<_> = rows.filter_map(|it| it.split('|').nth(2)).collect();

@@ -1,5 +1,5 @@
 //! To whom evidence is attributed, and the rules of dispatch lists that assign it to cases.
-//! `docs/filing.md` describes them.
+//! `docs/reference/filing.md` describes them.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! The figures of supervision (rules R15, R17, R25). `docs/statistics.md` has their formulas.
+//! The figures of supervision (rules R15, R17, R25). `docs/reference/statistics.md` has their formulas.
 
 mod any_figure;
 

@@ -1,4 +1,4 @@
-//! Parses times as people type them, for every option and form. `docs/search.md` lists the spellings.
+//! Parses times as people type them, for every option and form. `docs/reference/search.md` lists the spellings.
 
 use jiff::{
     Span, ToSpan, Zoned,

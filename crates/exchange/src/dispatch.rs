@@ -1,4 +1,4 @@
-//! Reads a dispatch list from a CSV file or a workbook. `docs/filing.md` describes its columns.
+//! Reads a dispatch list from a CSV file or a workbook. `docs/reference/filing.md` describes its columns.
 
 use std::fmt;
 
@@ -270,7 +270,7 @@ mod tests {
 
     #[test]
     fn each_heading_of_a_dispatch_list_is_documented() {
-        let manual = include_str!("../../../docs/filing.md");
+        let manual = include_str!("../../../docs/reference/filing.md");
         for (name, others) in COLUMNS {
             for other in others.split(' ') {
                 assert_eq!(Columns.column(other), Some(name));

@@ -75,7 +75,7 @@ impl Gateway {
     ) -> Result<T, GatewayError> {
         let issuer = self.inner.options.station_issuer.clone().ok_or_else(|| {
             let message = "stations cannot join through this gateway, because its configuration \
-                           has no stations.issuer_key; see \"Join codes\" in docs/operations.md";
+                           has no stations.issuer_key; see \"Join codes\" in docs/operating/operations.md";
             GatewayError::new(ErrorKind::FailedPrecondition, message)
         })?;
         let done = spawn_blocking(move || work(&issuer).map_err(|it| it.to_string())).await;

@@ -1,4 +1,4 @@
-//! The models that `custos model fetch` installs by name. `docs/transcripts.md` has their results.
+//! The models that `custos model fetch` installs by name. `docs/operating/transcripts.md` has their results.
 
 use std::path::Path;
 

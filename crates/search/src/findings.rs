@@ -1,4 +1,4 @@
-//! The checks that run over new evidence (rules R3, R5, R6, R8, R23); `docs/search.md` lists their
+//! The checks that run over new evidence (rules R3, R5, R6, R8, R23); `docs/reference/search.md` lists their
 //! conditions. Changes here need a new `store::FORMAT`.
 
 use custos_core::{

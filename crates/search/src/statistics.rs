@@ -1,4 +1,4 @@
-//! The figures of `docs/statistics.md`, and the records behind them.
+//! The figures of `docs/reference/statistics.md`, and the records behind them.
 //!
 //! Evidence and most cases are counted from numbers in the index alone. Recorders and findings are
 //! counted from the `roster`. Only the records of a list are read from the ledger.

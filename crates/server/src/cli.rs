@@ -54,7 +54,7 @@ a new link and voids the earlier one. With other options, it changes the address
 witness or time-stamp authority, and restarts the server. An empty value turns an option off.
 
 For a bucket, set AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. They
-are saved for the service. docs/guides/single-server.md describes all steps.";
+are saved for the service. docs/start/single-server.md describes all steps.";
 
 const RESTORE_NOTES: &str = "\
 Examples:
@@ -68,8 +68,8 @@ rejected with exit code 5, and the data directory stays empty.
 
 The restored process is a new ledger member and the only one; the ledger retires all others. Start
 it with `custosd run`, let the other members join with empty data directories, then restart storage
-nodes and gateways. Evidence that was uploaded after the backup is missing. docs/operations.md
-describes all steps.
+nodes and gateways. Evidence that was uploaded after the backup is missing.
+docs/operating/backup-and-restore.md describes all steps.
 
 For a bucket, set AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
 
@@ -109,7 +109,7 @@ Examples:
   custosd key copy keys/gateway-key encrypted --service arn:aws:kms:REGION:ACCOUNT:key/ID
       Encrypt it with AWS KMS, with the usual credentials of AWS.
 
-No command removes a key from a file. docs/keys.md describes the rotation.";
+No command removes a key from a file. docs/operating/keys.md describes the rotation.";
 
 /// The server of Custos, a distributed, write-once store for video evidence.
 #[derive(Debug, Parser)]

@@ -1,4 +1,4 @@
-//! The configuration file of a station. `docs/station.md` explains each key.
+//! The configuration file of a station. `docs/reference/station.md` explains each key.
 
 use std::{
     net::SocketAddr,

@@ -148,7 +148,7 @@ fn agent_settings(options: &JoinOptions, path: &Path) -> Result<String, StationE
     let mut text = match path.exists() {
         true => read_text(path)?,
         false => format!(
-            "# Configuration of a station agent. docs/station.md explains every key.\n{}\n\
+            "# Configuration of a station agent. docs/reference/station.md explains every key.\n{}\n\
              # Delete a file when its signed receipt is verified and its content was read back.\n\
              delete = false\n",
             if is_service { "" } else { "state = \"state\"\n" }

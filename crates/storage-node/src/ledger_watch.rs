@@ -61,7 +61,7 @@ impl LedgerWatch {
         let message = format!(
             "{LEDGER_BEHIND}: its custody log does not begin with the {} entries that this node \
              has seen, and no restore is on record. The node deletes nothing until the ledger's \
-             newest data is back or a backup is restored; see docs/ledger-damage.md",
+             newest data is back or a backup is restored; see docs/operating/ledger-damage.md",
             seen.size
         );
         if self.alarm.lock().replace(message.clone()).is_none() {

@@ -1,4 +1,4 @@
-//! The content of the derived files `transcript` and `correction` (`docs/transcripts.md`).
+//! The content of the derived files `transcript` and `correction` (`docs/operating/transcripts.md`).
 
 use custos_core::{Rejection, RejectionCode, Rule, Timestamp};
 use serde::{Deserialize, Serialize};

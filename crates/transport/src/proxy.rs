@@ -1,4 +1,4 @@
-//! Decides for all HTTP clients whether a call goes through a proxy (`docs/proxies.md`).
+//! Decides for all HTTP clients whether a call goes through a proxy (`docs/operating/proxies.md`).
 
 use std::{env, sync::LazyLock};
 

@@ -1,5 +1,5 @@
 //! The signature of a person over a request: a JSON Web Signature (RFC 7515) in compact form, with
-//! the public key in its header. `docs/approvals.md` describes it.
+//! the public key in its header. `docs/reference/approvals.md` describes it.
 
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The canonical form of the requests that need a signature (`docs/approvals.md`). Clients sign it,
+//! The canonical form of the requests that need a signature (`docs/reference/approvals.md`). Clients sign it,
 //! and the ledger compares it with the command that it executes.
 
 use custos_core::{

@@ -1,4 +1,4 @@
-//! Runs the tests with the tools that they need, in one of the two tiers of `docs/testing.md`.
+//! Runs the tests with the tools that they need, in one of the two tiers of `docs/internals/testing.md`.
 
 use std::ffi::OsString;
 use std::fs;

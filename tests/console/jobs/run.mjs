@@ -1,4 +1,4 @@
-// Does the jobs of `list.mjs` in one office, and reports all that fail. `docs/testing.md` has the
+// Does the jobs of `list.mjs` in one office, and reports all that fail. `docs/internals/testing.md` has the
 // variables with which single jobs are tried.
 
 import assert from 'node:assert/strict';

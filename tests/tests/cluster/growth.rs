@@ -1,4 +1,4 @@
-//! A server from `custosd init` grows into three machines, as in `docs/guides/growth.md`. The
+//! A server from `custosd init` grows into three machines, as in `docs/operating/growth.md`. The
 //! machines are directories with loopback addresses of their own.
 
 use std::{

@@ -1,4 +1,4 @@
-//! The examples of `docs/api.md` run as printed: the shell blocks, then the Python blocks as one
+//! The examples of `docs/reference/api.md` run as printed: the shell blocks, then the Python blocks as one
 //! program, with a client that is generated from `proto/` alone. `api_errors.py` then checks how
 //! invalid requests are rejected. `api_watch.py` continues the program, and kills its consumer.
 
@@ -18,7 +18,7 @@ fn the_examples_of_the_api_guide_run_as_printed() {
     let [Some(python), Some(buf)] = TOOLS.map(tool_dir) else { return };
     let tools = [python, buf];
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().expect("exists");
-    let page = fs::read_to_string(root.join("docs/api.md")).expect("the page exists");
+    let page = fs::read_to_string(root.join("docs/reference/api.md")).expect("the page exists");
     let address = free_address().to_string();
     let port = address.rsplit(':').next().expect("an address has a port");
     // The page names the default port, which may be in use here.

@@ -53,7 +53,7 @@ fn rules_of(name: &str) -> impl Iterator<Item = &str> {
 
 #[test]
 fn the_page_of_rules_has_a_valid_command_and_a_limit_for_each_rule() {
-    let page = fs::read_to_string("../docs/rules.md").expect("the page");
+    let page = fs::read_to_string("../docs/reference/rules.md").expect("the page");
     let (_, table) = page.split_once("## Check a rule").expect("the section");
     let scratch = custos_tests::Scratch::new("rules");
     let cli = custos_tests::Cli::new(scratch.path().join("absent.toml"), scratch.path());

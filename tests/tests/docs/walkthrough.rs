@@ -1,4 +1,4 @@
-//! The commands of `docs/walkthrough.md` run as printed. They show R1, R3, R7, R10, R11, R13, R15 to
+//! The commands of `docs/start/walkthrough.md` run as printed. They show R1, R3, R7, R10, R11, R13, R15 to
 //! R18, R25 to R30, R33, I3 and I8. The commands of the tutorial and the guides run too, and print
 //! what their pages show.
 
@@ -12,7 +12,7 @@ use custos_tests::{Scratch, code_blocks, free_address, program, tool_dir};
 
 #[test]
 fn the_commands_of_the_walkthrough_run_as_printed() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/walkthrough.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/start/walkthrough.md");
     let script = code_blocks(&fs::read_to_string(page).expect("the page exists"), "sh");
     assert!(script.contains("custos dispose certificate"), "the end of the page is missing");
     let scratch = Scratch::new("walkthrough");
@@ -35,7 +35,7 @@ fn the_commands_of_the_walkthrough_run_as_printed() {
 
 #[test]
 fn the_tutorial_shows_what_its_commands_print() {
-    follow(&["tutorial.md"], None);
+    follow(&["start/tutorial.md"], None);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The commands of `docs/operations.md`, `docs/operating/` and `deploy/README.md` run as printed: on
+//! The commands of `docs/operating/operations.md`, `docs/operating/` and `deploy/README.md` run as printed: on
 //! machines with systemd, on a real Kubernetes, and with podman. `tests/deployment` has the
 //! scenarios. A short run installs and uses a cluster; only a long run also changes, backs up and
 //! restores it.

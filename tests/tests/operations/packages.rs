@@ -1,4 +1,4 @@
-//! The ways to install Custos that `docs/install.md` describes. `tests/deployment/packages.sh` has
+//! The ways to install Custos that `docs/start/install.md` describes. `tests/deployment/packages.sh` has
 //! the scenarios. They use the packages in `$CUSTOS_PACKAGE_DIR`, or else build them.
 
 use std::{

@@ -1,6 +1,6 @@
 //! Attacks with the real keys of one machine or person, over the real ports (invariant I8).
 //! `attacks.py` plays them, with a client that shares only the proto files with Custos.
-//! `docs/security.md` describes the attackers.
+//! `docs/reference/security.md` describes the attackers.
 
 use std::{
     fs,

@@ -22,11 +22,11 @@ Choose --keep accordingly. A lock on the bucket must be shorter than `backup_day
 The ledger encrypts backups with its backup key. Keep a copy of that key file at another
 site, apart from the backups. Only a restore needs it.
 
-`custosd restore` restores a ledger from a backup (docs/operations.md).
+`custosd restore` restores a ledger from a backup (docs/operating/backup-and-restore.md).
 
 LOCATION is a directory or s3://BUCKET/PREFIX, configured by AWS_ENDPOINT_URL, AWS_REGION,
 AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. CUSTOS_S3_ADDRESSING (host or path),
-CUSTOS_S3_STORAGE_CLASS and CUSTOS_S3_DEFAULT_CHAIN are optional (docs/buckets.md). Each
+CUSTOS_S3_STORAGE_CLASS and CUSTOS_S3_DEFAULT_CHAIN are optional (docs/operating/buckets.md). Each
 location has the backups of one cluster.
 
 JSON, one object: name, cluster, taken, log_index, custody_size, custody_root,

@@ -17,7 +17,7 @@ Examples:
   custos stats ls late-uploads --unit traffic --period last-month
   custos stats export --period 2026 --purpose \"annual report\" -o export-2026
 
-Evidence counts in the period in which it was sealed. docs/statistics.md has the formulas.
+Evidence counts in the period in which it was sealed. docs/reference/statistics.md has the formulas.
 Figures cover only what you may read; officers get their own.
 
 JSON, one line for the total and one for each group: key (absent for the total), title,

@@ -1,4 +1,4 @@
-//! Invitations, signing in with a credential, and the page of one's own account (`docs/sign-in.md`).
+//! Invitations, signing in with a credential, and the page of one's own account (`docs/guides/sign-in.md`).
 //! These handlers only translate forms; the ledger verifies each credential.
 
 mod attempts;

@@ -608,7 +608,7 @@ async fn describe_missing(
     Ok(items.map(|it| format!("{} · {}", page.name(it.stage), page.missing(it))).collect())
 }
 
-/// Says in one line what a figure counts. `docs/statistics.md` is exact.
+/// Says in one line what a figure counts. `docs/reference/statistics.md` is exact.
 fn meaning(page: &Page, figure: &AnyFigure) -> &'static str {
     match figure {
         AnyFigure::Basic(figure) => basic_meaning(page, figure),

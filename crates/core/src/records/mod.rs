@@ -1,4 +1,4 @@
-//! Records and the commands that change them; `docs/records.md` describes the rules.
+//! Records and the commands that change them; `docs/reference/records.md` describes the rules.
 //!
 //! Every record has an ID and a [`RecordKind`], and the ledger keeps all its [revisions](Revision).
 //! The ledger validates values; these types accept any. Texts have one line unless noted otherwise.

@@ -6,7 +6,7 @@ use custos_core::text::{self, quoted};
 
 use crate::import::{sheet::Layout, spellings};
 
-/// The fields, with the other headings that need no mapping. `docs/moving-in.md` lists them.
+/// The fields, with the other headings that need no mapping. `docs/operating/moving-in.md` lists them.
 pub(super) const FIELDS: [(&str, &str); 26] = [
     ("file", "file_name path file_path 文件 文件名 文件名称 文件路径"),
     ("kind", ""),

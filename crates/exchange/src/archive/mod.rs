@@ -1,4 +1,4 @@
-//! Reads the table that describes the files of an old archive (`docs/moving-in.md`).
+//! Reads the table that describes the files of an old archive (`docs/operating/moving-in.md`).
 //!
 //! A [`Mapping`] says which columns give which fields. [`read`] returns an [`Entry`] for every line,
 //! also for an invalid one, so that a report can account for it. [`FileNames`] finds the file of an

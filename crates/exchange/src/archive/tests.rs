@@ -120,7 +120,7 @@ fn a_listed_hash_is_compared_with_the_content() {
 
 #[test]
 fn each_field_and_heading_is_documented() {
-    let manual = include_str!("../../../../docs/moving-in.md");
+    let manual = include_str!("../../../../docs/operating/moving-in.md");
     for (field, others) in mapping::FIELDS {
         assert!(manual.contains(&format!("`{field}`")), "{field}");
         assert!(others.split(' ').all(|it| manual.contains(it)), "{others}");

@@ -1,4 +1,4 @@
-//! The columns of the export. `docs/statistics.md` describes them; keep both in step.
+//! The columns of the export. `docs/reference/statistics.md` describes them; keep both in step.
 
 use custos_core::{
     Descriptor, EvidenceSummary, Timestamp,

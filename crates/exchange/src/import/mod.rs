@@ -6,7 +6,7 @@
 //!
 //! # Files
 //!
-//! `docs/import.md` has the accepted formats, and the other names of columns and values.
+//! `docs/reference/import.md` has the accepted formats, and the other names of columns and values.
 //!
 //! | kind | columns |
 //! | --- | --- |

@@ -1,4 +1,4 @@
-//! The names that agencies give to columns and values. `docs/import.md` lists them.
+//! The names that agencies give to columns and values. `docs/reference/import.md` lists them.
 
 use custos_core::text;
 
@@ -124,7 +124,7 @@ mod tests {
 
     #[test]
     fn each_spelling_is_understood_and_documented() {
-        let manual = include_str!("../../../../docs/import.md");
+        let manual = include_str!("../../../../docs/reference/import.md");
         for (name, others) in VALUES {
             for other in others.split(' ') {
                 assert_eq!((value(other), manual.contains(other)), (name, true), "{other}");

@@ -139,7 +139,7 @@ fn i4_i8_one_fault_gives_no_quorum_for_a_checkpoint_that_contradicts_an_earlier_
 }
 
 /// Two majorities of three share only the liar. If the others cannot reach each other either, only
-/// a witness detects the split (`docs/security.md`).
+/// a witness detects the split (`docs/reference/security.md`).
 #[test]
 fn i8_a_liar_that_gives_the_other_members_different_logs_fails_unless_they_are_separated() {
     assert!((0..25).all(|seed| !is_split(seed, Fault::Lies, true, true)));

@@ -136,6 +136,6 @@ fn i8_the_manual_lists_what_each_command_signs() {
         let second = mark(rules.approval == Approval::SecondAdministrator);
         table += &format!("| `{method}` | `{name}`: {members} | {console} | {second} |\n");
     }
-    let page = fs::read_to_string("../../docs/records.md").expect("exists");
-    assert!(page.contains(&format!("{table}\n")), "docs/records.md must have this table:\n{table}");
+    let page = fs::read_to_string("../../docs/reference/records.md").expect("exists");
+    assert!(page.contains(&format!("{table}\n")), "docs/reference/records.md must have this table:\n{table}");
 }

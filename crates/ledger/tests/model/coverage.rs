@@ -1,4 +1,4 @@
-//! Commands and rejections of `docs/records.md` that the sequences must cover.
+//! Commands and rejections of `docs/reference/records.md` that the sequences must cover.
 
 use custos_core::Rule::{self, I3, I6, I8, I10, R1, R3, R6, R7, R9, R10, R11, R13, R18, R19, R20};
 use custos_core::Rule::{R23, R26, R27};

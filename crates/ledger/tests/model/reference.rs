@@ -1,4 +1,4 @@
-//! An independent model of the records rules, written from `docs/records.md` and the domain's
+//! An independent model of the records rules, written from `docs/reference/records.md` and the domain's
 //! rules.
 //!
 //! The text leaves some cases open. The model reads it as follows:

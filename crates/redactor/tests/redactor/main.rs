@@ -1,4 +1,4 @@
-//! Runs the real detector and the real ffmpeg. `docs/redaction-accuracy.md` describes the method.
+//! Runs the real detector and the real ffmpeg. `docs/reference/redaction-accuracy.md` describes the method.
 
 /// Returns the [`Studio`](studio::Studio), or skips the test.
 macro_rules! studio {

@@ -1,4 +1,4 @@
-//! The special cases of `docs/statistics.md`. `tests/tests/evidence/statistics.rs` checks the formulas.
+//! The special cases of `docs/reference/statistics.md`. `tests/tests/evidence/statistics.rs` checks the formulas.
 
 use custos_core::{records::*, statistics::*, *};
 use custos_ledger::{Command, ViewRequest};

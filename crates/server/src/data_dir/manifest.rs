@@ -83,7 +83,7 @@ fn load(path: &Path) -> Result<Option<Manifest>, ServerError> {
     let Some(text) = durable_file::read_text(path)? else { return Ok(None) };
     let damaged = |error: serde_json::Error| {
         let message = format!(
-            "{} is damaged: {error}; restore it from a copy, or see docs/ledger-damage.md",
+            "{} is damaged: {error}; restore it from a copy, or see docs/operating/ledger-damage.md",
             path.display()
         );
         ServerError::new(ErrorKind::Integrity, message)

@@ -36,7 +36,7 @@ Examples:
 
 Run this on a server that `custosd init` has set up. It writes a file for `custosd join` on each of
 the two machines, and restarts the server once. To replace a machine later, run it on one that
-works, with the addresses of the two others. docs/guides/growth.md describes all steps.";
+works, with the addresses of the two others. docs/operating/growth.md describes all steps.";
 
 #[derive(Debug, Args)]
 #[command(after_help = NOTES)]

@@ -25,7 +25,7 @@ Examples:
   sudo custosd join custos-2.example.join --disk /mnt/a --disk /mnt/b
 
 The command starts the server, waits until it has joined, and deletes FILE. After a failure, repeat
-it. With --service none, it only writes the files. docs/guides/growth.md describes all steps.";
+it. With --service none, it only writes the files. docs/operating/growth.md describes all steps.";
 
 const HEADER: &str = "\
 # `custosd join` has written this file. docs/reference/configuration.md explains each key.

@@ -135,7 +135,7 @@ async fn continue_as_node(plan: &Plan) -> Result<(), ServerError> {
     durable_file::remove_dir(&dir)?;
     Err(invalid(format!(
         "the backup is of a cluster with several servers, which init does not restore; empty {}, \
-         and replace this member or restore the cluster as docs/operations.md describes",
+         and replace this member or restore the cluster as docs/operating/backup-and-restore.md describes",
         plan.data.display()
     )))
 }

@@ -37,13 +37,13 @@ const MEMBERS_INTERVAL: Duration = Duration::from_millis(500);
 
 const RESTORE: &str = "Keep the damaged data directory, and restore the newest backup into an empty \
     one with `custosd restore`. With the recovery key, `custos recovery run` then takes the \
-    evidence that the backup lacks from the disks. See docs/ledger-damage.md";
+    evidence that the backup lacks from the disks. See docs/operating/ledger-damage.md";
 const REBUILD: &str = "Move the directory ledger/state elsewhere and start again: if the log still \
     has all entries, nothing is lost. If that fails too, restore the newest backup with `custosd \
-    restore`, and with the recovery key run `custos recovery run`. See docs/ledger-damage.md";
+    restore`, and with the recovery key run `custos recovery run`. See docs/operating/ledger-damage.md";
 const NEW_KEY: &str = "No evidence is lost. Put back a copy of the file, or delete signing-key and \
     signed-checkpoint to get a new key, which verifiers must then be given. A backup and a restore \
-    with the recovery key keep their key files valid instead. See docs/ledger-damage.md";
+    with the recovery key keep their key files valid instead. See docs/operating/ledger-damage.md";
 
 /// Checks the ledger in `data_dir`. If it is damaged, waits until the group of cluster `origin` has
 /// admitted this process as a new member, and returns that membership. Continues an interrupted
@@ -71,7 +71,7 @@ pub(crate) async fn begin(
     };
     tracing::error!(
         "{what}. This member neither votes nor signs until it has a new copy from the others; if no \
-         majority of them is intact, see docs/ledger-damage.md"
+         majority of them is intact, see docs/operating/ledger-damage.md"
     );
     let is_new = damage.is_some() || next_token.exists();
     let own = load_token(if is_new { &next_token } else { &token }, entropy)?;

@@ -1,4 +1,4 @@
-//! The content destination of an Axis body-worn system (`docs/axis.md`).
+//! The content destination of an Axis body-worn system (`docs/operating/axis.md`).
 //!
 //! The system controller is the client of a subset of OpenStack Swift, in which a container is a
 //! recording. `listener` accepts its connections and `swift` answers its requests. `delivery` receives

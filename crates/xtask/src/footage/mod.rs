@@ -1,5 +1,5 @@
 //! Camera footage for demo and tests. It is downloaded from packages into the target directory and
-//! never committed. `docs/footage.md` lists sources and licences.
+//! never committed. `docs/reference/footage.md` lists sources and licences.
 
 mod debian;
 mod pypi;

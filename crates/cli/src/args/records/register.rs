@@ -291,7 +291,7 @@ pub(crate) enum StationCommand {
     /// Run the station agent: upload what cameras and folders have, and wipe them
     #[command(after_help = AGENT_HELP)]
     Run {
-        /// Configuration of the agent; see docs/station.md
+        /// Configuration of the agent; see docs/reference/station.md
         #[arg(default_value = "/etc/custos-station/station.toml")]
         file: PathBuf,
         /// End when the files that are there now are done

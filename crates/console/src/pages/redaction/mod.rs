@@ -1,4 +1,4 @@
-//! Redactions, from the application to the page of the recipient (`docs/redacting.md`).
+//! Redactions, from the application to the page of the recipient (`docs/guides/redacting.md`).
 //!
 //! `start.rs` begins one, `editor.rs` serves the editor and its script, and `release.rs` the page of the
 //! copy. `lists.rs` and `withheld.rs` have the parts that other screens show.

@@ -2,7 +2,7 @@
 //!
 //! `permission` names a row of the ledger's table of permissions. No rule has a default, so a
 //! command does not compile until each is decided. A field `reason` has 1 to 512 bytes.
-//! `docs/records.md` describes the rules of each command.
+//! `docs/reference/records.md` describes the rules of each command.
 
 use super::{
     ByteRange, CaseType, Classification, Clip, EvidenceFilter, ExternalParty, GrantScope,

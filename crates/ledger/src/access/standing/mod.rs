@@ -1,4 +1,4 @@
-//! An approval covers what its approver saw (rules R18 and R19, `docs/grants.md`).
+//! An approval covers what its approver saw (rules R18 and R19, `docs/reference/grants.md`).
 //!
 //! Nothing is stored for this. Each use of a grant compares the records of today with their revisions
 //! at the time of its approval. So no command can forget a grant, and older grants are covered too.

@@ -1,4 +1,4 @@
-//! The rules of `docs/approvals.md`, and the start of a rotation of the key-encryption key.
+//! The rules of `docs/reference/approvals.md`, and the start of a rotation of the key-encryption key.
 
 use std::collections::{BTreeMap, BTreeSet};
 

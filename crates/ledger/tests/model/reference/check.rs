@@ -11,7 +11,7 @@ use super::Model;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Reason {
-    /// Rule of the rejection; `None` if `docs/records.md` names none.
+    /// Rule of the rejection; `None` if `docs/reference/records.md` names none.
     rule: Option<Rule>,
     field: &'static str,
     found: Found,

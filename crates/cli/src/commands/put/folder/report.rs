@@ -35,7 +35,7 @@ const COLUMNS: [&str; 10] = [
 /// Without it, Excel does not read UTF-8.
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// `docs/moving-in.md` explains each outcome.
+/// `docs/operating/moving-in.md` explains each outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
     Sealed,
