@@ -407,14 +407,15 @@ pub(crate) fn links_of(kv: &impl KvRead, owner: &Actor) -> Vec<Token> {
 }
 
 /// Returns the links of a person that need no session, and would deliver their content now.
-pub(super) fn working_links(kv: &impl KvRead, owner: &str, now: Timestamp) -> Vec<TokenId> {
+pub(super) fn working_links(kv: &impl KvRead, owner: &str, now: Timestamp) -> Vec<(TokenId, Link)> {
     let check = |id| {
         let token = valid(kv, id, now)?;
-        let TokenKind::Link(link) = &token.kind else { return invalid() };
-        views::check_link(kv, &Principal::new(kv, &token.owner)?, now, &link.target, link.log_index)
+        let TokenKind::Link(link) = token.kind else { return invalid() };
+        let owner = Principal::new(kv, &token.owner)?;
+        views::check_link(kv, &owner, now, &link.target, link.log_index).map(|_| (id, link))
     };
     let ids = tokens::of_owner(kv, owner, TokenClass::BearerLink).into_iter().map(|(_, id)| id);
-    ids.filter(|id| check(*id).is_ok()).collect()
+    ids.filter_map(|id| check(id).ok()).collect()
 }
 
 /// The hash of a code suffices to open its link.

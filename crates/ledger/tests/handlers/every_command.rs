@@ -137,5 +137,8 @@ fn i8_the_manual_lists_what_each_command_signs() {
         table += &format!("| `{method}` | `{name}`: {members} | {console} | {second} |\n");
     }
     let page = fs::read_to_string("../../docs/reference/records.md").expect("exists");
-    assert!(page.contains(&format!("{table}\n")), "docs/reference/records.md must have this table:\n{table}");
+    assert!(
+        page.contains(&format!("{table}\n")),
+        "docs/reference/records.md must have this table:\n{table}"
+    );
 }

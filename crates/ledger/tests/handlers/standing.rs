@@ -284,6 +284,17 @@ fn entry_of_code(name: &str, starts_over: bool) -> Command {
 }
 
 #[test]
+fn r18_a_grant_without_uses_left_is_named_while_its_link_still_plays() {
+    let (mut agency, video) = shared(PROTOCOL_3);
+    for name in ["a", "b", "c"] {
+        run(&mut agency, &custodian(), entry_of_code(name, false)).expect("opened");
+    }
+    let predicted = agency.consequences(developer(), &classify(video, Privacy).into());
+    assert_eq!((predicted.grants, predicted.links), (1, 1));
+    assert_eq!(predicted.standings[0].grant, agency.grant("G1"));
+}
+
+#[test]
 fn r27_each_new_entry_of_a_code_is_a_use_with_its_address() {
     let (mut agency, _) = shared(PROTOCOL_3);
     for (name, starts_over, uses) in [

@@ -63,11 +63,15 @@ pub(crate) fn respond(
     });
     let grants = changed.grants(&before, now);
     let holders = grants.iter().map(|it| &it.holder);
+    let mut stopped = Vec::new();
     for owner in BTreeSet::from_iter(holders.chain(&changed.people)) {
         let [old, new] = [&before, &after].map(|kv| token_handlers::working_links(kv, owner, now));
-        found.links += old.iter().filter(|it| !new.contains(it)).count();
+        stopped.extend(old.into_iter().filter(|it| new.iter().all(|(id, _)| *id != it.0)));
     }
-    for grant in grants.into_iter().filter(|it| is_live(it, now)) {
+    found.links = stopped.len();
+    // A link that has taken the last use of its grant still plays.
+    let linked = BTreeSet::from_iter(stopped.into_iter().filter_map(|it| it.1.target.grant));
+    for grant in grants.into_iter().filter(|it| is_live(it, now) || linked.contains(&it.id)) {
         let [old, new] = [&before, &after]
             .map(|kv| judging::judge(kv, &grant, now, Classification::StateSecret, None));
         if new.hindered > old.hindered {
