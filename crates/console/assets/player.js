@@ -231,6 +231,8 @@ class Player {
   // Moves by one frame. Files do not state the times of their frames to scripts, so it searches.
   async #step(direction) {
     const screen = this.selected;
+    // A key that is pressed during a step is not lost.
+    this.nextStep = this.isStepping && direction;
     if (this.isStepping || !this.#ready().includes(screen)) return;
     this.isStepping = true;
     this.play(false);
@@ -252,6 +254,7 @@ class Player {
       if (screen.frameTime > shown) screen.frameLength = Math.min(screen.frameLength ?? 1, screen.frameTime - shown);
     }
     this.isStepping = false;
+    if (this.nextStep) this.#step(this.nextStep);
   }
 
   async #showTrack(screen) {

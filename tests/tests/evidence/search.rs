@@ -59,8 +59,8 @@ fn r15_r24_people_find_evidence_and_its_faults_and_watch_it() {
     officer.run(["find", "--limit=1"]).expect_message(&["2 items match"]);
     officer.run(["find", "--since=soon"]).expect_exit(2).expect_message(&["--since", "yesterday"]);
     let mut shell = Command::new("bash");
-    let examples =
-        code_blocks(include_str!("../../../docs/reference/search.md"), "sh").replace("custos ", "\"$0\" ");
+    let examples = code_blocks(include_str!("../../../docs/reference/search.md"), "sh")
+        .replace("custos ", "\"$0\" ");
     shell
         .args(["-ec", &examples])
         .arg(program("custos"))

@@ -48,7 +48,10 @@ assert not duckdb.sql("from 'evidence.parquet' where classification = 'state-sec
 duckdb.sql("copy (from 'reviews.parquet' offset 1) to 'fewer.tmp' (format parquet)")
 "#;
     let mut python = Command::new(python.join("python"));
-    python.args(["-c", checks]).arg(examples.join("../reference/statistics.md")).current_dir(&export);
+    python
+        .args(["-c", checks])
+        .arg(examples.join("../reference/statistics.md"))
+        .current_dir(&export);
     assert!(python.status().expect("it starts").success());
 
     // Both scripts notice a difference.
