@@ -14,6 +14,7 @@ mod aws;
 mod config;
 mod direct;
 mod frame_batch;
+#[cfg(unix)]
 pub mod memcpy;
 mod payload;
 mod pieces;

@@ -102,7 +102,15 @@ impl WebClient {
     /// # Errors
     /// There is no such response.
     pub async fn get(&self, url: &str) -> Result<Bytes, WebError> {
-        self.call(Method::GET, url, &[], Vec::new()).await?.into_body(url)
+        self.get_response(url).await?.into_body(url)
+    }
+
+    /// Returns a response with any status.
+    ///
+    /// # Errors
+    /// There is no complete response.
+    pub async fn get_response(&self, url: &str) -> Result<WebResponse, WebError> {
+        self.call(Method::GET, url, &[], Vec::new()).await
     }
 
     /// Sends a body.

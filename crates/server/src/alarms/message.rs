@@ -1,11 +1,16 @@
 //! The words of a message, and its JSON form.
 
+use std::collections::BTreeMap;
+
 use custos_core::{Timestamp, health};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::tracker::Alarm;
 use crate::language::{Language, say};
+
+/// Of one problem in a shortened message.
+const ENTRY_BYTES_MAX: usize = 300;
 
 /// Why a message is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -73,7 +78,7 @@ impl Message<'_> {
     }
 
     pub(super) fn text(&self) -> String {
-        let Self { server, time, language, .. } = self;
+        let language = self.language;
         let mut parts = vec![self.subject()];
         for alarm in &self.alarms {
             let ((headline, advice), detail) = (self.meaning(alarm), self.detail(alarm, "Details"));
@@ -83,23 +88,72 @@ impl Message<'_> {
                 "{headline}。{advice}{detail}"
             ));
         }
-        if *language == Language::Zh && !self.alarms.is_empty() {
+        if language == Language::Zh && !self.alarms.is_empty() {
             parts.push("具体原因见控制台的“系统状态”页；如无法打开，请查看服务器日志。".to_owned());
         }
-        for alarm in &self.resolved {
-            let (headline, detail) = (self.meaning(alarm).0, self.detail(alarm, "It was"));
-            parts.push(say!(
-                language,
-                "Resolved: {headline}.{detail}",
-                "已解除：{headline}。{detail}"
-            ));
-        }
-        parts.push(say!(
-            language,
-            "Server: {server}\nTime: {time}\n",
-            "服务器：{server}\n时间：{time}\n"
-        ));
+        parts.extend(self.resolved.iter().map(|it| self.resolution(it)));
+        parts.push(self.footer());
         parts.join("\n\n")
+    }
+
+    fn resolution(&self, alarm: &Alarm) -> String {
+        let (headline, detail) = (self.meaning(alarm).0, self.detail(alarm, "It was"));
+        say!(self.language, "Resolved: {headline}.{detail}", "已解除：{headline}。{detail}")
+    }
+
+    fn footer(&self) -> String {
+        let Self { server, time, language, .. } = self;
+        say!(language, "Server: {server}\nTime: {time}\n", "服务器：{server}\n时间：{time}\n")
+    }
+
+    /// Returns the whole text if it `fits`, and otherwise as many short entries as do.
+    pub(super) fn text_within(&self, fits: impl Fn(&str) -> bool) -> String {
+        let whole = self.text();
+        if fits(&whole) {
+            return whole;
+        }
+        let entries = self.short_entries();
+        let with = |count: usize| {
+            let rest = entries.len() - count;
+            let mut parts = vec![self.subject()];
+            parts.extend_from_slice(&entries[..count]);
+            if rest > 0 {
+                parts.push(say!(
+                    self.language,
+                    "Not shown: {rest} more.",
+                    "另有 {rest} 项未列出。"
+                ));
+            }
+            parts.push(say!(
+                self.language,
+                "See the page System status.",
+                "详情见控制台的“系统状态”页。"
+            ));
+            parts.push(self.footer());
+            parts.join("\n\n")
+        };
+        with((1..=entries.len()).take_while(|count| fits(&with(*count))).count())
+    }
+
+    /// Leaves out the advice. The kinds take turns, so that many silent stations hide no failed disk.
+    fn short_entries(&self) -> Vec<String> {
+        let open = self.alarms.iter().map(|it| {
+            ((Event::Alarm, &it.kind), self.meaning(it).0.to_owned() + &self.detail(it, "Details"))
+        });
+        let resolved =
+            self.resolved.iter().map(|it| ((Event::Resolved, &it.kind), self.resolution(it)));
+        let (mut turns, mut entries) = (BTreeMap::new(), Vec::new());
+        for ((event, kind), mut text) in open.chain(resolved) {
+            if text.len() > ENTRY_BYTES_MAX {
+                text.replace_range(text.floor_char_boundary(ENTRY_BYTES_MAX).., "…");
+            }
+            let is_aside = event != self.event;
+            let turn = turns.entry((is_aside, kind)).or_insert(0_usize);
+            *turn += 1;
+            entries.push(((*turn, is_aside), text));
+        }
+        entries.sort_by_key(|it| it.0);
+        entries.into_iter().map(|it| it.1).collect()
     }
 
     pub(super) fn json(&self) -> Value {

@@ -1,16 +1,21 @@
 //! Sends the problems of a cluster by mail and webhook, for installations without Prometheus.
 //!
 //! Start reading at [`Alarms::run`]. It collects the problems, [`tracker`] decides when a message is
-//! due, [`message`] words it, and [`channel`] delivers it.
+//! due, [`message`] words it, and [`channel`] delivers it. [`heartbeat`] covers what a server
+//! cannot report itself.
 
 mod channel;
+mod failure;
 mod forecast;
+mod heartbeat;
+mod mail;
 mod message;
+mod replies;
 mod tracker;
+mod webhook;
 
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
-pub(crate) use channel::{MailServer, mailbox};
 use custos_core::{
     ErrorKind, Timestamp,
     health::{ClusterAlarmKind::AlarmsUndelivered, HealthIssue, Severity},
@@ -21,6 +26,7 @@ use custos_ledger::maintenance::GetMaintenance;
 use custos_ports::{Clock, Ledger, LedgerExt};
 use serde::{Deserialize, Serialize};
 use tokio::{
+    sync::watch,
     task::spawn_blocking,
     time::{Instant, sleep, timeout},
 };
@@ -31,6 +37,10 @@ use self::{
     forecast::Forecast,
     message::{Event, Message},
     tracker::{Alarm, Delivered, Tracker},
+};
+pub(crate) use self::{
+    mail::{MailServer, mailbox},
+    webhook::WebhookFormat,
 };
 use crate::{
     ServerError,
@@ -70,6 +80,21 @@ struct State {
 impl Alarms {
     /// Never returns.
     pub(crate) async fn run(self) {
+        // A server that keeps crashing before its first check sends no heartbeat.
+        let (report_working, is_working) = watch::channel(false);
+        let (report_failure, heartbeat_failure) = watch::channel(None);
+        tokio::join!(
+            self.check_and_deliver(report_working, heartbeat_failure),
+            heartbeat::run(&self.config, is_working, report_failure),
+        );
+    }
+
+    async fn check_and_deliver(
+        &self,
+        is_working: watch::Sender<bool>,
+        heartbeat_failure: watch::Receiver<Option<String>>,
+    ) {
+        let channels = Channel::all(&self.config);
         let stored = durable_file::read_text(&self.data_dir.join(STATE_FILE)).ok().flatten();
         let mut state: State =
             stored.and_then(|it| serde_json::from_str(&it).ok()).unwrap_or_default();
@@ -78,8 +103,8 @@ impl Alarms {
         loop {
             sleep(interval).await;
             let (before, now) = (state.clone(), self.clock.now());
-            self.check(&mut state, now).await;
-            for channel in Channel::all(&self.config) {
+            let has_ledger = self.check(&mut state, now).await;
+            for &channel in &channels {
                 let name = channel.to_string();
                 if failures.get(&name).is_some_and(|it| it.0.elapsed() < interval * RETRY_CHECKS) {
                     continue;
@@ -94,7 +119,11 @@ impl Alarms {
                     }
                 };
             }
+            let is_heard = channels.is_empty()
+                || channels.iter().any(|it| !failures.contains_key(&it.to_string()));
+            is_working.send_replace(has_ledger && is_heard);
             let failure = failures.values().next().map(|it| it.1.clone());
+            let failure = failure.or_else(|| heartbeat_failure.borrow().clone());
             self.gateway.set_own_alarm(AlarmsUndelivered, failure);
             if state != before {
                 self.save(&state).await;
@@ -120,9 +149,11 @@ impl Alarms {
         Ok(())
     }
 
-    async fn check(&self, state: &mut State, now: Timestamp) {
+    /// Returns whether the ledger has responded.
+    async fn check(&self, state: &mut State, now: Timestamp) -> bool {
         let found = timeout(CHECK_TIME_MAX, self.of_cluster(&mut state.forecast, now)).await;
         let found = found.unwrap_or_else(|_| Err("no response within a minute".into()));
+        let has_ledger = found.is_ok();
         let mut found = found.unwrap_or_else(|error| {
             let message = format!("uploads and playback have stopped: {}", with_causes(&*error));
             // Nothing is known about the other problems, so none of them counts as resolved.
@@ -130,6 +161,7 @@ impl Alarms {
         });
         found.extend(self.of_data_volume());
         state.tracker.observe(found);
+        has_ledger
     }
 
     async fn of_cluster(
@@ -192,7 +224,7 @@ pub(crate) fn server_name(config: &ServerConfig) -> String {
     config.console().and_then(|it| it.url.clone()).unwrap_or_else(|| config.listen.to_string())
 }
 
-/// Sends a test message to every channel. Returns a line for each.
+/// Sends a test message to every channel, and one heartbeat. Returns a line for each.
 pub(crate) async fn test(server: &ServerConfig, time: Timestamp) -> Result<String, ServerError> {
     let Some(config) = server.gateway.as_ref().and_then(|it| it.alarms.as_ref()) else {
         let message = "the configuration has no table [alarms]; add it, or run `custosd init` with \
@@ -215,6 +247,17 @@ pub(crate) async fn test(server: &ServerConfig, time: Timestamp) -> Result<Strin
                 language,
                 "A test message went to {channel}.",
                 "已向 {channel} 发送测试消息。"
+            )),
+            Err(error) => failed.push(error),
+        }
+    }
+    if let Some(url) = &config.heartbeat {
+        let monitor = channel::public_part(url);
+        match heartbeat::call(url, language).await {
+            Ok(()) => sent.push(say!(
+                language,
+                "A heartbeat went to {monitor}.",
+                "已向 {monitor} 发送心跳。"
             )),
             Err(error) => failed.push(error),
         }

@@ -3,10 +3,8 @@
 use custos_core::{Timestamp, health::ClusterAlarm};
 use serde::{Deserialize, Serialize};
 
-use super::message::Event;
+use super::{failure::UNDELIVERED, message::Event};
 use crate::config::AlarmsConfig;
-
-use super::channel::UNDELIVERED;
 
 /// An alarm ends after this many checks without it, so that a loose cable causes one message.
 const CHECKS_TO_RESOLVE: u32 = 3;

@@ -22,8 +22,8 @@ pub(crate) use resolve::origin_of;
 pub(crate) use resolved::{
     AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig,
     DiskConfig, GatewayConfig, LedgerConfig, LogFormat, LogOptions, MailConfig, MediaConfig,
-    Process, RaftConfig, RateLimits, ScrubConfig, ServerConfig, StationsConfig, StorageConfig,
-    TelemetryOptions, TlsFiles,
+    OauthConfig, Process, RaftConfig, RateLimits, ScrubConfig, ServerConfig, StationsConfig,
+    StorageConfig, TelemetryOptions, TlsFiles,
 };
 
 use crate::{ServerError, durable_file};

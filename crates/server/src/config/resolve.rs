@@ -15,11 +15,11 @@ use tracing_subscriber::EnvFilter;
 
 use super::{
     AlarmsConfig, BackupConfig, BucketConfig, CheckpointsConfig, ColdConfig, ConsoleConfig,
-    DiskConfig, GatewayConfig, LedgerConfig, MailConfig, MediaConfig, Process, RaftConfig,
-    ServerConfig, StationsConfig, StorageConfig, TlsFiles,
+    DiskConfig, GatewayConfig, LedgerConfig, MailConfig, MediaConfig, OauthConfig, Process,
+    RaftConfig, ServerConfig, StationsConfig, StorageConfig, TlsFiles,
     file::{ConfigFile, DiskEntry, NodeTable, Role},
 };
-use crate::alarms::{MailServer, mailbox};
+use crate::alarms::{MailServer, WebhookFormat, mailbox};
 
 const CLUSTER_NAME_BYTES_MAX: usize = 128;
 const LABEL_BYTES_MAX: usize = 64;
@@ -271,24 +271,33 @@ fn backup(table: &BackupConfig, dir: &Path) -> Result<BackupConfig, String> {
 }
 
 fn alarms(table: &AlarmsConfig, dir: &Path) -> Result<AlarmsConfig, String> {
-    match &table.webhook {
-        Some(url) => {
-            let is_url = origin_of(url).is_some() && url.parse::<hyper::Uri>().is_ok();
-            ensure(is_url, "alarms.webhook", url, URL)?;
+    for (key, url) in [("alarms.webhook", &table.webhook), ("alarms.heartbeat", &table.heartbeat)] {
+        if let Some(url) = url {
+            ensure(origin_of(url).is_some() && url.parse::<hyper::Uri>().is_ok(), key, url, URL)?;
         }
-        None if table.mail.is_none() => {
-            return Err("alarms needs `webhook` or a table [alarms.mail]".to_owned());
-        }
-        None => {}
+    }
+    if !table.has_recipients() && table.heartbeat.is_none() {
+        return Err("alarms needs `webhook`, `heartbeat` or a table [alarms.mail]".to_owned());
+    }
+    if table.webhook_format.is_some() && table.webhook.is_none() {
+        return Err("alarms.webhook_format needs alarms.webhook".to_owned());
+    }
+    let format = table.webhook_format.or(table.webhook.as_deref().map(WebhookFormat::of_url));
+    let (key, secret_file) = ("alarms.webhook_secret_file", table.webhook_secret_file.as_ref());
+    if secret_file.is_some() && !format.is_some_and(WebhookFormat::can_sign) {
+        return Err(format!(
+            "{key} needs a webhook of DingTalk or Feishu; remove it, or set alarms.webhook_format"
+        ));
     }
     Ok(AlarmsConfig {
+        webhook_secret_file: secret_file.map(|it| path(dir, key, it)).transpose()?,
         mail: table.mail.as_ref().map(|it| mail(it, dir)).transpose()?,
         ..table.clone()
     })
 }
 
 fn mail(table: &MailConfig, dir: &Path) -> Result<MailConfig, String> {
-    let MailConfig { to, from, server, user, password_file, ca_file } = table;
+    let MailConfig { to, from, server, user, password_file, ca_file, .. } = table;
     ensure((1..=RECIPIENTS_MAX).contains(&to.len()), "alarms.mail.to", to, "1 to 16 addresses")?;
     for (key, address) in
         to.iter().map(|it| ("alarms.mail.to", it)).chain([("alarms.mail.from", from)])
@@ -299,6 +308,21 @@ fn mail(table: &MailConfig, dir: &Path) -> Result<MailConfig, String> {
     let parsed: MailServer = server.parse().map_err(|expected| invalid(key, server, expected))?;
     let expected = "smtps:// or smtp://, because a password is never sent without encryption";
     ensure(parsed.is_encrypted() || user.is_none(), key, server, expected)?;
+    let expected = "smtps:// or smtp://, because legacy_tls is set";
+    ensure(parsed.is_encrypted() || !table.legacy_tls, key, server, expected)?;
+    if let Some(name) = &table.hello_name {
+        let is_valid = (1..=255).contains(&name.len())
+            && name.bytes().all(|it| it.is_ascii_alphanumeric() || b".-_:[]".contains(&it));
+        ensure(is_valid, "alarms.mail.hello_name", name, "a name such as custos.agency.example")?;
+    }
+    if let Some(table) = &table.oauth {
+        required(
+            user.as_ref(),
+            "alarms.mail.user",
+            "the mailbox from which the application sends",
+        )?;
+        oauth(table)?;
+    }
     if user.is_some() != password_file.is_some() {
         return Err(
             "alarms.mail.user and alarms.mail.password_file must be given together".to_owned()
@@ -310,6 +334,20 @@ fn mail(table: &MailConfig, dir: &Path) -> Result<MailConfig, String> {
         ca_file: file("alarms.mail.ca_file", ca_file)?,
         ..table.clone()
     })
+}
+
+fn oauth(OauthConfig { token_url, client_id, .. }: &OauthConfig) -> Result<(), String> {
+    let url: hyper::Uri = token_url.parse().unwrap_or_default();
+    let is_local = matches!(url.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
+    let is_valid =
+        origin_of(token_url).is_some() && (url.scheme_str() == Some("https") || is_local);
+    ensure(
+        is_valid,
+        "alarms.mail.oauth.token_url",
+        token_url,
+        "an address that starts with https://",
+    )?;
+    ensure(!client_id.is_empty(), "alarms.mail.oauth.client_id", client_id, "the application's ID")
 }
 
 fn stations(

@@ -9,7 +9,7 @@ use custos_core::{ChunkSize, ErasureProfile, Labels, NodeRole, records::RecordsP
 use custos_ledger_node::{Endorser, Witness};
 use serde::{Deserialize, Serialize};
 
-use crate::language::Language;
+use crate::{alarms::WebhookFormat, language::Language};
 
 /// The configuration of one `custosd` process.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -344,10 +344,25 @@ pub(crate) struct AlarmsConfig {
     pub(crate) repeat_hours: u32,
     /// After this long without a message, the server reports that all is well; 0 for never.
     pub(crate) report_days: u32,
-    /// HTTP or HTTPS address to which each message is posted as JSON.
+    /// HTTP or HTTPS address to which each message is posted, such as that of a chat robot.
     pub(crate) webhook: Option<String>,
+    /// What the webhook expects: `"dingtalk"`, `"wecom"`, `"feishu"`, `"slack"`, `"teams"`, or the
+    /// general format `"json"`. Default: recognized by the address.
+    pub(crate) webhook_format: Option<WebhookFormat>,
+    /// File with the signing secret of a robot of DingTalk or Feishu.
+    pub(crate) webhook_secret_file: Option<PathBuf>,
+    /// HTTP or HTTPS address of an outside monitor, which the server calls while it works.
+    pub(crate) heartbeat: Option<String>,
+    /// Time between two calls of that address.
+    pub(crate) heartbeat_seconds: NonZeroU32,
     /// With this table, each message goes out by mail.
     pub(crate) mail: Option<MailConfig>,
+}
+
+impl AlarmsConfig {
+    pub(crate) fn has_recipients(&self) -> bool {
+        self.webhook.is_some() || self.mail.is_some()
+    }
 }
 
 impl Default for AlarmsConfig {
@@ -358,6 +373,10 @@ impl Default for AlarmsConfig {
             repeat_hours: 24,
             report_days: 7,
             webhook: None,
+            webhook_format: None,
+            webhook_secret_file: None,
+            heartbeat: None,
+            heartbeat_seconds: NonZeroU32::new(60).expect("not zero"),
             mail: None,
         }
     }
@@ -377,8 +396,28 @@ pub(crate) struct MailConfig {
     pub(crate) user: Option<String>,
     /// File with the password of that account; give both or neither.
     pub(crate) password_file: Option<PathBuf>,
-    /// PEM file of an authority to trust besides those of the system.
+    /// PEM file of an authority to trust besides those of the system, or of the mail server's own
+    /// certificate.
     pub(crate) ca_file: Option<PathBuf>,
+    /// Name with which this machine greets the mail server. Default: its full name, or its address.
+    pub(crate) hello_name: Option<String>,
+    /// Whether to connect through the program `openssl`, which also has older ciphers. Default: `false`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) legacy_tls: bool,
+    /// With this table, `user` signs in with OAuth 2.0, as Microsoft 365 requires. `password_file`
+    /// then has the client secret of the application.
+    pub(crate) oauth: Option<OauthConfig>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OauthConfig {
+    /// HTTPS address of the token endpoint.
+    pub(crate) token_url: String,
+    /// ID of the application.
+    pub(crate) client_id: String,
+    /// Scope of the token. Default: `"https://outlook.office365.com/.default"`.
+    pub(crate) scope: Option<String>,
 }
 
 /// The issuer of the certificates of stations.

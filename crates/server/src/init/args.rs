@@ -9,10 +9,11 @@ use std::{
 use clap::Args;
 use custos_backup::BackupLocation;
 use custos_core::{ErasureProfile, is_node_name};
+use rustls::pki_types::{CertificateDer, pem::PemObject};
 use serde::Serialize;
 
 use super::{ServiceKind, machine, secrets};
-use crate::language::Language;
+use crate::{alarms::WebhookFormat, language::Language};
 
 #[derive(Debug, Args)]
 pub(crate) struct InitArgs {
@@ -27,7 +28,7 @@ pub(crate) struct InitArgs {
     pub(super) dir: Option<PathBuf>,
     #[command(flatten)]
     pub(super) answers: Answers,
-    /// File with the password of --mail-user; it is copied
+    /// File with the password of --mail-user, or the secret of --mail-oauth-client; it is copied
     #[arg(long, value_name = "FILE", help_heading = "Alarms")]
     pub(super) mail_password_file: Option<PathBuf>,
     /// Rebuild a server from this directory, which --keep has written, its backups and its disks
@@ -98,9 +99,33 @@ pub(super) struct Answers {
     /// Account at the mail server
     #[arg(long, value_name = "NAME", help_heading = "Alarms")]
     mail_user: Option<String>,
-    /// Post alarms as JSON to this address
+    /// PEM file with the certificate of the mail server, or of its authority; it is copied
+    #[arg(long = "mail-ca-file", value_name = "FILE", value_parser = certificates, help_heading = "Alarms")]
+    mail_ca: Option<String>,
+    /// Name with which this machine greets the mail server [default: its full name, or its address]
+    #[arg(long, value_name = "NAME", help_heading = "Alarms")]
+    mail_hello_name: Option<String>,
+    /// Reach the mail server through the program openssl, which also has older ciphers
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "Alarms")]
+    mail_legacy_tls: Option<bool>,
+    /// Sign in to the mail server with OAuth 2.0 at this token endpoint, as Microsoft 365 requires
+    #[arg(long, value_name = "URL", help_heading = "Alarms")]
+    mail_oauth_url: Option<String>,
+    /// ID of the application at that endpoint
+    #[arg(long, value_name = "ID", requires = "mail_oauth_url", help_heading = "Alarms")]
+    mail_oauth_client: Option<String>,
+    /// Post alarms to this robot of DingTalk, WeCom, Feishu, Slack or Teams, or as JSON to any other address
     #[arg(long, value_name = "URL", help_heading = "Alarms")]
     webhook: Option<String>,
+    /// What the webhook expects [default: recognized by its address]
+    #[arg(long, value_enum, value_name = "FORMAT", help_heading = "Alarms")]
+    webhook_format: Option<WebhookFormat>,
+    /// File with the signing secret of a robot of DingTalk or Feishu; it is copied
+    #[arg(long = "webhook-secret-file", value_name = "FILE", value_parser = content, help_heading = "Alarms")]
+    webhook_secret: Option<String>,
+    /// Call this address of an outside monitor every minute, so that it notices a dead server
+    #[arg(long, value_name = "URL", help_heading = "Alarms")]
+    heartbeat: Option<String>,
     /// Address of a witness that cosigns the custody log
     #[arg(
         long,
@@ -126,6 +151,25 @@ pub(super) fn host(text: &str) -> Result<String, String> {
             Err("must be a name or an IP address of this server, without https:// and port".into())
         }
     }
+}
+
+/// Reads a file. An empty name turns the option off.
+fn content(file: &str) -> Result<String, String> {
+    if file.is_empty() {
+        return Ok(String::new());
+    }
+    let text = secrets::read(Path::new(file)).map_err(|it| it.to_string())?;
+    if text.trim().is_empty() {
+        Err("the file is empty".into())
+    } else {
+        Ok(text.trim().to_owned())
+    }
+}
+
+fn certificates(file: &str) -> Result<String, String> {
+    let text = content(file)?;
+    let is_valid = text.is_empty() || CertificateDer::from_pem_slice(text.as_bytes()).is_ok();
+    if is_valid { Ok(text) } else { Err("the file has no certificate in PEM format".into()) }
 }
 
 fn node_name(text: &str) -> Result<String, String> {

@@ -111,6 +111,13 @@ pub(super) fn values(
     {
         return Err(invalid("--mail-server needs --mail-to"));
     }
+    if plan.webhook.is_empty() && (plan.webhook_format.is_some() || !plan.webhook_secret.is_empty())
+    {
+        return Err(invalid("--webhook-format and --webhook-secret-file need --webhook"));
+    }
+    if plan.mail_application() == Some("") {
+        return Err(invalid("--mail-oauth-url needs --mail-oauth-client"));
+    }
     config::parse(&plan.configuration(), &layout.etc, &|_| None).map_err(invalid)?;
     let (profile, language) = (plan.profile(), plan.language);
     if plan.disk_dirs().len() < profile.total() {

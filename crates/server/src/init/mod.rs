@@ -199,7 +199,10 @@ impl Run {
 
     fn confirm(&mut self) -> Result<(), ServerError> {
         let Plan { language, mail_user, mail_to, .. } = &self.plan;
-        let is_known = self.earlier.newest().is_some_and(|it| it.mail_user == *mail_user)
+        let is_same_account = |it: &Plan| {
+            it.mail_user == *mail_user && it.mail_application() == self.plan.mail_application()
+        };
+        let is_known = self.earlier.newest().is_some_and(is_same_account)
             && self.layout.etc.join(MAIL_PASSWORD_FILE).exists();
         if !mail_user.is_empty() && !mail_to.is_empty() && self.mail_password.is_none() && !is_known
         {
@@ -208,7 +211,7 @@ impl Run {
                     "the mail account {mail_user} needs --mail-password-file"
                 )));
             }
-            self.mail_password = Some(questions::mail_password(*language)?);
+            self.mail_password = Some(questions::mail_password(&self.plan)?);
         }
         if self.args.yes {
             return Ok(());
@@ -307,6 +310,7 @@ impl Run {
                 Readers::OwnerOnly,
             )?;
         }
+        self.write_copied_files()?;
         if !self.is_edited {
             // The address of a webhook is a secret.
             durable_file::replace(
@@ -321,6 +325,20 @@ impl Run {
         }
         for path in [layout.config(), layout.etc.join("tls"), layout.etc.join("keys")] {
             service.give(&path)?;
+        }
+        Ok(())
+    }
+
+    /// A file that somebody has replaced by hand stays until its option changes.
+    fn write_copied_files(&self) -> Result<(), ServerError> {
+        let Earlier { draft, finished } = &self.earlier;
+        for file @ (name, text) in self.plan.copied_files() {
+            let path = self.layout.etc.join(name);
+            let has_changed =
+                draft.iter().chain(finished).any(|it| !it.copied_files().contains(&file));
+            if has_changed || !text.is_empty() && !path.exists() {
+                durable_file::replace(&path, text.as_bytes(), Readers::OwnerOnly)?;
+            }
         }
         Ok(())
     }

@@ -18,6 +18,7 @@ use super::{
 use crate::{
     ServerError,
     adapters::entropy::SystemEntropy,
+    alarms::WebhookFormat,
     durable_file::{self, Readers},
     language::Language,
 };
@@ -25,6 +26,8 @@ use crate::{
 /// Has the plan of a finished installation, beside its configuration and among the kept keys.
 pub(super) const PLAN_FILE: &str = "init.toml";
 pub(super) const MAIL_PASSWORD_FILE: &str = "keys/mail-password";
+const MAIL_CA_FILE: &str = "tls/mail-ca.pem";
+const WEBHOOK_SECRET_FILE: &str = "keys/webhook-secret";
 
 /// The fields have the names of the options. An empty text means that something is not used.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -52,7 +55,15 @@ pub(super) struct Plan {
     pub(super) mail_server: String,
     pub(super) mail_from: String,
     pub(super) mail_user: String,
+    pub(super) mail_ca: String,
+    pub(super) mail_hello_name: String,
+    pub(super) mail_legacy_tls: bool,
+    pub(super) mail_oauth_url: String,
+    pub(super) mail_oauth_client: String,
     pub(super) webhook: String,
+    pub(super) webhook_format: Option<WebhookFormat>,
+    pub(super) webhook_secret: String,
+    pub(super) heartbeat: String,
     pub(super) witness: String,
     pub(super) witness_key: String,
     pub(super) time_stamp_url: String,
@@ -104,6 +115,11 @@ impl Plan {
 
     pub(super) fn with(&self, answers: &Table) -> Result<Self, ServerError> {
         let mut table = self.table()?;
+        // These belong to the robot that is replaced.
+        if answers.get("webhook").is_some_and(|it| Some(it) != table.get("webhook")) {
+            table.remove("webhook_format");
+            table.remove("webhook_secret");
+        }
         table.extend(answers.clone());
         let mut plan: Self = table.try_into().map_err(invalid)?;
         plan.mail_to.retain(|it| !it.is_empty());
@@ -132,6 +148,20 @@ impl Plan {
     }
 
     pub(super) fn has_alarms(&self) -> bool {
+        self.has_recipients() || !self.heartbeat.is_empty()
+    }
+
+    /// Returns the name and content of each file that the plan carries, so that a restore has it too.
+    pub(super) fn copied_files(&self) -> [(&'static str, &str); 2] {
+        [(MAIL_CA_FILE, self.mail_ca.as_str()), (WEBHOOK_SECRET_FILE, self.webhook_secret.as_str())]
+    }
+
+    /// Returns the application whose secret takes the place of the mail password.
+    pub(super) fn mail_application(&self) -> Option<&str> {
+        (!self.mail_oauth_url.is_empty()).then_some(self.mail_oauth_client.as_str())
+    }
+
+    pub(super) fn has_recipients(&self) -> bool {
         !self.mail_to.is_empty() || !self.webhook.is_empty()
     }
 
@@ -221,20 +251,38 @@ impl Plan {
             "\n# `custosd alarms test` sends a test message.\n[alarms]\nlanguage = {language}\n"
         );
         text += &line("webhook", &self.webhook);
-        if let Some(first) = self.mail_to.first() {
-            let user = Some(&self.mail_user).filter(|it| it.contains('@'));
-            let from = Some(&self.mail_from).filter(|it| !it.is_empty()).or(user).unwrap_or(first);
-            let to: Vec<_> = self.mail_to.iter().map(quoted).collect();
-            text += &format!("\n[alarms.mail]\nto = [{}]\n", to.join(", "));
-            text += &[
-                line("from", from),
-                line("server", &self.mail_server),
-                line("user", &self.mail_user),
-            ]
-            .concat();
-            if !self.mail_user.is_empty() {
-                text += &line("password_file", MAIL_PASSWORD_FILE);
-            }
+        if let Some(format) = self.webhook_format {
+            let format = Value::try_from(format).expect("a plain value");
+            text += &format!("webhook_format = {format}\n");
+        }
+        if !self.webhook_secret.is_empty() {
+            text += &line("webhook_secret_file", WEBHOOK_SECRET_FILE);
+        }
+        text + &line("heartbeat", &self.heartbeat) + &self.mail_tables()
+    }
+
+    fn mail_tables(&self) -> String {
+        let Some(first) = self.mail_to.first() else { return String::new() };
+        let user = Some(&self.mail_user).filter(|it| it.contains('@'));
+        let from = Some(&self.mail_from).filter(|it| !it.is_empty()).or(user).unwrap_or(first);
+        let to: Vec<_> = self.mail_to.iter().map(quoted).collect();
+        let mut text = format!("\n[alarms.mail]\nto = [{}]\n", to.join(", "));
+        text += &line("from", from);
+        text += &line("server", &self.mail_server);
+        text += &line("user", &self.mail_user);
+        if !self.mail_user.is_empty() {
+            text += &line("password_file", MAIL_PASSWORD_FILE);
+        }
+        if !self.mail_ca.is_empty() {
+            text += &line("ca_file", MAIL_CA_FILE);
+        }
+        text += &line("hello_name", &self.mail_hello_name);
+        if self.mail_legacy_tls {
+            text += "legacy_tls = true\n";
+        }
+        if let Some(client) = self.mail_application() {
+            let (url, client) = (quoted(&self.mail_oauth_url), quoted(client));
+            text += &format!("\n[alarms.mail.oauth]\ntoken_url = {url}\nclient_id = {client}\n");
         }
         text
     }

@@ -12,7 +12,9 @@ pub(crate) fn precautions(config: &ServerConfig) -> Precautions {
     let to = gateway.and_then(|it| it.backup.as_ref()).map(|it| it.to.clone());
     let records = config.ledger.as_ref().map(|_| config.data_dir.clone());
     Precautions {
-        sends_alarms: gateway.is_some_and(|it| it.alarms.is_some()),
+        sends_alarms: gateway
+            .and_then(|it| it.alarms.as_ref())
+            .is_some_and(|it| it.has_recipients()),
         backup_place: Arc::new(move || match (&to, &records) {
             (Some(to), Some(records)) => place(to, records),
             _ => BackupPlace::Unknown,

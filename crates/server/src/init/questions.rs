@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     ServerError,
-    alarms::{MailServer, mailbox},
+    alarms::{MailServer, WebhookFormat, mailbox},
     config::origin_of,
     language::{Language, say},
 };
@@ -49,6 +49,8 @@ pub(super) fn ask_all(plan: &mut Plan, given: &Table, layout: &Layout) -> Result
     storage(plan, &is_open, layout)?;
     checks::directories(plan, layout)?;
     mail(plan, &is_open)?;
+    webhook(plan, &is_open)?;
+    heartbeat(plan, &is_open)?;
     services(plan, &is_open)
 }
 
@@ -66,6 +68,8 @@ fn check_options(plan: &Plan, is_open: &dyn Fn(&str) -> bool, layout: &Layout) -
     }
     let urls = [
         ("--webhook", &plan.webhook),
+        ("--heartbeat", &plan.heartbeat),
+        ("--mail-oauth-url", &plan.mail_oauth_url),
         ("--time-stamp-url", &plan.time_stamp_url),
         ("--witness", &plan.witness),
     ];
@@ -241,17 +245,72 @@ fn mail(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
         );
         plan.mail_user = ask(&question, "", |it| Ok(it.to_owned()))?;
     }
+    let is_microsoft = plan.mail_server.contains("://smtp.office365.com");
+    if is_microsoft && !plan.mail_user.is_empty() && is_open("mail_oauth_url") {
+        mail_application(plan)?;
+    }
     Ok(())
+}
+
+fn mail_application(plan: &mut Plan) -> Result<()> {
+    let language = plan.language;
+    let question = say!(
+        language,
+        "Microsoft 365 usually needs a registered application in place of a password.\nWhat is the address of its OAuth 2.0 token endpoint (v2)?",
+        "Microsoft 365 通常不接受密码，需要注册应用。\n其 OAuth 2.0 令牌终结点（v2）的地址是什么？"
+    );
+    plan.mail_oauth_url = optional_url(&question, language)?;
+    if !plan.mail_oauth_url.is_empty() {
+        let question = say!(language, "What is the ID of the application?", "应用程序 ID 是什么？");
+        plan.mail_oauth_client = ask(&question, "", |it| {
+            if it.is_empty() { Err(invalid(&question)) } else { Ok(it.to_owned()) }
+        })?;
+    }
+    Ok(())
+}
+
+fn webhook(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
+    let language = plan.language;
+    if is_open("webhook") {
+        let question = say!(
+            language,
+            "Which webhook shall get alarms? It can be a robot of DingTalk, WeCom, Feishu, Slack or Teams.\nIf the robot needs a keyword, choose Custos.",
+            "告警发到哪个 Webhook 地址？可以是钉钉、企业微信、飞书、Slack 或 Teams 的机器人。\n如机器人需要关键词，请设为 Custos。"
+        );
+        plan.webhook = optional_url(&question, language)?;
+    }
+    let format = plan.webhook_format.unwrap_or_else(|| WebhookFormat::of_url(&plan.webhook));
+    if format.can_sign() && is_open("webhook_secret") {
+        let question = say!(
+            language,
+            "What is the signing secret of the robot? It is not shown. Enter skips this.",
+            "机器人的加签密钥是什么？输入时不显示。未启用加签则按回车键。"
+        );
+        plan.webhook_secret = ask_hidden(&question)?.to_string();
+    }
+    Ok(())
+}
+
+fn heartbeat(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
+    if plan.has_recipients() && is_open("heartbeat") {
+        let question = say!(
+            plan.language,
+            "A server that is down sends no alarm, but an outside monitor can miss its heartbeat.\nWhich address shall the server call every minute?",
+            "服务器宕机时无法发出告警，但外部监控可以发现心跳中断。\n服务器每分钟向哪个地址发送心跳？"
+        );
+        plan.heartbeat = optional_url(&question, plan.language)?;
+    }
+    Ok(())
+}
+
+fn optional_url(question: &str, language: Language) -> Result<String> {
+    let question = say!(language, "{question} Enter skips this.", "{question}按回车键跳过。");
+    ask(&question, "", |it| url(it, language))
 }
 
 fn services(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
     let language = plan.language;
     for (key, value, question) in [
-        (
-            "webhook",
-            &mut plan.webhook,
-            say!(language, "Which webhook shall get alarms?", "告警发到哪个 Webhook 地址？"),
-        ),
         (
             "time_stamp_url",
             &mut plan.time_stamp_url,
@@ -272,11 +331,7 @@ fn services(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
         ),
     ] {
         if is_open(key) {
-            *value = ask(
-                &say!(language, "{question} Enter skips this.", "{question}按回车键跳过。"),
-                "",
-                |it| url(it, language),
-            )?;
+            *value = optional_url(&question, language)?;
         }
     }
     if !plan.witness.is_empty() && is_open("witness_key") {
@@ -297,21 +352,31 @@ fn services(plan: &mut Plan, is_open: &dyn Fn(&str) -> bool) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn mail_password(language: Language) -> Result<Zeroizing<String>> {
+pub(super) fn mail_password(plan: &Plan) -> Result<Zeroizing<String>> {
+    ask_hidden(&match plan.mail_application() {
+        Some(_) => say!(
+            plan.language,
+            "What is the client secret of the application? It is not shown.",
+            "应用的客户端密码是什么？输入时不显示。"
+        ),
+        None => say!(
+            plan.language,
+            "What is the password of the mail account? It is not shown.",
+            "邮箱账号的密码或授权码是什么？输入时不显示。"
+        ),
+    })
+}
+
+fn ask_hidden(question: &str) -> Result<Zeroizing<String>> {
     let terminal = tcgetattr(io::stdin()).ok();
     let set = |modes: &_| tcsetattr(io::stdin(), OptionalActions::Now, modes).unwrap_or_default();
     if let Some(mut silent) = terminal.clone() {
         silent.local_modes = (silent.local_modes - LocalModes::ECHO) | LocalModes::ECHONL;
         set(&silent);
     }
-    let question = say!(
-        language,
-        "What is the password of the mail account? It is not shown.",
-        "邮箱账号的密码或授权码是什么？输入时不显示。"
-    );
-    let password = ask(&question, "", |it| Ok(Zeroizing::new(it.to_owned())));
+    let answer = ask(question, "", |it| Ok(Zeroizing::new(it.to_owned())));
     terminal.iter().for_each(set);
-    password
+    answer
 }
 
 pub(super) fn confirm(language: Language) -> Result<()> {

@@ -25,7 +25,7 @@ pub(super) fn overview(plan: &Plan) -> String {
         (plan.console_url(), plan.profile(), survival::room(plan), plan.data.display());
     let disks = plan.disk.iter().map(|it| it.display().to_string()).collect::<Vec<_>>().join(", ");
     let webhook = (!plan.webhook.is_empty()).then(|| "webhook".to_owned());
-    let alarms = match plan.has_alarms() {
+    let mut alarms = match plan.has_recipients() {
         true => plan.mail_to.iter().cloned().chain(webhook).collect::<Vec<_>>().join(", "),
         false => say!(
             language,
@@ -33,6 +33,9 @@ pub(super) fn overview(plan: &Plan) -> String {
             "【磁盘故障时无人收到通知】；请添加 --mail-to 或 --webhook"
         ),
     };
+    if !plan.heartbeat.is_empty() {
+        alarms += &say!(language, "; heartbeat to a monitor", "；向外部监控发送心跳");
+    }
     let reach = match plan.listen().is_loopback() {
         true => say!(language, "only from this machine", "仅限本机访问"),
         false => say!(

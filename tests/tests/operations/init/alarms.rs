@@ -1,5 +1,8 @@
 //! Real faults reach a real mail server and a webhook.
 
+mod chat;
+mod mail;
+
 use std::{
     fs::{self, File},
     net::Ipv4Addr,
@@ -8,13 +11,15 @@ use std::{
 };
 
 use custos_tests::{
-    Authority, Process, Scratch, SingleServer, run_custosd, text, tool_dir, wait_until,
+    Authority, CliRun, Process, Scratch, SingleServer, run_custosd, text, tool_dir, wait_until,
 };
 use serde_json::{Value, json};
 
 use super::{LIMIT, edit};
 
 const RECIPIENT: &str = "it@agency.example";
+const PASSWORD: &str = "test password\r\n";
+const TRUST: &str = "ca_file = 'ca.pem'";
 
 struct Receivers {
     output: PathBuf,
@@ -28,8 +33,9 @@ impl Receivers {
         let tls =
             Authority::new(scratch.path()).issue_node("mail", &[], Ipv4Addr::LOCALHOST.into());
         let output = scratch.path().join("messages");
-        python.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/mail_server.py"));
-        python.args([tls.certificate, tls.key]).stdout(File::create(&output).expect("created"));
+        python.arg("-B").arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/mail_server.py"));
+        python.args([tls.certificate, tls.key]).arg(scratch.path());
+        python.stdout(File::create(&output).expect("created"));
         let receivers = Self { output, _process: Process::spawn("mail server", &mut python) };
         wait_until("the mail server", LIMIT, || !receivers.lines().is_empty());
         Some(receivers)
@@ -39,8 +45,14 @@ impl Receivers {
         fs::read_to_string(&self.output).expect("readable").lines().flat_map(str::parse).collect()
     }
 
-    fn url(&self, scheme: &str) -> String {
-        format!("{scheme}://127.0.0.1:{}", self.lines()[0][scheme])
+    fn messages(&self, to: &str) -> Vec<Value> {
+        self.lines().into_iter().filter(|it| it["to"] == to).collect()
+    }
+
+    /// The name of each server begins with its scheme.
+    fn url(&self, name: &str) -> String {
+        let scheme = name.split(' ').next().unwrap_or(name);
+        format!("{scheme}://127.0.0.1:{}", self.lines()[0][name])
     }
 
     #[track_caller]
@@ -50,6 +62,25 @@ impl Receivers {
             wait_until(&format!("{words} at {to}"), LIMIT, || self.lines().iter().any(has_words));
         }
     }
+}
+
+/// Runs `custosd alarms test` with a configuration that ends with these lines.
+fn send_test(scratch: &Scratch, alarms: &str) -> CliRun {
+    let config = format!(
+        "roles = ['gateway']\ndata_dir = 'd'\nlisten = '127.0.0.1:0'\nkey_file = 'k'\n\
+         ledger = ['https://127.0.0.1:0']\ntls = {{ ca = 'a', certificate = 'b', key = 'c' }}\n{alarms}"
+    );
+    let config = scratch.text_file("custosd.toml", &config);
+    run_custosd(["alarms", "test", "--config", &config.to_string_lossy()], &[])
+}
+
+fn send_mail(scratch: &Scratch, server: &str, password: &str, more: &str) -> CliRun {
+    scratch.text_file("password", password);
+    let table = format!(
+        "[alarms.mail]\nto = ['{RECIPIENT}']\nfrom = '{RECIPIENT}'\nserver = '{server}'\n\
+         user = 'custos'\npassword_file = 'password'\n{more}"
+    );
+    send_test(scratch, &table)
 }
 
 #[test]
@@ -120,29 +151,15 @@ fn a_failed_disk_a_stale_backup_and_filling_disks_are_sent_and_resolved() {
 fn a_test_message_is_sent_only_over_the_encryption_that_is_configured() {
     let scratch = Scratch::new("alarms");
     let Some(receivers) = Receivers::start(&scratch) else { return };
-    let send = |alarms: &str| {
-        let config = format!(
-            "roles = ['gateway']\ndata_dir = 'd'\nlisten = '127.0.0.1:0'\nkey_file = 'k'\n\
-             ledger = ['https://127.0.0.1:0']\ntls = {{ ca = 'a', certificate = 'b', key = 'c' }}\n{alarms}"
-        );
-        let config = scratch.text_file("custosd.toml", &config);
-        run_custosd(["alarms", "test", "--config", &config.to_string_lossy()], &[])
-    };
-    let mail = |server: &str, password: &str, more: &str| {
-        scratch.text_file("password", password);
-        send(&format!(
-            "[alarms.mail]\nto = ['{RECIPIENT}']\nfrom = '{RECIPIENT}'\nserver = '{server}'\n\
-             user = 'custos'\npassword_file = 'password'\n{more}"
-        ))
-    };
-    let (password, trust) = ("test password\r\n", "ca_file = 'ca.pem'");
+    let send = |alarms: &str| send_test(&scratch, alarms);
+    let mail = |server: &str, password, more| send_mail(&scratch, server, password, more);
     for server in ["smtp", "smtps"].map(|it| receivers.url(it)) {
-        mail(&server, password, trust).expect_exit(0);
-        mail(&server, "wrong", trust).expect_exit(6).expect_message(&[RECIPIENT, "535"]);
-        mail(&server, password, "").expect_exit(6).expect_message(&["certificate"]);
+        mail(&server, PASSWORD, TRUST).expect_exit(0);
+        mail(&server, "wrong", TRUST).expect_exit(6).expect_message(&[RECIPIENT, "535"]);
+        mail(&server, PASSWORD, "").expect_exit(6).expect_message(&["certificate"]);
     }
     let without_tls = receivers.url("smtp+plain").replace("+plain", "");
-    mail(&without_tls, password, trust).expect_exit(6).expect_message(&["STARTTLS"]);
+    mail(&without_tls, PASSWORD, TRUST).expect_exit(6).expect_message(&["STARTTLS"]);
     let rejected = send(&format!("alarms.webhook = '{}/old-secret'", receivers.url("http")));
     assert!(!rejected.expect_exit(6).expect_message(&["status 404"]).stderr.contains("old-secret"));
     send("").expect_exit(2).expect_message(&["no table [alarms]"]);

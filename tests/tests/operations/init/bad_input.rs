@@ -39,6 +39,20 @@ fn a_wrong_plan_is_rejected_before_anything_is_written() {
         (&mail("smtp://localhost --mail-from nobody"), 2, "a mail address"),
         (&mail("smtp://localhost --mail-user a"), 2, "needs --mail-password-file"),
         (&mail("smtp+plain://localhost --mail-user a"), 2, "never sent without encryption"),
+        (&mail("smtp+plain://localhost --mail-legacy-tls"), 2, "because legacy_tls"),
+        (&mail("smtp://localhost --mail-hello-name a\nb"), 2, "hello_name"),
+        (&mail("smtp://localhost --mail-ca-file ./used/custosd.toml"), 2, "no certificate"),
+        (&mail("smtp://localhost --mail-oauth-url https://localhost"), 2, "--mail-oauth-client"),
+        (
+            &mail(
+                "smtp://localhost --mail-user a --mail-oauth-client b --mail-oauth-url http://127.0.0.2",
+            ),
+            2,
+            "starts with https://",
+        ),
+        ("--heartbeat localhost", 2, "alarms.heartbeat"),
+        ("--webhook-format slack", 2, "need --webhook"),
+        ("--webhook http://localhost:0 --webhook-secret-file ./used/custosd.toml", 2, "or Feishu"),
     ] {
         let in_scratch = |word: &str| match word.strip_prefix("./") {
             Some(name) => scratch.path().join(name).display().to_string(),

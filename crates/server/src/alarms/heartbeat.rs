@@ -1,0 +1,43 @@
+//! Calls an outside monitor, which raises its own alarm when the calls stop.
+
+use std::time::Duration;
+
+use tokio::{sync::watch, time::sleep};
+use tracing::warn;
+
+use super::{
+    channel::{public_part, web_client},
+    failure::Failure,
+};
+use crate::{config::AlarmsConfig, language::Language};
+
+/// Monitors tolerate a single lost call, so it raises no alarm.
+const FAILURES_TO_REPORT: u32 = 2;
+
+/// Calls the monitor, if there is one, for as long as the server `is_working`.
+pub(super) async fn run(
+    config: &AlarmsConfig,
+    mut is_working: watch::Receiver<bool>,
+    failure: watch::Sender<Option<String>>,
+) {
+    let Some(url) = &config.heartbeat else { return };
+    let mut failures = 0_u32;
+    while is_working.wait_for(|it| *it).await.is_ok() {
+        let error = call(url, config.language).await.err();
+        if let Some(error) = &error {
+            warn!(%error, "the heartbeat was not delivered");
+        }
+        failures = if error.is_some() { failures.saturating_add(1) } else { 0 };
+        failure.send_replace(error.filter(|_| failures >= FAILURES_TO_REPORT));
+        sleep(Duration::from_secs(config.heartbeat_seconds.get().into())).await;
+    }
+}
+
+pub(super) async fn call(url: &str, language: Language) -> Result<(), String> {
+    let cause = match web_client().get_response(url).await {
+        Ok(response) if (200..300).contains(&response.status) => return Ok(()),
+        Ok(response) => format!("status {}", response.status),
+        Err(error) => error.reason,
+    };
+    Err(Failure::from(cause).describe(format!("heartbeat {}", public_part(url)), language))
+}
