@@ -32,10 +32,12 @@ impl DecodeError {
 /// The kind of a [`DecodeError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Reason {
-    /// The program is not installed, or cannot start.
+    /// The program is not installed, cannot start, or fails on every file.
     MissingProgram,
     /// The program cannot be confined on this machine.
     Unconfined,
+    /// The program lacks a part that this work needs, or fails on input that Custos has made.
+    ToolFault,
     /// The file is in no format that can be decoded.
     Unrecognized,
     /// The decoder has rejected the content.
@@ -84,6 +86,7 @@ impl Reason {
         match self {
             Self::MissingProgram => "missing-program",
             Self::Unconfined => "unconfined",
+            Self::ToolFault => "tool-fault",
             Self::Unrecognized => "unrecognized",
             Self::Damaged => "damaged",
             Self::NoIndex => "no-index",
@@ -113,6 +116,7 @@ impl Reason {
             self,
             Self::MissingProgram
                 | Self::Unconfined
+                | Self::ToolFault
                 | Self::SourceFailed
                 | Self::OutputFailed
                 | Self::Cancelled

@@ -1,5 +1,6 @@
 //! Opens recordings with ffmpeg, and runs it on them.
 
+mod build;
 pub(crate) mod copies;
 pub(crate) mod encoding;
 pub(crate) mod feed;
@@ -10,6 +11,7 @@ pub(crate) mod pieces;
 pub(crate) mod probe;
 pub(crate) mod samples;
 pub(crate) mod survey;
+mod trial;
 
 use std::{
     path::{Path, PathBuf},
@@ -17,13 +19,13 @@ use std::{
     time::Duration,
 };
 
-use self::probe::Probe;
+use self::{build::Build, probe::Probe};
 use crate::{
     Control, FrameFormat, FrameReader, Limits, Program, Running, Sandbox, Source,
     error::{DecodeError, Reason, Result},
     rebuild_index,
     sandbox::{Output, append, program::locate},
-    timeline::{Timeline, WRAP_MICROS},
+    timeline::{Follower, Timeline},
     unpack_heif,
 };
 
@@ -45,9 +47,7 @@ pub struct Ffmpeg {
     sandbox: Sandbox,
     ffmpeg: PathBuf,
     ffprobe: PathBuf,
-    version: String,
-    /// Whether it has the filter `zscale`.
-    can_map_tones: bool,
+    build: Arc<Build>,
     duration_max: Duration,
 }
 
@@ -57,34 +57,26 @@ impl Ffmpeg {
         programs(None).is_ok()
     }
 
-    /// Checks that ffmpeg runs in the sandbox. `program` is its path, and ffprobe lies beside it.
+    /// Asks ffmpeg in the sandbox what it has. `program` is its path, and ffprobe lies beside it.
+    /// [`Self::try_out`] checks that they work.
     pub fn new(sandbox: Sandbox, program: Option<&Path>) -> Result<Self> {
         let (ffmpeg, ffprobe) = programs(program)?;
         let unusable = |why| Reason::MissingProgram.because(format!("{} {why}", ffmpeg.display()));
-        let about =
-            match sandbox.run(Program::new(&ffmpeg).arg("-encoders"), &Control::interactive()) {
-                Err(error) if error.reason.is_permanent() => {
-                    return Err(unusable("does not run; it must be ffmpeg itself, not a script"));
-                }
-                about => about?,
-            };
-        let version = about
-            .stderr
-            .split_once("ffmpeg version ")
-            .and_then(|it| it.1.split_whitespace().next());
-        let version = format!("ffmpeg {}", version.ok_or_else(|| unusable("is not ffmpeg"))?);
-        if !String::from_utf8_lossy(&about.stdout).contains(" libx264 ") {
-            return Err(unusable("lacks the encoder libx264"));
-        }
-        let can_map_tones = about.stderr.contains("--enable-libzimg");
-        Ok(Self {
-            sandbox,
-            ffmpeg,
-            ffprobe,
-            version,
-            can_map_tones,
-            duration_max: DEFAULT_DURATION_MAX,
-        })
+        let about = match sandbox.run(Program::new(&ffmpeg).arg("-codecs"), &Control::interactive())
+        {
+            Err(error) if error.reason.is_permanent() => {
+                return Err(unusable("does not run; it must be ffmpeg itself, not a script"));
+            }
+            about => about?,
+        };
+        let build = Build::parse(&about.stderr, &String::from_utf8_lossy(&about.stdout));
+        let build = Arc::new(build.ok_or_else(|| unusable("is not ffmpeg"))?);
+        Ok(Self { sandbox, ffmpeg, ffprobe, build, duration_max: DEFAULT_DURATION_MAX })
+    }
+
+    /// Whether both have the same version and codecs.
+    pub fn is_same_build(&self, other: &Self) -> bool {
+        self.build == other.build
     }
 
     /// Sets the duration above which a recording is refused. The default is eight hours.
@@ -95,16 +87,12 @@ impl Ffmpeg {
 
     /// Returns the name and version of the tool.
     pub fn version(&self) -> &str {
-        &self.version
+        &self.build.version
     }
 
     /// Finds out what a file holds, and checks that against the limits.
     pub fn open(&self, source: Arc<dyn Source>, control: &Control) -> Result<Recording> {
-        let (tiles, heif) = unpack_heif(&*source)?.unzip();
-        let source = tiles.map_or(source, |it| Arc::new(it));
-        let (probe, timeline, canvas) = Default::default();
-        let mut recording = Recording { tool: self.clone(), source, probe, timeline, canvas };
-        recording.probe = Probe { heif, ..recording.find_tracks(control)? };
+        let mut recording = Recording::probed(self, source, control)?;
         recording.settle_time(control)?;
         self.check_duration(recording.probe.duration)?;
         Ok(recording)
@@ -160,6 +148,16 @@ pub struct Recording {
 }
 
 impl Recording {
+    /// Finds the tracks, but not yet the timeline.
+    fn probed(tool: &Ffmpeg, source: Arc<dyn Source>, control: &Control) -> Result<Self> {
+        let (tiles, heif) = unpack_heif(&*source)?.unzip();
+        let source = tiles.map_or(source, |it| Arc::new(it));
+        let (probe, timeline, canvas) = Default::default();
+        let mut recording = Self { tool: tool.clone(), source, probe, timeline, canvas };
+        recording.probe = Probe { heif, ..recording.find_tracks(control)? };
+        Ok(recording)
+    }
+
     /// Returns what the file holds.
     pub fn probe(&self) -> &Probe {
         &self.probe
@@ -183,12 +181,17 @@ impl Recording {
         output: &str,
         control: &Control,
     ) -> Result<FrameReader> {
-        let before = r"max(PREV_OUTPTS\,0)";
         let output = format!(
-            "-map 0:{index} -map_metadata -1 -map_chapters -1 {output} -write_crc32 0 \
-             -bsf setts=ts={before}+mod(PTS-{before}\\,{WRAP_MICROS}) -f matroska"
+            "-map 0:{index} -map_metadata -1 -map_chapters -1 {output} -write_crc32 0 {} -f matroska",
+            self.tool.build.pass_stamps()
         );
         self.start(format!("{} {input}", self.own_clock()), output, control).map(FrameReader::new)
+    }
+
+    /// Returns what gives times to the output of [`Self::decode_track`].
+    fn follow(&self, index: u32) -> Follower {
+        let follower = self.timeline.follow(index);
+        if self.tool.build.can_set_stamps() { follower } else { follower.without_setbacks() }
     }
 
     /// As [`Self::run`], but returns at once.

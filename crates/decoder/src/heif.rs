@@ -1,4 +1,4 @@
-//! Unpacks a HEIC photo (ISO/IEC 23008-12) to an H.265 stream with one frame for each tile. The ffmpeg
+//! Unpacks a HEIC or AVIF photo (ISO/IEC 23008-12) to a stream with one frame for each tile. The ffmpeg
 //! of most distributions cannot open such a photo, or decodes only one of its tiles.
 
 use crate::{
@@ -9,7 +9,13 @@ use crate::{
     source::Reader,
 };
 
-const BRANDS: [&[u8]; 2] = [b"heic", b"heix"];
+const HEIC_BRANDS: [&[u8]; 2] = [b"heic", b"heix"];
+/// Those of any still picture. An animation has them too.
+const STILL_BRANDS: [&[u8]; 3] = [b"avif", b"mif1", b"mif2"];
+const MOVING_BRANDS: [&[u8]; 6] = [b"avis", b"msf1", b"isom", b"iso8", b"mp41", b"mp42"];
+/// For AV1 with one frame in each second, and without a size.
+const IVF_HEADER: &[u8; 32] = b"DKIF\0\0\x20\0AV01\0\0\0\0\x01\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\0";
+const AV1_DELIMITER: [u8; 2] = [0x12, 0];
 const HEAD_BYTES: usize = 256;
 /// Of the file, and of the stream.
 const BYTES_MAX: usize = 128 << 20;
@@ -26,11 +32,14 @@ pub struct Heif {
     size: [usize; 2],
 }
 
-/// Returns the stream of a HEIC photo, or `None` for any other file.
+/// Returns the stream of a HEIC or AVIF photo, or `None` for any other file.
 pub fn unpack_heif(source: &dyn Source) -> Result<Option<(Vec<u8>, Heif)>> {
     let mut reader = Reader::new(source);
     let head = reader.read(0, HEAD_BYTES)?;
-    if !find(&head, &[b"ftyp"]).is_some_and(|it| it.chunks(4).any(|it| BRANDS.contains(&it))) {
+    let brands = find(&head, &[b"ftyp"]).unwrap_or_default();
+    let has = |any: &[&[u8]]| brands.chunks(4).any(|it| any.contains(&it));
+    let is_photo = has(&HEIC_BRANDS) || has(&STILL_BRANDS) && !has(&MOVING_BRANDS);
+    if !is_photo {
         return Ok(None);
     }
     let file = reader.read(0, BYTES_MAX)?;
@@ -40,9 +49,9 @@ pub fn unpack_heif(source: &dyn Source) -> Result<Option<(Vec<u8>, Heif)>> {
         Some((_, it)) if it.size.iter().any(|it| *it > SIDE_PIXELS_MAX as usize) => {
             Err(too_large())
         }
-        None => Err(Reason::Damaged.because(
-            "the HEIC photo is incomplete, or is neither one picture nor a grid of tiles",
-        )),
+        None if meta.is_some() && find(&file, &[b"mdat"]).is_some() => Err(Reason::Unrecognized
+            .because("the photo is neither one picture nor a grid of tiles in H.265 or AV1")),
+        None => Err(Reason::Damaged.because("the photo is incomplete")),
         unpacked => Ok(unpacked),
     }
 }
@@ -94,7 +103,7 @@ impl<'a> Items<'a> {
         let mut fields = Fields(find(self.meta, &[b"pitm"])?);
         let primary = fields.id_bytes(1).and_then(|it| fields.number(it))?;
         let own = self.properties(primary)?;
-        let (tiles, [rows, columns]) = match property(&own, b"hvcC") {
+        let (tiles, [rows, columns]) = match property(&own, b"hvcC").or(property(&own, b"av1C")) {
             Some(_) => (vec![primary], [1, 1]),
             None => {
                 let grid = self.content(primary).filter(|it| matches!(it.len(), 8 | 12))?;
@@ -105,7 +114,10 @@ impl<'a> Items<'a> {
             return None;
         }
         let mut stream = Vec::new();
-        tiles.iter().try_for_each(|it| self.copy_frame(*it, &mut stream))?;
+        tiles
+            .iter()
+            .zip(0..)
+            .try_for_each(|(it, stamp)| self.copy_frame(*it, stamp, &mut stream))?;
         let of_tile = self.properties(tiles[0])?;
         let (size, [tile_width, tile_height]) = (size_of(&own)?, size_of(&of_tile)?);
         let mut filters = vec![format!(
@@ -118,13 +130,16 @@ impl<'a> Items<'a> {
         Some((stream, Heif { colours, arrangement, size }))
     }
 
-    fn copy_frame(&self, item: usize, stream: &mut Vec<u8>) -> Option<()> {
-        let mut settings = Fields(property(&self.properties(item)?, b"hvcC")?.get(21..)?);
+    fn copy_frame(&self, item: usize, stamp: u64, stream: &mut Vec<u8>) -> Option<()> {
+        let (properties, content) = (self.properties(item)?, self.content(item)?);
+        if property(&properties, b"av1C").is_some() {
+            return copy_av1(&content, stamp, stream);
+        }
+        let mut settings = Fields(property(&properties, b"hvcC")?.get(21..)?);
         let length_bytes = (settings.number(1)? & 3) + 1;
         for _ in 0..settings.number(1)? {
             (0..settings.number(3)? & 0xffff).try_for_each(|_| settings.copy_unit(2, stream))?;
         }
-        let content = self.content(item)?;
         let mut units = Fields(&content);
         while !units.0.is_empty() {
             units.copy_unit(length_bytes, stream)?;
@@ -184,6 +199,16 @@ impl<'a> Items<'a> {
         }
         None
     }
+}
+
+/// Appends a frame of IVF.
+fn copy_av1(content: &[u8], stamp: u64, stream: &mut Vec<u8>) -> Option<()> {
+    if stream.is_empty() {
+        stream.extend(IVF_HEADER);
+    }
+    stream.extend(((AV1_DELIMITER.len() + content.len()) as u32).to_le_bytes());
+    stream.extend(stamp.to_le_bytes().iter().chain(&AV1_DELIMITER).chain(content));
+    (stream.len() <= BYTES_MAX).then_some(())
 }
 
 fn transformation(kind: &Kind, body: &[u8]) -> Option<String> {

@@ -40,6 +40,18 @@ const STDERR_BYTES_MAX: usize = 1 << 20;
 const EXIT_NOT_LOADED: i32 = 127;
 /// How C, C++ and ONNX Runtime say that they have got no memory.
 const OUT_OF_MEMORY: [&str; 3] = ["Cannot allocate memory", "bad_alloc", "Failed to allocate"];
+/// How ffmpeg says that it lacks something. It also lists decoders that need a further library or a
+/// graphics card.
+const MISSING_PARTS: [(&str, &str); 8] = [
+    ("No such filter", "a filter"),
+    ("Bitstream filter not found", "a filter"),
+    ("Option not found", "an option"),
+    ("Unknown encoder", "an encoder"),
+    ("not found for input stream", "a decoder"),
+    ("no decoder found for", "a decoder"),
+    ("Unable to create decoder", "a decoder"),
+    ("hardware accelerated AV1", "a decoder"),
+];
 
 /// Takes the standard output of a child.
 pub(crate) type Output<'a> = &'a mut dyn FnMut(&[u8]) -> Result<()>;
@@ -118,7 +130,13 @@ impl Sandbox {
     /// As [`Self::run`], but passes the standard output on as it comes. The child waits for `stdout`.
     pub fn stream(&self, program: Program, control: &Control, stdout: Output) -> Result<Finished> {
         let (status, finished) = self.execute(&program, control, stdout)?;
-        check_exit(status, &finished.stderr).map(|()| finished)
+        match check_exit(status, &finished.stderr) {
+            Err(error) if error.reason == Reason::Damaged && program.has_valid_input => {
+                Err(Reason::ToolFault
+                    .because(format!("the program fails on valid input ({status})")))
+            }
+            checked => checked.map(|()| finished),
+        }
     }
 
     /// As [`Self::stream`], but leaves the exit status to the caller.
@@ -215,9 +233,12 @@ pub(crate) fn check_exit(status: ExitStatus, stderr: &str) -> Result<()> {
         _ if OUT_OF_MEMORY.iter().any(|it| stderr.contains(it)) => {
             Reason::OutOfMemory.because("the decoder needs more memory than it may use")
         }
-        (Some(code), _) => {
-            Reason::Damaged.because(format!("the decoder has rejected the file (exit code {code})"))
-        }
+        (Some(code), _) => match MISSING_PARTS.iter().find(|it| stderr.contains(it.0)) {
+            Some((_, part)) => Reason::ToolFault
+                .because(format!("this build of ffmpeg lacks {part} that the job needs")),
+            None => Reason::Damaged
+                .because(format!("the decoder has rejected the file (exit code {code})")),
+        },
         (None, _) => Reason::Crashed.because(format!("the decoder has crashed ({status})")),
     })
 }

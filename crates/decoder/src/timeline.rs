@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use crate::error::{Reason, Result};
 
-/// A muxer takes no stamp that goes back, so decoders add multiples of this, which is 76 hours.
+/// A muxer takes no negative stamp, so decoders add multiples of this, which is 76 hours.
 pub(crate) const WRAP_MICROS: u64 = 1 << 38;
 /// A longer step forward that no other track bridges is a jump of the clock.
 const GAP_MAX: f64 = 10.0;
@@ -78,7 +78,7 @@ impl Timeline {
         let whole = Stretch { track, run: 0, first: self.origin, end: f64::INFINITY, time: 0.0 };
         let mut later = Vec::from_iter(own.rev().copied());
         let current = later.pop().unwrap_or(whole);
-        Follower { origin: self.origin, current, later, latest: None, outliers: 0 }
+        Follower { origin: self.origin, current, later, latest: None, outliers: 0, repeats: None }
     }
 }
 
@@ -90,11 +90,24 @@ pub(crate) struct Follower {
     later: Vec<Stretch>,
     latest: Option<f64>,
     outliers: u32,
+    /// The last stamp and how often it was repeated, if the decoder hides setbacks.
+    repeats: Option<(u64, u32)>,
 }
 
 impl Follower {
+    /// For a decoder that repeats its highest stamp where the clock goes back.
+    pub(crate) fn without_setbacks(self) -> Self {
+        Self { repeats: Some((0, 0)), ..self }
+    }
+
     /// Takes a stamp in microseconds from the origin. Returns `None` for a damaged one.
     pub(crate) fn time(&mut self, stamp: u64) -> Result<Option<f64>> {
+        self.repeats =
+            self.repeats.map(|(last, count)| (stamp, if last == stamp { count + 1 } else { 0 }));
+        if self.repeats.is_some_and(|(_, count)| count > OUTLIERS_MAX) {
+            return Err(Reason::ToolFault
+                .because("the clock of the file goes back; that needs ffmpeg 4.4 or later"));
+        }
         let clock = self.origin + (stamp % WRAP_MICROS) as f64 / 1e6;
         let step = |it: &Stretch| self.latest.map_or(0.0, |latest| it.time_of(clock) - latest);
         let has_left = !self.current.contains(clock) || step(&self.current) < -SETBACK_MAX * 0.8;

@@ -23,6 +23,8 @@ const HEAD_WIDTH: usize = 64;
 const SOUND_POSITIONS: usize = 1500;
 const TEXT_POSITIONS: usize = 448;
 const SPACE_TOKEN: usize = 220;
+/// Added to a score, it rules the choice out.
+const IMPOSSIBLE: f32 = -1e9;
 
 /// From `config.json`.
 #[derive(Deserialize)]
@@ -45,6 +47,8 @@ struct Generation {
     lang_to_id: BTreeMap<String, usize>,
     /// Layer and head.
     alignment_heads: Vec<(usize, usize)>,
+    /// The tokens that must not be written, such as those that begin a remark about a sound.
+    suppress_tokens: Option<Vec<usize>>,
 }
 
 #[derive(Deserialize)]
@@ -70,12 +74,16 @@ pub(crate) fn convert(source: &Path, target: &Path) -> Result<()> {
     if !languages.contains_key("<|en|>") || !languages.contains_key("<|zh|>") {
         return Err(invalid(&settings, "the model must know both English and Chinese"));
     }
+    let suppressed = generation.suppress_tokens.as_deref().unwrap_or_default();
+    if suppressed.iter().any(|it| *it >= sizes.vocab_size || *it == generation.eos_token_id) {
+        return Err(invalid(&settings, "suppress_tokens does not fit the model"));
+    }
     let tokens = tokens(&source.join("vocab.json"), generation.eos_token_id)?;
     fs::write(target.join("tokens.txt"), tokens).map_err(unwritable(target))?;
     let network = Network { graph: Graph::default(), weights, sizes };
     network.encoder()?;
     network.graph.write(&target.join("encoder.onnx"), metadata(&network.sizes, &generation))?;
-    network.decoder(heads)?;
+    network.decoder(heads, suppressed)?;
     network.graph.write(&target.join("decoder.onnx"), Vec::new())
 }
 
@@ -158,7 +166,7 @@ impl Network {
         Ok(())
     }
 
-    fn decoder(&self, alignment_heads: &[(usize, usize)]) -> Result<()> {
+    fn decoder(&self, alignment_heads: &[(usize, usize)], suppressed: &[usize]) -> Result<()> {
         let (g, Sizes { width, vocab_size, .. }) = (&self.graph, &self.sizes);
         let floats = |name| g.input(name, Element::Float);
         // The engine passes the inputs, and takes the outputs, in their order.
@@ -206,7 +214,11 @@ impl Network {
             x = self.feed_forward(g.op("Add", &[x, change]), &format!("decoder.layers.{layer}"))?;
         }
         x = self.normalized(x, "decoder.layer_norm")?;
-        g.output("logits", g.quantized_product(x, &embedding, *vocab_size));
+        // The engine takes the token with the best score, and suppresses none itself.
+        let mut penalties = vec![0.0; *vocab_size];
+        suppressed.iter().for_each(|it| penalties[*it] = IMPOSSIBLE);
+        let scores = g.quantized_product(x, &embedding, *vocab_size);
+        g.output("logits", g.op("Add", &[scores, g.floats(&[*vocab_size], &penalties)]));
         self.output_layers(["out_n_layer_self_k_cache", "out_n_layer_self_v_cache"], new_caches);
         g.output("cross_attention_weights", g.concat(1, &alignment));
         Ok(())
@@ -215,7 +227,7 @@ impl Network {
     /// Keeps each of the tokens `start..end` from attending to later ones.
     fn causal_mask(&self, start: Value, end: Value) -> Value {
         let (g, side) = (&self.graph, TEXT_POSITIONS);
-        let cells = (0..side * side).map(|at| if at % side > at / side { -1e9 } else { 0.0 });
+        let cells = (0..side * side).map(|at| if at % side > at / side { IMPOSSIBLE } else { 0.0 });
         let whole = g.floats(&[side, side], &Vec::from_iter(cells));
         g.op("Slice", &[whole, g.concat(0, &[start, g.integers(&[0])]), g.concat(0, &[end, end])])
     }

@@ -132,8 +132,14 @@ pub fn compare_files(original: &Path, copy: &Path, plan: &Plan) -> Result<Compar
         file.and_then(|it| ffmpeg.open(Arc::new(it), control))
             .map_err(|it| DecodeError::new(it.reason, format!("{}: {it}", path.display())))
     };
-    let original = &open(original)?;
-    compare(Work { ffmpeg, original, plan, control, progress: &drop }, &open(copy)?)
+    let compared = open(original).and_then(|original| {
+        compare(Work { ffmpeg, original: &original, plan, control, progress: &drop }, &open(copy)?)
+    });
+    // An ffmpeg that does not work must not discredit an honest copy.
+    if !compared.as_ref().is_ok_and(|it| it.differences.is_empty()) {
+        ffmpeg.try_out()?;
+    }
+    compared
 }
 
 /// Compares every frame and all sound of a copy with its original.

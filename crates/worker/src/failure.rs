@@ -24,6 +24,13 @@ impl Failure {
         Self { is_permanent: false, ..Self::permanent(code, detail) }
     }
 
+    /// Returns whether an ffmpeg that does not work would give this failure for a healthy file.
+    pub(crate) fn can_be_due_to_ffmpeg(&self) -> bool {
+        use Reason::{Crashed, Damaged, OutOfMemory, Stalled, ToolFault, Unmappable};
+        let reasons = [Crashed, Damaged, OutOfMemory, Stalled, ToolFault, Unmappable];
+        reasons.iter().any(|it| it.code() == self.code)
+    }
+
     /// Returns whether the machine is the cause, so that other jobs would fail too.
     pub(crate) fn lacks_tool(&self) -> bool {
         [MISSING_MODEL, Reason::MissingProgram.code(), Reason::Unconfined.code()]

@@ -104,7 +104,7 @@ impl Listener<'_> {
     fn recognize(&mut self) -> Result<(), Failure> {
         let batch = std::mem::take(&mut self.waiting);
         let results = self.engine.recognize(self.models, &batch, self.job.control())?;
-        self.lines.extend(batch.iter().zip(results).filter_map(|(it, result)| result.line(it)));
+        self.lines.extend(batch.iter().zip(results).map(|(it, result)| result.line(it)));
         let done_ms = batch.last().map_or(0, |it| it.speech.end / SAMPLES_PER_MS) as u64;
         self.job.set_percent((done_ms * 100 / self.duration_ms.max(1)).min(99) as u32);
         Ok(())

@@ -51,7 +51,7 @@ impl Maker for ViewingCopies {
             return job
                 .store(Derivation::new(kind, "image/jpeg", tool, settings).for_editor(&[]), &jpeg);
         }
-        let _offer = self.previews.offer(job, &recording);
+        let _offer = recording.can_transcode().then(|| self.previews.offer(job, &recording));
         let _turn = self.wait_for_turn(job, &recording)?;
         let examined = job.has_plan().then(|| recording.examine(job.control())).transpose()?;
         let copy = |method| {

@@ -1,5 +1,7 @@
 //! Derived files in one process, with the real ffmpeg: from the upload to the destruction.
 
+mod ffmpeg;
+
 use std::fs;
 
 use custos_tests::{

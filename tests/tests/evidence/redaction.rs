@@ -3,7 +3,7 @@
 use std::{fs, path::Path, process::Command};
 
 use custos_tests::{Agency, Cli, DevCluster, DevOptions, JOB_LIMIT, Scratch, text, tool_dir};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 fn redaction(cli: &Cli, args: &[&str]) -> Value {
     cli.within(JOB_LIMIT).run_json(&[&["redaction"], args].concat())
@@ -15,6 +15,22 @@ fn brightest(video: &Path, crop: &str) -> u8 {
     ffmpeg.args(["-nostdin", "-v", "error", "-i"]).arg(video);
     ffmpeg.args(["-vf", &format!("crop={crop},format=gray"), "-f", "rawvideo", "-"]);
     ffmpeg.output().expect("ffmpeg starts").stdout.into_iter().max().expect("frames")
+}
+
+fn check_masks_of_a_script(custodian: &Cli, scratch: &Scratch) {
+    let area = |start_ms: Value, end_ms: Value, place: Value| {
+        json!({"id": "左侧穿红衣服的路人", "kind": "area", "reason": "privacy",
+            "start_ms": start_ms, "end_ms": end_ms, "key_frames": [place]})
+    };
+    let written = json!({"at_ms": 1033.4, "x": 40.5, "y": -0.25, "width": 10, "height": 20.5});
+    let rounded = json!({"at_ms": 1033, "x": 40, "y": -1, "width": 11, "height": 22});
+    let mute = json!({"kind": "mute", "reason": "witness", "start_ms": 2, "end_ms": 4.0});
+    let masks = json!([area(json!(1000.9), json!(2999.1), written), mute]);
+    let file = scratch.text_file("script.json", &masks.to_string());
+    let set = custodian.run(["redaction", "set", "RD1", &file.to_string_lossy()]);
+    set.expect_exit(0).expect_message(&[": mask-1 (2 ms);", "milliseconds"]);
+    let saved = custodian.run_json_lines(&["redaction", "masks", "RD1"]);
+    assert_eq!(saved[0], area(json!(1000), json!(3000), rounded));
 }
 
 #[test]
@@ -39,6 +55,7 @@ fn r27_an_application_is_answered_with_a_copy_that_hides_a_face() {
     assert_eq!(started["detection"]["code"], "no-worker");
     head.expect_rejected(&["grant", "approve", "G1", "--reason=party"], "R19", "grant");
     custodian.run(["redaction", "render", "RD1"]).expect_message(&["hides nothing"]);
+    check_masks_of_a_script(custodian, &scratch);
 
     cluster.daemon.restart_with_media();
     let proposed = custodian.within(JOB_LIMIT).run_json_lines(&["redaction", "propose", &id]);

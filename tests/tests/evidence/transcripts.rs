@@ -86,6 +86,30 @@ fn start(scratch: &Scratch, whisper: &Path, engines: &Path) -> DevCluster {
 }
 
 #[test]
+#[ignore = "only with --long, because it converts a further model"]
+fn the_tokens_that_a_model_suppresses_are_not_written() {
+    let Some(whisper) = tool_dir("CUSTOS_WHISPER_DIR") else { return };
+    let Some(engines) = tool_dir("CUSTOS_ENGINES_DIR") else { return };
+    let scratch = Scratch::new("transcripts-suppressed");
+    let model = scratch.folder("whisper");
+    for name in ["config.json", "vocab.json", "model.safetensors"] {
+        std::os::unix::fs::symlink(whisper.join(name), model.join(name)).expect("linked");
+    }
+    let [mut settings, tokens] = ["generation_config.json", "vocab.json"].map(|name| -> Value {
+        serde_json::from_slice(&fs::read(whisper.join(name)).expect("read")).expect("JSON")
+    });
+    // No sound reliably provokes a remark, so a spoken word takes the place of its bracket.
+    settings["suppress_tokens"][0] = tokens["Ġnot"].clone();
+    fs::write(model.join("generation_config.json"), settings.to_string()).expect("written");
+    let cluster = start(&scratch, &model, &engines);
+    let custodian = &Agency::register(&cluster, &scratch).custodian;
+    let id = upload(custodian, &scratch, "man.wav", &format!("amovie={READING}-0880.wav"));
+    let lines = transcript(custodian, &id);
+    let heard = text(&lines[0], "text");
+    assert!(heard.contains("young man") && !heard.contains(" not "), "{heard}");
+}
+
+#[test]
 fn recordings_wait_while_the_engine_is_broken_or_the_model_is_gone() {
     let Some(whisper) = tool_dir("CUSTOS_WHISPER_DIR") else { return };
     let Some(installed) = tool_dir("CUSTOS_ENGINES_DIR") else { return };

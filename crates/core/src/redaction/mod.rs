@@ -27,7 +27,8 @@ pub const MASKS_MAX: usize = 2000;
 pub const KEY_FRAMES_MAX: usize = 25_000;
 /// Largest encoded command that saves a draft: enough for one at all its limits.
 pub const DRAFT_COMMAND_BYTES_MAX: usize = 768 << 10;
-pub const MASK_ID_BYTES_MAX: usize = 24;
+/// Enough for 16 Chinese characters.
+pub const MASK_ID_BYTES_MAX: usize = 48;
 pub const LABEL_CHARS_MAX: usize = 40;
 /// Largest coordinate or size.
 pub const PIXELS_MAX: u32 = 65_535;

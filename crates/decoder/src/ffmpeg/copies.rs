@@ -23,6 +23,7 @@ const PIXELS_MAX: f64 = 921_600.0;
 /// The best preset at which one core transcodes 1080p H.265 about as fast as it plays.
 const H264: &str = "-c:v libx264 -preset superfast -crf 25 -bf 0 -sc_threshold 0 -g 9999";
 const AAC: &str = "-c:a aac -aac_coder fast";
+const GUESS_STAMPS: &str = "-fflags +genpts";
 
 /// Takes output. While it blocks, the decoder waits. An error ends the run.
 pub type Sink<'a, T> = &'a mut dyn FnMut(T) -> io::Result<()>;
@@ -44,6 +45,11 @@ impl Recording {
             true => Method::Repackage,
             false => Method::Transcode,
         }
+    }
+
+    /// Whether ffmpeg has the encoder that [`Self::transcode`] needs.
+    pub fn can_transcode(&self) -> bool {
+        self.probe.video.is_none() || self.tool.build.check_encoder().is_ok()
     }
 
     /// Makes a copy of the whole recording, and returns the settings. Transcoding can take an hour,
@@ -100,9 +106,13 @@ impl Recording {
     fn repackage(&self, video: &Video, control: &Control, sink: Sink<Piece>) -> Result<String> {
         // For AVI, ffmpeg would show each frame at the time of the next one. Only frames that are not
         // reordered are kept from it.
-        let times = if self.probe.format == "avi" { " -bsf:v setts=pts=DTS" } else { "" };
+        let (guess, times) = match (&*self.probe.format, self.tool.build.can_set_stamps()) {
+            ("avi", true) => (GUESS_STAMPS, " -bsf:v setts=pts=DTS"),
+            ("avi", false) => ("", ""),
+            _ => (GUESS_STAMPS, ""),
+        };
         let mut output = format!("-map 0:{} -c:v copy -tag:v avc1{times}", video.index);
-        let (input, mut feed) = (format!("-fflags +genpts {}", self.own_clock()), Feed::default());
+        let (input, mut feed) = (format!("{guess} {}", self.own_clock()), Feed::default());
         if let Some(format) = self.sound_format() {
             let mut samples = self.samples(format, control)?;
             feed = feed.with_sound(format, move || samples.read(feed::block_bytes(format)));

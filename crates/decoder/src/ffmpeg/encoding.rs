@@ -69,11 +69,14 @@ impl Ffmpeg {
         control: &Control,
         sink: Sink<Piece>,
     ) -> Result<String> {
+        if feed.formats().0.is_some() {
+            self.build.check_encoder()?;
+        }
         let mut settings = match feed.formats().0 {
             Some(FrameFormat { pixel_aspect, .. }) => format!(
                 "-vf setsar={pixel_aspect:.6}:max=1000 {} {picture} -enc_time_base:v 1/90000 \
                  -force_key_frames expr:gte(t+1e-6,n_forced*{})",
-                self.keep_frame_times(),
+                self.build.keep_frame_times(),
                 PIECE_DURATION.as_secs()
             ),
             None => format!("-frag_duration {}", PIECE_DURATION.as_micros()),
@@ -95,7 +98,7 @@ impl Ffmpeg {
         control: &Control,
         sink: Sink<Piece>,
     ) -> Result<()> {
-        let (reader, writer) = io::pipe().map_err(DecodeError::system)?;
+        let (reader, mut writer) = io::pipe().map_err(DecodeError::system)?;
         let feed = Some(feed).filter(|it| !matches!(it.formats(), (None, None)));
         if feed.is_some() {
             let input = format!("-copyts -probesize 32 -f matroska -i {}", Program::path(INPUT));
@@ -114,7 +117,7 @@ impl Ffmpeg {
         };
         thread::scope(|scope| {
             let supplier = Builder::new()
-                .spawn_scoped(scope, move || feed.map_or(Ok(()), |it| it.write(&writer)));
+                .spawn_scoped(scope, move || feed.map_or(Ok(()), |it| it.write(&mut writer)));
             let supplier = supplier.map_err(DecodeError::system)?;
             let encoded = self.sandbox.stream(program, control, &mut deliver).map(drop);
             // The side that has failed first knows the cause.
@@ -124,15 +127,6 @@ impl Ffmpeg {
             }
         })?;
         if has_fragment { Ok(()) } else { Err(nothing_decoded()) }
-    }
-
-    /// Returns the option with which no frame is repeated or dropped. Version 5.1 has renamed it.
-    pub(super) fn keep_frame_times(&self) -> &'static str {
-        let number = self.version.trim_start_matches("ffmpeg ").trim_start_matches('n');
-        match ["3.", "4.", "5.0"].iter().any(|it| number.starts_with(it)) {
-            true => "-vsync passthrough",
-            false => "-fps_mode passthrough",
-        }
     }
 
     /// Makes a PNG file from the planes of red, green and blue.
@@ -197,7 +191,7 @@ impl Ffmpeg {
         ));
         match self.sandbox.run(program.input("font", font).input(INPUT, text.into()), control) {
             Ok(drawn) if drawn.stdout.len() == width * height => Ok(drawn.stdout),
-            Err(error) if error.reason != Reason::Damaged => Err(error),
+            Err(error) if error.reason != Reason::ToolFault => Err(error),
             _ => Err(missing("the font is damaged, or ffmpeg lacks the filter drawtext".into())),
         }
     }
@@ -209,6 +203,7 @@ impl Ffmpeg {
     fn without_input(&self) -> Program {
         let processor_time = self.duration_max.saturating_mul(PROCESSOR_TIME_FACTOR);
         Program::new(&self.ffmpeg)
+            .with_valid_input()
             .limits(Limits { processor_time, stall: STALL, ..Limits::default() })
             .args(["-nostdin", "-v", "error", "-filter_threads", "1"])
     }

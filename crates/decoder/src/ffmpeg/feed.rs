@@ -1,12 +1,9 @@
 //! Writes frames and sound for an encoder, in the order of their times. Players stall where one track
 //! has nothing, so silence continues a sound that ends early, and a frame that stands is repeated.
 
-use std::{
-    io::{PipeWriter, Write},
-    time::Duration,
-};
+use std::{io::Write, time::Duration};
 
-use super::frames::FRAME_STEP_MIN;
+use super::{frames::FRAME_STEP_MIN, nothing_decoded};
 use crate::{
     FrameFormat, PIECE_DURATION, SoundFormat,
     error::{DecodeError, Result},
@@ -66,7 +63,7 @@ impl<'a> Feed<'a> {
         (self.frames.as_ref().map(|it| it.0), self.sound.as_ref().map(|it| it.0))
     }
 
-    pub(super) fn write(mut self, pipe: &PipeWriter) -> Result<()> {
+    pub(super) fn write(mut self, pipe: &mut dyn Write) -> Result<()> {
         let (frames, sound) = self.formats();
         put(pipe, &matroska::header(frames, sound))?;
         while let Some((_, next)) = &mut self.frames
@@ -82,6 +79,9 @@ impl<'a> Feed<'a> {
         while self.sound_block(0, pipe)? {
             self.repeat_before(self.sound_time().saturating_sub(TAIL_MAX), pipe)?;
         }
+        if self.standing.is_none() && self.sound_bytes == 0 {
+            return Err(nothing_decoded());
+        }
         // A player takes the length of a viewing copy from its picture.
         let Some((format, &(since, _))) = frames.zip(self.standing.as_ref()) else { return Ok(()) };
         let last = self.sound_time().saturating_sub(format.interval);
@@ -91,7 +91,7 @@ impl<'a> Feed<'a> {
         Ok(())
     }
 
-    fn repeat_before(&mut self, time: Duration, pipe: &PipeWriter) -> Result<()> {
+    fn repeat_before(&mut self, time: Duration, pipe: &mut dyn Write) -> Result<()> {
         while let Some((since, _)) = self.standing
             && self.boundary + FRAME_STEP_MIN / 2 <= time
         {
@@ -103,13 +103,13 @@ impl<'a> Feed<'a> {
         Ok(())
     }
 
-    fn show(&mut self, time: Duration, pipe: &PipeWriter) -> Result<()> {
+    fn show(&mut self, time: Duration, pipe: &mut dyn Write) -> Result<()> {
         self.sound_until(time.max(SOUND_MIN), pipe)?;
         self.boundary = PIECE_DURATION * (time.as_secs() / PIECE_DURATION.as_secs() + 1) as u32;
         self.standing.iter().try_for_each(|(_, it)| put_block(pipe, Track::Picture, time, it))
     }
 
-    fn sound_until(&mut self, time: Duration, pipe: &PipeWriter) -> Result<()> {
+    fn sound_until(&mut self, time: Duration, pipe: &mut dyn Write) -> Result<()> {
         while let Some((format, _)) = self.sound
             && self.sound_time() < time
         {
@@ -119,7 +119,7 @@ impl<'a> Feed<'a> {
     }
 
     /// Writes the next block, with silence up to `bytes_min`. Returns whether there was one.
-    fn sound_block(&mut self, bytes_min: usize, pipe: &PipeWriter) -> Result<bool> {
+    fn sound_block(&mut self, bytes_min: usize, pipe: &mut dyn Write) -> Result<bool> {
         let mut block = self.sound.as_mut().map_or(Ok(Vec::new()), |(_, next)| next())?;
         block.resize(block.len().max(bytes_min), 0);
         if !block.is_empty() {
@@ -135,11 +135,11 @@ impl<'a> Feed<'a> {
     }
 }
 
-fn put_block(pipe: &PipeWriter, track: Track, time: Duration, bytes: &[u8]) -> Result<()> {
+fn put_block(pipe: &mut dyn Write, track: Track, time: Duration, bytes: &[u8]) -> Result<()> {
     put(pipe, &matroska::block_header(track, time, bytes.len()))?;
     put(pipe, bytes)
 }
 
-fn put(mut pipe: &PipeWriter, bytes: &[u8]) -> Result<()> {
+fn put(pipe: &mut dyn Write, bytes: &[u8]) -> Result<()> {
     pipe.write_all(bytes).map_err(DecodeError::output)
 }

@@ -108,16 +108,16 @@ impl Recording {
     ) -> Result<Frames> {
         let video = self.video()?;
         let output = format!(
-            "-vf {} {} -enc_time_base 1/1000 -c:v rawvideo",
+            "-vf {} {} -c:v rawvideo",
             self.picture_filters(video, scaling),
-            self.tool.keep_frame_times(),
+            self.tool.build.keep_frame_times(),
         );
         let begin = |seek: &str| -> Result<Frames> {
             let input = format!("{options} {seek}");
             let mut frames = Frames {
                 tool: self.tool.clone(),
                 reader: self.decode_track(video.index, &input, &output, control)?,
-                follower: self.timeline.follow(video.index),
+                follower: self.follow(video.index),
                 format: FrameFormat::default(),
                 span: span.clone(),
                 duration: self.probe.duration,
@@ -161,7 +161,7 @@ impl Recording {
     pub(super) fn for_screens(&self, video: &Video, scaling: &str) -> String {
         let fields = if video.is_interlaced { "yadif=deint=interlaced," } else { "" };
         // White has 203 cd/m² (ITU-R BT.2408). A fixed peak gives the same colours after a seek.
-        let tones = video.hdr_transfer.filter(|_| self.tool.can_map_tones).map(|transfer| {
+        let tones = video.hdr_transfer.filter(|_| self.tool.build.can_map_tones).map(|transfer| {
             format!(
                 ",format=yuv444p16,zscale=tin={transfer}:pin=2020:min=2020_ncl:t=linear:p=709:npl=203,\
                  format=gbrpf32,tonemap=mobius:param=0.6:desat=0:peak=10,\

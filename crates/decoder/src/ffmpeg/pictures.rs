@@ -106,10 +106,9 @@ impl Recording {
     }
 
     pub(super) fn video(&self) -> Result<&Video> {
-        self.probe
-            .video
-            .as_ref()
-            .ok_or_else(|| Reason::NoPicture.because("the file has no picture"))
+        let video = self.probe.video.as_ref();
+        let video = video.ok_or_else(|| Reason::NoPicture.because("the file has no picture"))?;
+        self.tool.build.check_decoder(&video.codec).map(|()| video)
     }
 
     /// Returns the pixels of a tile for each time. A damaged place gives a black tile.
@@ -142,7 +141,8 @@ impl Recording {
         let input = format!("{RAW} -s {TILE_WIDTH}x{TILE_HEIGHT} -i {}", Program::path("tiles"));
         let options =
             format!("-nostdin -v error -filter_threads 1 {input} -vf {grid} -threads 1 pipe:1");
-        let program = Program::new(&self.tool.ffmpeg).args(options.split_whitespace());
+        let program =
+            Program::new(&self.tool.ffmpeg).with_valid_input().args(options.split_whitespace());
         Ok(self.tool.sandbox.run(program.input("tiles", pixels), control)?.stdout)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, str::FromStr, time::Duration};
 
-use super::{Recording, SIDE_PIXELS_MAX};
+use super::{Recording, SIDE_PIXELS_MAX, build::Build};
 use crate::{
     Control, Heif,
     error::{DecodeError, Reason, Result},
@@ -131,7 +131,9 @@ pub(super) struct Line<'a>(pub(super) &'a str);
 
 impl<'a> Line<'a> {
     pub(super) fn text(self, key: &str) -> &'a str {
-        self.0.split('|').find_map(|it| it.strip_prefix(key)?.strip_prefix('=')).unwrap_or_default()
+        let value = self.0.split('|').find_map(|it| it.strip_prefix(key)?.strip_prefix('='));
+        // Version 4 puts no bar between the last value and a nested section.
+        value.unwrap_or_default().trim_end_matches("side_data")
     }
 
     pub(super) fn seconds(self, key: &str) -> Option<f64> {
@@ -161,8 +163,12 @@ struct Answer {
 }
 
 impl Answer {
-    fn probe(&self) -> Result<Probe> {
-        parse(&self.text).map_err(|error| explain(error, &self.messages))
+    fn probe(&self, build: &Build) -> Result<Probe> {
+        parse(&self.text).or_else(|error| {
+            // Without the decoder, ffprobe may not find the size of a picture or the format of a sound.
+            self.codecs().iter().try_for_each(|[_, codec]| build.check_decoder(codec))?;
+            Err(explain(error, &self.messages))
+        })
     }
 
     /// Returns the numbers and codecs of the tracks with picture or sound.
@@ -187,9 +193,9 @@ impl Answer {
 
 impl Recording {
     pub(super) fn find_tracks(&self, control: &Control) -> Result<Probe> {
-        let mut start = self.ask("", control)?;
+        let (build, mut start) = (&self.tool.build, self.ask("", control)?);
         if !start.can_lack_track() {
-            return start.probe();
+            return start.probe(build);
         }
         let whole = self.ask(WHOLE_STREAM, control)?;
         let (mut reach, mut further) = ("", REACHES.into_iter());
@@ -201,7 +207,7 @@ impl Recording {
             start = self.ask(reach, control)?;
         }
         // Only the answer about the start has the first packets.
-        let (whole, video) = (whole.probe()?, start.probe().ok().and_then(|it| it.video));
+        let (whole, video) = (whole.probe(build)?, start.probe(build).ok().and_then(|it| it.video));
         let late = whole.video.clone().map(|it| Video { can_be_kept: false, ..it });
         Ok(Probe { reach, video: video.or(late), ..whole })
     }

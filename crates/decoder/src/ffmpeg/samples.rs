@@ -204,7 +204,7 @@ impl Recording {
                 &output,
                 control,
             )?,
-            follower: audio.has_times.then(|| self.timeline.follow(audio.index)),
+            follower: audio.has_times.then(|| self.follow(audio.index)),
             rate,
             drift_max: (drift * rate) as i64,
             block: Vec::new(),

@@ -168,7 +168,9 @@ static void apply_seccomp(void) {
         // Descriptors that it has.
         ALLOW(read), ALLOW(write), ALLOW(lseek), ALLOW(readv), ALLOW(writev), ALLOW(pread64),
         ALLOW(pwrite64), ALLOW(close), ALLOW(dup), ALLOW(dup3), ALLOW(ppoll), ALLOW(recvmsg),
-        DECIDE(fcntl, 1, BPF_JGT, F_SETFL, REFUSE(EPERM), ACCEPT),
+        // Other commands of fcntl can lock files, or have signals sent to other processes.
+        IF(BPF_JEQ, __NR_fcntl, 6), LOAD(args[1]), IF(BPF_JEQ, F_DUPFD_CLOEXEC, 1), ACCEPT,
+        IF(BPF_JGT, F_SETFL, 1), REFUSE(EPERM), ACCEPT,
         // Attributes of files. The C library uses one call for descriptors and paths.
         ALLOW(fstat), ALLOW(newfstatat), ALLOW(statx), ALLOW(faccessat), ALLOW(readlinkat), ALLOW(getcwd),
         // Memory. Advice from MADV_HWPOISON upwards affects other processes.

@@ -110,6 +110,7 @@ pub struct Program {
     pub(super) pipes: Vec<(String, PipeReader)>,
     pub(super) outputs: Vec<String>,
     pub(super) sources: Vec<(String, Arc<dyn Source>)>,
+    pub(super) has_valid_input: bool,
 }
 
 impl Program {
@@ -143,6 +144,11 @@ impl Program {
     /// Replaces the default limits.
     pub fn limits(self, limits: Limits) -> Self {
         Self { limits, ..self }
+    }
+
+    /// Declares that Custos has made all its input, so that no original is to blame for an error.
+    pub fn with_valid_input(self) -> Self {
+        Self { has_valid_input: true, ..self }
     }
 
     /// Lets it read a file, or the files below a folder.

@@ -51,6 +51,18 @@ fn what_a_file_lacks_is_named() {
     assert_eq!(late.unwrap_err().reason, Reason::OutOfRange);
 }
 
+#[test]
+fn a_missing_decoder_is_named_and_the_sound_is_still_heard() {
+    let sources = "-f lavfi -i color=s=16x16:d=1 -f lavfi -i sine=d=1:r=16000";
+    let mut file = studio!().make(&format!("{sources} -c:v mjpeg -c:a pcm_s16le"), "other.mkv");
+    let codec = memchr::memmem::find(&file, b"V_MJPEG").unwrap();
+    file[codec..codec + 7].copy_from_slice(b"V_AVS3\0");
+    let recording = open(&file).unwrap();
+    let error = recording.poster(&control()).unwrap_err();
+    assert!(error.reason == Reason::ToolFault && error.detail.contains("avs3"), "{error:?}");
+    assert_eq!(sound_of(&recording).len(), 16_000);
+}
+
 struct Destroyed;
 
 impl Source for Destroyed {
@@ -80,6 +92,7 @@ fn failures_around_the_decoder_are_not_blamed_on_the_file() {
             Reason::OutputFailed,
             "full",
         ),
+        (FFMPEG.png([0, 0], Vec::new(), &control()).err(), Reason::ToolFault, "exit status"),
         (
             installed_at("/nowhere/ffmpeg"),
             Reason::MissingProgram,

@@ -1,7 +1,7 @@
 //! Makes footage, and decodes it with an ffmpeg that is not confined.
 
 use std::{
-    fs,
+    env, fs,
     path::Path,
     process::Command,
     sync::{Arc, LazyLock},
@@ -19,8 +19,11 @@ pub(crate) const H265: &str =
 pub(crate) const TONE_SECOND: f64 = 9.0;
 const FRAME_BYTES: usize = 40 * 24;
 
-pub(crate) static FFMPEG: LazyLock<Ffmpeg> =
-    LazyLock::new(|| Ffmpeg::new(Sandbox::detect().unwrap(), None).unwrap());
+/// `CUSTOS_TEST_FFMPEG` names another build for the sandbox.
+pub(crate) static FFMPEG: LazyLock<Ffmpeg> = LazyLock::new(|| {
+    let other = env::var_os("CUSTOS_TEST_FFMPEG");
+    Ffmpeg::new(Sandbox::detect().unwrap(), other.as_ref().map(Path::new)).unwrap()
+});
 
 pub(crate) struct Studio(TempDir);
 

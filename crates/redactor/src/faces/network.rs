@@ -74,6 +74,7 @@ impl Network {
         })?;
         let program = Program::new(format!("/proc/self/fd/{}", runner.as_raw_fd()))
             .limits(Limits { processor_time: Duration::MAX, stall: STALL, ..Limits::default() })
+            .with_valid_input()
             .env("LD_LIBRARY_PATH", engines)
             .input("model", onnx.to_vec())
             .pipe("pictures", reader)

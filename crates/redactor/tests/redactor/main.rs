@@ -10,6 +10,7 @@ macro_rules! studio {
     };
 }
 
+mod builds;
 mod comparison;
 mod proposals;
 mod rendering;

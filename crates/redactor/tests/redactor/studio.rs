@@ -18,8 +18,11 @@ use tempfile::TempDir;
 pub(crate) const CARPHONE: &str = "footage/carphone_pristine.mp4";
 pub(crate) const LOSSLESS: &str = "-c:v libx264 -preset ultrafast -qp 0 -fps_mode passthrough";
 
-static FFMPEG: LazyLock<Ffmpeg> =
-    LazyLock::new(|| Ffmpeg::new(Sandbox::detect().unwrap(), None).unwrap());
+/// `CUSTOS_TEST_FFMPEG` names another build for the sandbox.
+static FFMPEG: LazyLock<Ffmpeg> = LazyLock::new(|| {
+    let other = env::var_os("CUSTOS_TEST_FFMPEG");
+    Ffmpeg::new(Sandbox::detect().unwrap(), other.as_ref().map(Path::new)).unwrap()
+});
 
 pub(crate) struct Studio {
     folder: TempDir,

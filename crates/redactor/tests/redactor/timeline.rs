@@ -13,6 +13,7 @@ use crate::studio::*;
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recordings");
 /// Frames are examined in this width and height.
 const GRID: usize = 100;
+const RED_CORNER: &str = "-f lavfi -i color=blue:48x32,drawbox=0:0:8:8:red:fill -frames:v 1";
 
 /// What a plain ffmpeg finds in a copy. Times are milliseconds, and both ends count.
 #[derive(Debug, Default)]
@@ -297,6 +298,45 @@ fn poster_editor_and_copy_show_a_photo_alike() {
             );
         }
     }
+}
+
+/// Checks a photo that is stored with a red upper left corner.
+fn check_poster(studio: &Studio, name: &str, width: usize, red_column: usize) {
+    let photo = studio.open(name);
+    assert!(photo.probe().is_photo());
+    let (found, pixels) = studio.pixels(&photo.poster(&Control::interactive()).unwrap().jpeg);
+    assert!(found == width && is_red(pixels[red_column]), "{found} {:?}", pixels[red_column]);
+}
+
+#[test]
+fn the_poster_of_a_jpeg_is_upright() {
+    let studio = studio!();
+    studio.ffmpeg(&format!("{RED_CORNER} photo.jpg"));
+    studio.orient("photo.jpg", 6);
+    check_poster(&studio, "photo.jpg", 320, 319);
+}
+
+#[test]
+fn avif_is_a_photo_and_other_heif_is_no_recording_that_was_cut_off() {
+    let studio = studio!();
+    studio.ffmpeg(&format!("{RED_CORNER} -cpu-used 8 photo.avif"));
+    check_poster(&studio, "photo.avif", 480, 0);
+    let mut file = studio.read("photo.avif");
+    studio.write("cut", &file[..file.len() - 9]);
+    let settings = file.windows(4).position(|it| it == b"av1C").unwrap();
+    file[settings..settings + 4].copy_from_slice(b"vvcC");
+    studio.write("other", &file);
+    let reasons = ["cut", "other"].map(|it| studio.try_open(it).err().unwrap().reason);
+    assert_eq!(reasons, [Reason::Damaged, Reason::Unrecognized]);
+}
+
+#[test]
+fn picture_and_sound_follow_a_clock_that_goes_back() {
+    let studio = studio!();
+    studio.write("twice.ts", &studio.read(&format!("{FOLDER}/mono_to_stereo.ts")).repeat(2));
+    let seen = studio.view(&studio.open("twice.ts"), 12);
+    assert_second(seen.square, 1100);
+    assert_second(seen.tone, 1100);
 }
 
 #[test]

@@ -161,7 +161,7 @@ impl Engine {
     }
 
     fn program(&self, name: &str) -> Program {
-        Program::new(self.dir.join(name)).limits(LIMITS)
+        Program::new(self.dir.join(name)).limits(LIMITS).with_valid_input()
     }
 }
 

@@ -8,6 +8,10 @@ use super::utterances::{SAMPLES_PER_MS, Utterance};
 /// A model that is unsure can repeat itself without end. Digits are exempt, as in 888888.
 const REPETITIONS_MAX: usize = 3;
 const WORDS_MAX: usize = 448;
+/// Stands for an utterance without words, so that people can listen to it, and correct its line.
+const NOT_UNDERSTOOD: &str = "[…]";
+const OPENING: [char; 4] = ['(', '[', '（', '【'];
+const CLOSING: [char; 4] = [')', ']', '）', '】'];
 
 /// What the engine prints for one utterance. Each character of a token stands for one byte.
 #[derive(Deserialize)]
@@ -24,8 +28,7 @@ impl Recognized {
         serde_json::Deserializer::from_str(&text).into_iter().map(Result::ok).collect()
     }
 
-    /// Returns `None` if nothing was said.
-    pub(super) fn line(&self, utterance: &Utterance) -> Option<Line> {
+    pub(super) fn line(&self, utterance: &Utterance) -> Line {
         let [offset_ms, start_ms, end_ms] =
             [utterance.start, utterance.speech.start, utterance.speech.end]
                 .map(|it| (it / SAMPLES_PER_MS) as u64);
@@ -41,13 +44,19 @@ impl Recognized {
             times.resize(bytes.len(), time);
         }
         let words = without_loops(simplified(words(&bytes, &times)));
-        let line = Line { start_ms, end_ms, words, correction: None };
-        let text = line.machine_text();
-        // The model has learnt from subtitles, which describe sounds in brackets.
-        let is_remark =
-            text.starts_with(['(', '[', '（', '【']) && text.ends_with([')', ']', '）', '】']);
-        (text.contains(char::is_alphanumeric) && !is_remark).then_some(line)
+        let words =
+            if has_speech(&words) { words } else { vec![Word(start_ms, NOT_UNDERSTOOD.into())] };
+        Line { start_ms, end_ms, words, correction: None }
     }
+}
+
+/// The model has learnt from subtitles, which describe sounds in brackets.
+fn has_speech(words: &[Word]) -> bool {
+    let text = String::from_iter(words.iter().map(|it| it.1.as_str()));
+    text.split_inclusive(CLOSING).any(|part| {
+        let remark = part.find(OPENING).filter(|_| part.ends_with(CLOSING));
+        part[..remark.unwrap_or(part.len())].contains(char::is_alphanumeric)
+    })
 }
 
 /// Each Chinese character is a word. Punctuation belongs to the word before it.
@@ -95,7 +104,7 @@ fn without_loops(words: Vec<Word>) -> Vec<Word> {
 mod tests {
     use super::*;
 
-    fn line(tokens: &[u8]) -> Option<Line> {
+    fn line(tokens: &[u8]) -> Line {
         let output =
             [br#"{"timestamps": [0.0, 0.5, 1.0, 99], "tokens":["#, tokens, b"]}\n"].concat();
         let utterance = Utterance { speech: 20_000..64_000, start: 16_000, samples: Vec::new() };
@@ -104,8 +113,7 @@ mod tests {
 
     #[test]
     fn tokens_become_whole_words_within_their_utterance() {
-        let words =
-            line(b"\"\xe5\x87\", \"<0xA0>\", \" re\", \"cord\nit\xe5\"").expect("a line").words;
+        let words = line(b"\"\xe5\x87\", \"<0xA0>\", \" re\", \"cord\nit\xe5\"").words;
         assert_eq!(
             words,
             [(1250, "几"), (2000, " record"), (4000, " it")].map(|it| Word(it.0, it.1.into()))
@@ -113,16 +121,19 @@ mod tests {
     }
 
     #[test]
-    fn text_is_simplified_and_has_no_loops_or_remarks() {
+    fn text_is_simplified_has_no_loops_and_marks_what_is_not_understood() {
         for (heard, expected) in [
-            ("開始錄像,乾隆", Some("开始录像，乾隆")),
-            ("请出示出示出示出示出示证件", Some("请出示出示出示证件")),
-            ("尾号八八八八八", Some("尾号八八八八八")),
-            (" (wind howling)", None),
-            (" ...", None),
+            ("開始錄像,乾隆", "开始录像，乾隆"),
+            ("请出示出示出示出示出示证件", "请出示出示出示证件"),
+            ("尾号八八八八八", "尾号八八八八八"),
+            (" (siren) Stop there [horn]", "(siren) Stop there [horn]"),
+            ("（风声）站住（警笛）", "（风声）站住（警笛）"),
+            (" (Stop there", "(Stop there"),
+            (" (wind howling)", "[…]"),
+            (" [music] (wind).", "[…]"),
+            (" ...", "[…]"),
         ] {
-            let text = line(format!("\"{heard}\"").as_bytes()).map(|it| it.machine_text());
-            assert_eq!(text.as_deref(), expected);
+            assert_eq!(line(format!("\"{heard}\"").as_bytes()).machine_text(), expected);
         }
     }
 }

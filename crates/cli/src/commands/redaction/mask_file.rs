@@ -5,6 +5,7 @@ use std::{collections::BTreeSet, path::Path};
 use custos_core::redaction::Mask;
 use serde_json::Deserializer;
 
+use super::written_mask::WrittenMask;
 use crate::{error::Result, input_file};
 
 /// Enough for the most key frames, with indentation and in UTF-16.
@@ -20,10 +21,11 @@ fn parse(text: &str) -> Result<Vec<Mask>, String> {
         // A command that has failed leaves such a file.
         None => return Err("is empty; to remove all masks, write []".to_owned()),
         Some('[') => serde_json::from_str(text),
-        Some('{') => Deserializer::from_str(text).into_iter::<Mask>().collect(),
+        Some('{') => Deserializer::from_str(text).into_iter::<WrittenMask>().collect(),
         Some(_) => return Err("is not JSON; save proposals with --json".to_owned()),
     };
-    let mut masks: Vec<Mask> = parsed.map_err(|it| it.to_string())?;
+    let written: Vec<WrittenMask> = parsed.map_err(|it| it.to_string())?;
+    let mut masks = Vec::from_iter(written.into_iter().map(|it| it.0));
     let taken: BTreeSet<_> = masks.iter().map(|it| it.id.clone()).collect();
     let mut free = (1..).map(|it| format!("mask-{it}")).filter(|it| !taken.contains(it));
     for (number, mask) in (1..).zip(&mut masks) {
@@ -60,6 +62,9 @@ mod tests {
             (r#"{"kind":"mute","reason":"ugly"}"#, ["privacy, minor", "line 2"]),
             (r#"{"kind":"area","reason":"minor"}"#, ["key_frames are required", "mask 2"]),
             (r#"{"kind":"mute","reason":"minor","start_ms":2,"end_ms":1}"#, ["end_ms", "mask 2"]),
+            (r#"{"kind":"mute","reason":"minor","end_ms":"4"}"#, ["end_ms: ", "line 2"]),
+            (r#"{"kind":"mute","reason":"minor","end_ms":1e30}"#, ["end_ms", "mask 2"]),
+            (r#"{"key_frames":[{"width":-0.5}]}"#, ["key_frames[0].width: is -0.5", "line 2"]),
         ] {
             let error = parse(&format!("{MUTE}\n{line}")).expect_err("invalid");
             assert!(words.iter().all(|it| error.contains(it)), "{error}");

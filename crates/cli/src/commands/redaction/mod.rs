@@ -2,6 +2,7 @@
 
 mod mask_file;
 mod printing;
+mod written_mask;
 
 use std::time::Instant;
 
@@ -26,6 +27,12 @@ use crate::{
     table::joined,
 };
 
+/// At 25 frames per second.
+const FRAME_MS: u64 = 40;
+const SYLLABLE_MS: u64 = 100;
+/// A warning names at most this many masks.
+const NAMED_MAX: usize = 10;
+
 pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
     let details = match command {
         Command::Start { evidence_id, part } => start(session, evidence_id, part).await?,
@@ -34,6 +41,7 @@ pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
         }
         Command::Set { redaction, file, label } => {
             let (masks, found) = (mask_file::read(&file)?, find(session, &redaction.id).await?);
+            warn_of_short_masks(session, &masks);
             let label = label.or(found.draft.label.clone()).filter(|it| !it.is_empty());
             let (draft, revision) = (Draft { label, masks }, Some(found.redaction.revision));
             advance(session, &found, RedactionStep::Save { draft, revision }).await?
@@ -47,6 +55,7 @@ pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
                 let advice = "save masks with `custos redaction set`, or add --unmasked";
                 return invalid_id(format!("{} hides nothing; {advice}", found.redaction.id));
             }
+            warn_of_short_masks(session, &found.draft.masks);
             let found = note_unmasked_faces(session, found).await?;
             let revision = Some(found.redaction.revision);
             let started = advance(session, &found, RedactionStep::Render { revision }).await?;
@@ -77,6 +86,27 @@ pub(super) async fn run(session: &Session<'_>, command: Command) -> Result<()> {
         Command::Ls { evidence_id } => return list(session, evidence_id).await,
     };
     printing::summary(session, &details)
+}
+
+/// Their times were probably meant as seconds.
+fn warn_of_short_masks(session: &Session<'_>, masks: &[Mask]) {
+    let short = Vec::from_iter(masks.iter().filter(|it| !it.off).filter_map(|mask| {
+        let end = mask.end_ms?;
+        let length = end.saturating_sub(mask.start_ms);
+        let is_short = match mask.kind {
+            MaskKind::Mute => length < SYLLABLE_MS,
+            // A photo is at time 0.
+            _ => length < FRAME_MS && end > 0,
+        };
+        is_short.then(|| format!("{} ({length} ms)", mask.id))
+    }));
+    if !short.is_empty() {
+        let names = joined(short.iter().take(NAMED_MAX), ", ");
+        let more = if short.len() > NAMED_MAX { ", and others" } else { "" };
+        session.console.warn(&format!(
+            "these masks are shorter than a frame or a syllable: {names}{more}; start_ms and end_ms are milliseconds"
+        ));
+    }
 }
 
 fn invalid_id<T>(reason: String) -> Result<T> {
