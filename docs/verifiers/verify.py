@@ -30,7 +30,8 @@ EPOCH = datetime(1970, 1, 1)
 SEALED, CLUSTER_CHANGED, NOTED, COPIED, TAKEN_OUT, READ_BACK = 3, 7, 19, 32, 33, 53  # actions
 ASSIGNED, UPDATED, CLASSIFIED = 18, 20, 22  # the actions of changes, and their parameters:
 CASE, STAGE, CLASSIFICATION, REQUESTED_CLASSIFICATION, VOLUME = 6, 9, 14, 16, 71
-NO_CORRECTIONS = "decline_hold", "dismiss_match", "reinspect"  # commands with the action of a correction
+# commands with the action of a correction
+NO_CORRECTIONS = "decline_hold", "dismiss_match", "reinspect", "reject_attribution", "request_attribution"
 STAGES = dict(enumerate(["", *"initiation investigation review service archiving".split()]))
 ROUTINES = dict(enumerate(["", *"licence penalty compulsion inspection expropriation fee mediation adjudication "
                                 "information-disclosure complaint".split()]))

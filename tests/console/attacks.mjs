@@ -221,6 +221,23 @@ await step('a browser says what it lacks', async () => {
   await Promise.all([withoutScripts, old].map((it) => it.close()));
 });
 
+await step('the player works without what old browsers and iPhones lack', async () => {
+  const page = await signIn(browser, 'li.na');
+  await page.addInitScript(() => {
+    for (const name of Object.keys(Element.prototype).filter((it) => it.startsWith('aria'))) delete Element.prototype[name];
+    for (const name of ['at', 'findLast', 'findLastIndex']) delete Array.prototype[name];
+    delete AbortSignal.timeout;
+    delete Crypto.prototype.randomUUID;
+    delete Document.prototype.fullscreenEnabled;
+  });
+  await watch(page, video);
+  await page.click('#mute');
+  assert.equal(await page.getAttribute('#mute', 'aria-pressed'), 'true');
+  assert.equal(await page.locator('#full-screen, #lacks-recent:visible').count(), 0);
+  assert.deepEqual(await page.evaluate(() => [[1, 2, 3].findLast((it) => it < 3), [1].findLastIndex(() => false), [1, 2].at(-1)]), [2, -1, 2]);
+  await page.close();
+});
+
 const [verified, unverified] = [await signIn(browser, 'li.na'), await signIn(browser, 'wu.gang')];
 await step('players go on after the gateway was killed, with and without a service worker', async () => {
   await unverified.addInitScript(() => { delete Navigator.prototype.serviceWorker; });

@@ -159,6 +159,8 @@ if (isLong) await step('another program extracts its package', async () => {
   const download = async (/** @type {string} */ name) => (await Promise.all([page.waitForEvent('download'), page.getByText(name).click()]))[0].path();
   const zip = await download('下载证据包');
   await run('python3', '-m', 'zipfile', '-e', zip, 'court');
+  // Java reads its standard input with ZipInputStream, and checks each size and checksum.
+  assert.match(String(await run('sh', '-c', 'jar t < "$0"', zip)), /^verify\.py$/m);
   fs.rmSync(zip);
   await run(custosProgram, 'verify', `court/证据包-${id}`, '--keys', await download('下载公钥文件'));
   fs.rmSync('court', { recursive: true });

@@ -36,7 +36,10 @@ function select(box, isSelected) {
 function showSelection() {
   const [all, { size }] = [boxes(), selected];
   if (all.length === 0) return;
-  for (const box of all) box.checked = selected.has(box.value);
+  for (const box of all) {
+    box.checked = selected.has(box.value);
+    box.closest('tr')?.classList.toggle('selected', box.checked);
+  }
   const checked = all.every((it) => it.checked);
   Object.assign(find('#select-page', HTMLInputElement), { checked, indeterminate: size > 0 && !checked });
   for (const line of document.querySelectorAll('#selected, [data-selected]')) line.textContent = size ? selectedText.replace('{}', String(size)) : '';

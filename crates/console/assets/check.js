@@ -1,8 +1,9 @@
 // Says what the browser lacks. It is written so that old browsers can run it.
 (function () {
   var present = {
-    recent: 'noModule' in document.createElement('script') && 'HTMLDialogElement' in window &&
-      'AbortSignal' in window && 'timeout' in AbortSignal,
+    // The first three came with Chrome 86, Firefox 102 and Safari 16, in this order.
+    recent: 'replaceChildren' in document && 'TransformStream' in window && 'requestSubmit' in HTMLFormElement.prototype &&
+      'HTMLDialogElement' in window,
     secure: window.isSecureContext !== false,
     storage: false
   };

@@ -86,6 +86,7 @@ export function openDialog(id, values = {}) {
       field.value = field.type === 'datetime-local' ? inputValue(new Date(value)) : value;
     }
   }
+  for (const input of form.querySelectorAll('.pair [type=datetime-local]')) input.closest('.pair').classList.add('with-time');
   dialog.showModal();
 }
 
@@ -214,7 +215,7 @@ export function startForms() {
     if (opens) openDialog(opens, values);
     if (prints !== undefined) print();
     if (event.target.closest('[data-back]')) history.back();
-    if (event.target.closest('time:not(a *, button *), [data-utc]')) document.body.classList.toggle('utc');
+    if (event.target.closest('[data-utc]') || (event.target.closest('time') && !event.target.closest('a, button'))) document.body.classList.toggle('utc');
     if (event.target.closest('[data-continues]')) sessionStorage.setItem('continues', true);
     if (copies) copy(button.form.elements[copies]);
     if (daysAgo !== undefined) choosePeriod(button.form, daysAgo, Number(days));

@@ -45,7 +45,7 @@ async function resume() {
 // A control with `data-key` is used with that key.
 function onKey(event) {
   const { target } = event;
-  const isTyping = target.matches('textarea, select, input:not([type=range], [type=checkbox])');
+  const isTyping = target.matches('textarea, select, input:not([type=range]):not([type=checkbox])');
   if (isTyping && event.key === 'Escape' && !event.isComposing) target.blur();
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   if (document.querySelector('dialog[open]')) return;

@@ -18,6 +18,7 @@ const CLIP_SECONDS_DEFAULT = 30;
 const FRAME_SEARCH_SECONDS = 1 / 61;
 // The overlay has the time of the server, which the viewer cannot set.
 const CLOCK_OFFSET_MS = Number(document.body.dataset.now) - Date.now();
+const TIMED_SCREENS = '.screen[data-kind=video]:not([data-document]), .screen[data-kind=audio]:not([data-document])';
 
 const element = (id) => document.getElementById(id);
 const clamp = (value, low, high) => Math.min(Math.max(value, low), high);
@@ -161,6 +162,8 @@ class Player {
     on('slower', () => changeSpeed(-1));
     on('faster', () => changeSpeed(1));
     on('mute', ({ currentTarget }) => { currentTarget.ariaPressed = currentTarget.ariaPressed !== 'true'; });
+    // An iPhone can enlarge only the bare video, without the overlay that names the viewer.
+    if (!document.fullscreenEnabled) element('full-screen')?.remove();
     on('full-screen', () => (document.fullscreenElement ? document.exitFullscreen() : this.root.requestFullscreen()));
     on('still', () => {
       if (this.#ready().includes(this.selected)) saveStill(this.selected).then(() => notify(text('still-saved')));
@@ -265,6 +268,7 @@ class Player {
   }
 
   #tick() {
+    element('controls').toggleAttribute('hidden', !this.root.querySelector(TIMED_SCREENS));
     const now = performance.now();
     const [speed, elapsed] = [Number(element('speed').value), (now - (this.tickedAt ?? now)) / 1000];
     this.tickedAt = now;

@@ -55,7 +55,7 @@ form.addEventListener('click', ({ target }) => {
     return;
   }
   added += 1;
-  const row = find('template', HTMLTemplateElement, list).innerHTML.replace(/(?<=[."])#(?=[."])/g, `new${added}`);
+  const row = find('template', HTMLTemplateElement, list).innerHTML.replace(/([."])#(?=[."])/g, `$1new${added}`);
   find('ul', HTMLElement, list).insertAdjacentHTML('beforeend', row);
   find('li:last-child .field > :not(span)', HTMLElement, list).focus();
 });

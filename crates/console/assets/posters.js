@@ -3,6 +3,7 @@
 import { post } from './session.js';
 
 const POSTERS_MAX = 200;
+const LINKS = 'main td.main > a:first-of-type, #spoken .grow > a:first-of-type';
 const { lang } = document.documentElement;
 const label = document.querySelector('script[data-poster-label]')?.getAttribute('data-poster-label') ?? '';
 const dayFormat = new Intl.DateTimeFormat(lang === 'en' ? 'en-GB' : lang, { dateStyle: 'full' });
@@ -57,16 +58,21 @@ function markDays(table) {
     if (day !== starts.at(-1)?.[1]) starts.push([row, day]);
   }
   const isInOrder = new Set(starts.map(([, day]) => day)).size === starts.length;
-  if (isInOrder) for (const [row, day] of starts) row.firstElementChild?.setAttribute('data-day', day);
+  if (!isInOrder) return;
+  for (const [row, day] of starts) {
+    row.classList.add('starts-day');
+    row.firstElementChild?.setAttribute('data-day', day);
+  }
 }
 
 function show() {
-  const links = [...document.querySelectorAll('a')].filter((it) => it.matches(':is(main td.main, #spoken .grow) > a:first-of-type') && evidenceOf(it));
+  const links = [...document.querySelectorAll('a')].filter((it) => it.matches(LINKS) && evidenceOf(it));
   if (links.length === 0) return;
   document.body.classList.toggle('has-posters', sessionStorage.getItem('has-posters') !== null);
   for (const table of new Set(links.map((it) => it.closest('table')))) {
     if (!table) continue;
     markDays(table);
+    table.classList.add('with-posters');
     // Rows without a link, such as those of destroyed items, line up with the others.
     for (const cell of table.querySelectorAll('td.main')) cell.classList.add('with-poster');
   }

@@ -53,8 +53,13 @@ export class Preview {
     await event(this.#source, 'sourceopen');
     URL.revokeObjectURL(url);
     video.currentTime = this.#from = this.#next = start;
-    video.addEventListener('seeking', () => this.#onSeeking(), { signal });
-    signal.addEventListener('abort', () => this.#request.abort());
+    if (signal.aborted) return;
+    const onSeeking = () => this.#onSeeking();
+    video.addEventListener('seeking', onSeeking);
+    signal.addEventListener('abort', () => {
+      video.removeEventListener('seeking', onSeeking);
+      this.#request.abort();
+    });
     while (!signal.aborted && !video.error) {
       if (this.#hasJumped) {
         // A viewer who drags along the timeline must not start a decoder at each step.

@@ -60,12 +60,14 @@ function unlockWhenShown(work) {
   work.addEventListener('change', unlock);
 }
 
-const work = new Workspace(root, await loadDraft());
-showSaving(work.draft);
-startList(work);
-startTools(work);
-new Stage(work);
-new Tracks(work);
-new Jobs(work);
-unlockWhenShown(work);
-work.update();
+loadDraft().then((draft) => {
+  const work = new Workspace(root, draft);
+  showSaving(work.draft);
+  startList(work);
+  startTools(work);
+  new Stage(work);
+  new Tracks(work);
+  new Jobs(work);
+  unlockWhenShown(work);
+  work.update();
+});

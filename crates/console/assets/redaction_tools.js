@@ -159,7 +159,7 @@ function connectKeys(work) {
     for (const id of ['start-here', 'end-here', 'replay']) button(id).disabled = kind === 'photo';
   });
   document.addEventListener('keydown', (event) => {
-    const isTyping = document.activeElement?.matches('input:not([type=checkbox], [type=range])');
+    const isTyping = document.activeElement?.matches('input:not([type=checkbox]):not([type=range])');
     if (isTyping || document.querySelector('dialog[open]')) return;
     const [key, isCommand] = [event.key.toLowerCase(), event.ctrlKey || event.metaKey];
     if (isCommand && ['z', 'y'].includes(key)) button(key === 'z' && !event.shiftKey ? 'undo' : 'redo').click();
@@ -170,7 +170,7 @@ function connectKeys(work) {
   });
   // After a click, the space bar must play, and not switch the same mask again.
   work.root.addEventListener('click', ({ detail }) => setTimeout(() => {
-    if (detail > 0 && document.activeElement?.matches(':is(#tools, #panel) :is(button, [type=checkbox])')) toPlayer();
+    if (detail > 0 && document.activeElement?.matches('button, [type=checkbox]') && document.activeElement.closest('#tools, #panel')) toPlayer();
   }));
 }
 

@@ -51,6 +51,7 @@ export function localize(root) {
     if (date.getTimezoneOffset() === 0) continue;
     const original = document.createElement('small');
     original.textContent = `(${utc.slice(utc.startsWith(local.slice(0, 10)) ? 11 : 5)})`;
+    element.classList.add('local');
     element.replaceChildren(local, otherZone(date), ' ', original);
   }
 }

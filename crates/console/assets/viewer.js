@@ -63,7 +63,7 @@ async function showPdf(screen, tools, url, signal) {
   const address = URL.createObjectURL(new Blob([await response.blob()], { type: 'application/pdf' }));
   signal.addEventListener('abort', () => URL.revokeObjectURL(address));
   // Phones have no viewer for a frame, or show only the first page in it.
-  if (navigator.pdfViewerEnabled === false || /iPhone|iPad/.test(navigator.userAgent)) {
+  if (!(navigator.pdfViewerEnabled ?? !navigator.userAgent.includes('Android')) || /iPhone|iPad/.test(navigator.userAgent)) {
     Object.assign(find('a', HTMLAnchorElement, tools), { href: address, download: `${screen.dataset.evidence}.pdf` });
     screen.dataset.document = 'saved';
     return;

@@ -18,6 +18,7 @@ const ASSETS: &[(&str, &str)] = &assets![
     "console.css",
     "icon.svg",
     "check.js",
+    "polyfills.js",
     "main.js",
     "session.js",
     "forms.js",
@@ -78,8 +79,11 @@ const ASSETS: &[(&str, &str)] = &assets![
     "verification.js",
 ];
 /// Older browsers run no modules in a service worker.
-const WORKER: &str =
-    concat!(include_str!("../assets/blake3.js"), include_str!("../assets/worker.js"));
+const WORKER: &str = concat!(
+    include_str!("../assets/blake3.js"),
+    include_str!("../assets/polyfills.js"),
+    include_str!("../assets/worker.js")
+);
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
 /// A part of the URLs of assets that changes with their content.

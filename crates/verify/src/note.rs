@@ -53,13 +53,29 @@ impl VerifierKey {
     fn has_signed(&self, text: &str, signature: &[u8]) -> bool {
         let (message, signature) = match (self.key_type, signature.split_first_chunk()) {
             (KeyType::Note, _) => (text.to_owned(), signature),
-            (KeyType::Witness, Some((time, rest))) => {
+            (KeyType::Witness, Some((time, rest))) if i64::from_be_bytes(*time) >= 0 => {
                 (cosigned_message(text, u64::from_be_bytes(*time)), rest)
             }
-            (KeyType::Witness, None) => return false,
+            (KeyType::Witness, _) => return false,
         };
-        is_signature(&self.public, message.as_bytes(), signature)
+        !has_small_order(self.public) && is_signature(&self.public, message.as_bytes(), signature)
     }
+}
+
+/// Anybody can sign for such a key, so its signature proves nothing.
+fn has_small_order(mut public: [u8; 32]) -> bool {
+    // The coordinate y of the points of order 1, 2, 4 and 8. The last two are 0 and 1 plus the prime.
+    const COORDINATES: [&str; 7] = [
+        "0100000000000000000000000000000000000000000000000000000000000000",
+        "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+        "0000000000000000000000000000000000000000000000000000000000000000",
+        "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
+        "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
+        "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+        "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+    ];
+    public[31] &= 0x7f;
+    COORDINATES.contains(&HEXLOWER.encode(&public).as_str())
 }
 
 /// Verifies an Ed25519 signature.

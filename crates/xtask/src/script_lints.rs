@@ -1,12 +1,14 @@
 //! Lints Python, JavaScript and shell files, and checks the types of those that are not tests.
+//! The scripts in `browsers/` hold pages to the oldest supported browsers.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::thread;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 
 use crate::build::show_and_run;
 use crate::workspace::Workspace;
@@ -14,12 +16,18 @@ use crate::{console, process, tools};
 
 const EXEMPT_FILE: &str = ".config/lint-exempt.txt";
 const PYTHON_PACKAGES: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
-const NODE_PACKAGES: [&str; 5] = [
+const NODE_PACKAGES: [&str; 10] = [
     "eslint@9.39.5",
     "@eslint/js@9.39.5",
     "globals@17.15.1",
     "typescript@5.9.3",
     "@types/node@20.19.0",
+    "@mdn/browser-compat-data@8.1.9",
+    "css-tree@3.2.1",
+    // These make the library in `verify.html`. After a change, run `cargo xtask verifier`.
+    "@noble/curves@2.5.1",
+    "@noble/hashes@2.5.1",
+    "esbuild@0.28.2",
 ];
 const CONDA_PACKAGES: [&str; 1] = ["shellcheck=0.11.0"];
 
@@ -72,12 +80,44 @@ pub(crate) fn check(workspace: &Workspace) -> Result<()> {
         let sources =
             scripts.iter().filter(|(it, of)| *of == Language::JavaScript && is_source(it));
         let sources: Vec<_> = sources.map(|(file, _)| file.as_path()).collect();
-        let has_passed = check_javascript_types(&workspace.root, &dir, &sources)?;
-        failed.extend((!has_passed).then(|| "tsc".to_owned()));
+        // Each of the two keeps one core busy for some seconds.
+        let (has_passed, faulty) = thread::scope(|scope| {
+            let browsers = scope.spawn(|| check_browsers(&workspace.root, &dir));
+            (check_javascript_types(&workspace.root, &dir, &sources), browsers.join())
+        });
+        failed.extend((!has_passed?).then(|| "tsc".to_owned()));
+        failed.extend(faulty.expect("the checks do not panic"));
     }
     failed.dedup();
     ensure!(failed.is_empty(), "{} found faults", failed.join(", "));
     Ok(())
+}
+
+/// Writes the pinned library for Ed25519 into `verify.html`.
+///
+/// # Errors
+/// The library cannot be installed or bundled.
+pub(crate) fn update_verifier(workspace: &Workspace) -> Result<()> {
+    let dir = tools::from_npm(workspace, "node-lints", &NODE_PACKAGES)?;
+    let dir = dir.context("npm could not install the library")?;
+    show_and_run(browser_script(&workspace.root, &dir, "library.mjs").arg("--write"))
+}
+
+/// Returns the checks that have found something.
+fn check_browsers(root: &Path, tools: &Path) -> Vec<String> {
+    let fails = |name: &&str| show_and_run(&mut browser_script(root, tools, name)).is_err();
+    ["check.mjs", "library.mjs"]
+        .into_iter()
+        .filter(fails)
+        .map(|it| format!("browsers/{it}"))
+        .collect()
+}
+
+fn browser_script(root: &Path, tools: &Path, name: &str) -> Command {
+    let mut node = Command::new("node");
+    node.current_dir(root).env("NODE_PATH", tools.join("node_modules"));
+    node.arg(Path::new("crates/xtask/browsers").join(name));
+    node
 }
 
 /// Returns whether `sources` pass. `tsc` also reports on the exempt files that they import, and

@@ -100,3 +100,19 @@ fn r8_spoken_words_are_found_followed_and_corrected_in_the_console() {
         run("transcript");
     }
 }
+
+#[test]
+#[ignore = "only with --long, because it installs an old browser"]
+fn i7_the_verifier_works_in_chromium_83() {
+    if tool_dir("CUSTOS_CHROMIUM_83_DIR").is_some() {
+        run("old_chromium/verifier");
+    }
+}
+
+#[test]
+#[ignore = "only with --long, because it installs an old browser and Java"]
+fn evidence_gets_from_its_upload_to_a_court_in_chromium_87() {
+    if tool_dir("CUSTOS_CHROMIUM_87_DIR").is_some() {
+        run("old_chromium/console");
+    }
+}

@@ -210,3 +210,16 @@ fn i7_all_verifiers_agree_on_each_time_stamp_of_one_table() {
         .status();
     assert!(status.expect("python starts").success());
 }
+
+#[test]
+fn i7_all_verifiers_agree_on_unusual_signatures() {
+    let Some(drivers) = tool_dir("CUSTOS_BROWSER_DIR") else { return };
+    let scratch = Scratch::new("proofs-signatures");
+    let status = Command::new("python3")
+        .arg("-B")
+        .arg(repository().join("tests/tests/signatures.py"))
+        .args([program("custos"), drivers])
+        .current_dir(scratch.path())
+        .status();
+    assert!(status.expect("python starts").success());
+}

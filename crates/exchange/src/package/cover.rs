@@ -50,6 +50,8 @@ const CHINESE: &str = "\
     missing-end=缺少结尾 no-recording=非音像内容 invalid-signature=签名无效 missing-signature=缺少签名 \
     failed-read-back=回读失败 hold-declined=决定不予保全 match-dismissed=匹配存疑，保持现状 \
     properties-read=重新读取文件属性 hold-reviewed=复核保全 dispatch-rule-withdrawn=撤回派警归案规则 \
+    attribution-requested=申请认定归属 attribution-rejected=驳回归属申请 attribution-confirmed=确认归属 \
+    attribution-corrected=更正归属 \
     arrival-recorded=登记收到时间 notes-chosen=选定随附备注 declassification-requested=申请降低密级";
 
 /// Returns a name in both languages.

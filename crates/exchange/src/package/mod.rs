@@ -13,6 +13,7 @@ mod redacted_cover;
 pub mod register;
 mod source;
 mod writer;
+mod zip_format;
 mod zip_sink;
 
 use std::io;

@@ -5,8 +5,8 @@
 
 use std::{
     collections::BTreeMap,
-    io::{self, Read, Write},
-    sync::{self, Arc},
+    io::{self, Read},
+    sync::Arc,
     time::Duration,
 };
 
@@ -19,12 +19,9 @@ use custos_verify::{
 };
 use futures::{StreamExt, TryStreamExt, stream::BoxStream};
 use tokio::{runtime::Handle, sync::mpsc};
-use zip::{
-    CompressionMethod, DateTime, ZipWriter,
-    write::{SimpleFileOptions, StreamWriter},
-};
+use zip::DateTime;
 
-use super::{Sink, Source, draft::Origin};
+use super::{Sink, Source, draft::Origin, zip_format::Encoder};
 
 /// Most bytes of notes, checkpoints and manifests, which stay in memory for the verifier.
 const KEPT_BYTES_MAX: usize = 64 << 20;
@@ -113,62 +110,37 @@ impl<S: Source<Error: ToString> + Send + 'static> Sink for ZipSink<S> {
     }
 }
 
-/// Sends a ZIP file in parts. Its files are not compressed, because footage already is.
+/// Sends a ZIP file in parts.
 pub(super) struct Zip {
-    writer: ZipWriter<StreamWriter<Outbox>>,
-    written: sync::mpsc::Receiver<Bytes>,
+    encoder: Encoder,
     receiver: mpsc::Sender<Bytes>,
-    options: SimpleFileOptions,
-}
-
-struct Outbox(sync::mpsc::Sender<Bytes>);
-
-impl Write for Outbox {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        // A dropped writer completes its file. Nobody receives that.
-        let _ = self.0.send(Bytes::copy_from_slice(bytes));
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }
 
 impl Zip {
     pub(super) fn new(receiver: mpsc::Sender<Bytes>, time: DateTime) -> Self {
-        let (outbox, written) = sync::mpsc::channel();
-        let options = SimpleFileOptions::default()
-            .compression_method(CompressionMethod::Stored)
-            .last_modified_time(time);
-        Self { writer: ZipWriter::new_stream(Outbox(outbox)), written, receiver, options }
+        Self { encoder: Encoder::new([time.timepart(), time.datepart()]), receiver }
     }
 
-    /// Only a file that needs ZIP64 gets it, because old programs cannot read it.
     pub(super) fn begin(&mut self, path: &str, size: u64) -> io::Result<()> {
-        Ok(self.writer.start_file(path, self.options.large_file(size >= u32::MAX.into()))?)
+        self.encoder.begin(path, size)
     }
 
     pub(super) async fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.writer.write_all(bytes)?;
-        let parts = self.written.try_iter().collect();
-        send(&self.receiver, parts).await
+        send(&self.receiver, self.encoder.append(bytes)).await
     }
 
-    /// Sends the directory, without which no program opens the file.
+    /// Sends the directory, without which the file is incomplete.
     pub(super) async fn finish(self) -> io::Result<()> {
-        self.writer.finish()?;
-        let directory = Vec::from_iter(self.written.try_iter()).concat();
-        send(&self.receiver, vec![directory.into()]).await
+        send(&self.receiver, self.encoder.finish()?).await
     }
 }
 
-async fn send(receiver: &mpsc::Sender<Bytes>, parts: Vec<Bytes>) -> io::Result<()> {
-    for part in parts {
-        let sent = receiver.send_timeout(part, STALL_MAX).await;
-        sent.map_err(|_| io::Error::other("the receiver has stopped"))?;
+async fn send(receiver: &mpsc::Sender<Bytes>, part: Vec<u8>) -> io::Result<()> {
+    if part.is_empty() {
+        return Ok(());
     }
-    Ok(())
+    let sent = receiver.send_timeout(part.into(), STALL_MAX).await;
+    sent.map_err(|_| io::Error::other("the receiver has stopped"))
 }
 
 /// The files that were sent, for the verifier.
