@@ -2,7 +2,9 @@
 
 use custos_core::{
     EvidenceId,
-    filing::{DispatchLine, DispatchRule, DispatchVerdict, FilingReport, LINES_MAX},
+    filing::{
+        AttributionReport, DispatchLine, DispatchRule, DispatchVerdict, FilingReport, LINES_MAX,
+    },
     station::{StationReport, StationStatus},
 };
 use custos_wire::{ProtoField, v1};
@@ -40,6 +42,19 @@ impl Client {
     pub async fn filing(&self, evidence: EvidenceId) -> Result<FilingReport, ClientError> {
         let request = v1::GetFilingRequest { evidence: evidence.to_string() };
         Ok(ProtoField::from_proto(self.call(request).await?)?)
+    }
+
+    /// Returns what contradicts the attribution of evidence, and what people have decided about it.
+    ///
+    /// # Errors
+    /// What the server rejects, or a server that does not respond.
+    pub async fn attribution(
+        &self,
+        evidence: EvidenceId,
+    ) -> Result<AttributionReport, ClientError> {
+        let request = v1::GetAttributionRequest { evidence: evidence.to_string() };
+        let found = self.call(request).await?.attribution;
+        Ok(ProtoField::from_proto(found.ok_or_else(|| ClientError::missing("attribution"))?)?)
     }
 
     /// Tells for each line of a dispatch list whether it is valid, and what its rule has done.

@@ -134,7 +134,7 @@ const CHINESE: &str = "
 
     to-ordinary=降为普通 to-privacy=降为个人隐私 to-trade-secret=降为商业秘密
     no-location=无地点 no-officers=无执法人员 no-copy=无副本 check-failed=介质检测不合格 check-due=检测到期
-    ambiguous=匹配多个案件 not-permitted=签署人无权归案 rule-withdrawn=规则已撤回
+    ambiguous=匹配多个案件 not-permitted=签署人无权归案 rule-withdrawn=规则已撤回 officer-changed=归属人员已更正
 ";
 
 #[cfg(test)]

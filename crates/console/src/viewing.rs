@@ -113,6 +113,10 @@ pub(crate) fn reason(code: &str) -> (&'static str, &'static str) {
             "No server can convert it now. An administrator must start the media worker, which needs ffmpeg.",
             "目前没有可用的转码服务，请联系管理员安装并启动。",
         ),
+        "tool-fault" => (
+            "The software on the server lacks a part that this file needs, or has a fault. Ask an administrator to replace it, and try again.",
+            "服务器上的处理软件缺少该文件所需的组件，或发生故障。请联系管理员更换后重试。",
+        ),
         "classification" | "turned-off" => (
             "The policy does not let the server convert evidence of this classification. Two administrators can change that.",
             "管理规则不允许为该密级的证据生成播放副本，须由两名管理员修改规则。",

@@ -101,6 +101,8 @@ named_enum!(
         RuleWithdrawn = "rule-withdrawn",
         /// Only a later version knows it.
         Other = "other",
+        /// The rule that has assigned it is for a person to whom it is no longer attributed.
+        OfficerChanged = "officer-changed",
     }
 );
 
@@ -108,7 +110,7 @@ named_enum!(
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Filing {
-    /// The person who had the recorder at the capture.
+    /// The person who had the recorder at the capture, or on whom two people have decided.
     pub attributed_to: Option<String>,
     /// That person's certificate number.
     pub officer: Option<String>,
@@ -129,4 +131,48 @@ pub struct FilingReport {
     #[serde(flatten)]
     pub filing: Filing,
     pub rules: Vec<DispatchRule>,
+}
+
+/// To whom evidence is attributed, what contradicts that, and what people have decided.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct AttributionReport {
+    pub person: Option<String>,
+    /// That person's certificate number.
+    pub officer: Option<String>,
+    /// The numbers that the upload has in place of that one, until two people have decided.
+    pub conflicting: Vec<String>,
+    pub pending: Option<PendingAttribution>,
+    /// Oldest first.
+    pub decisions: Vec<AttributionDecision>,
+}
+
+/// A request that waits for its second person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct PendingAttribution {
+    pub person: String,
+    pub requested: Attribution,
+}
+
+/// Two people have corrected or confirmed an attribution.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct AttributionDecision {
+    pub person: String,
+    /// That person's certificate number.
+    pub officer: Option<String>,
+    pub previous_person: Option<String>,
+    pub previous_officer: Option<String>,
+    /// The numbers in the sealed descriptor that no longer count.
+    pub overruled: Vec<String>,
+    pub requested: Attribution,
+    pub approved: Attribution,
+    pub log_index: LogIndex,
+}
+
+impl AttributionDecision {
+    /// Returns whether the person has stayed the same.
+    #[must_use]
+    pub fn is_confirmation(&self) -> bool {
+        self.previous_person.as_ref() == Some(&self.person)
+    }
 }

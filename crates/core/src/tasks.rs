@@ -52,6 +52,10 @@ work_lists! {
         ["Redacted copies to make, release or deliver", "待制作、复核或交付的脱敏副本"], ["Answer due", "答复期限"];
     RedactionsToCheck = "redactions-to-check",
         ["Older redactions whose masks can be misplaced", "遮挡可能错位、须重新核对的脱敏事项"], ["Released", "放行时间"];
+    OfficerConflicts = "officer-conflicts",
+        ["Files that name another officer than the camera's holder", "文件所记人员与记录仪领用人不符"], SEALED;
+    AttributionsToApprove = "attributions-to-approve",
+        ["Attributions that wait for a second person", "待第二人批准的归属认定"], REQUESTED;
 }
 
 /// Something that a person must do. It ends with its cause.

@@ -1,9 +1,13 @@
 //! Reads about filing and stations, which a cluster has from protocol 2 on.
 
-use custos_core::{Actor, ErrorKind, EvidenceId, filing::FilingReport, station::StationStatus};
+use custos_core::{
+    Actor, ErrorKind, EvidenceId,
+    filing::{AttributionReport, FilingReport},
+    station::StationStatus,
+};
 use custos_ledger::{
-    filing::{GetFiling, ListStations, StationPage},
-    maintenance::PROTOCOL_2,
+    filing::{GetAttribution, GetFiling, ListStations, StationPage},
+    maintenance::{PROTOCOL_2, PROTOCOL_3},
 };
 
 use crate::{Gateway, GatewayError};
@@ -34,6 +38,21 @@ impl Gateway {
             return self.evidence(reader, evidence).await.map(|_| FilingReport::default());
         }
         self.read_as(reader, GetFiling { evidence }).await
+    }
+
+    /// Returns the conflict and the decisions about an attribution, or `None` before protocol 3.
+    ///
+    /// # Errors
+    /// `NotFound`, or a rejection if the reader may not read the evidence.
+    pub async fn attribution(
+        &self,
+        reader: &Actor,
+        evidence: EvidenceId,
+    ) -> Result<Option<AttributionReport>, GatewayError> {
+        if self.protocol().await? < PROTOCOL_3 {
+            return Ok(None);
+        }
+        self.read_as(reader, GetAttribution { evidence }).await.map(Some)
     }
 
     /// Returns all stations that the reader may read.

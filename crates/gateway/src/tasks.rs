@@ -52,8 +52,12 @@ impl Gateway {
         reader: &Actor,
         mut query: ListTasks,
     ) -> Result<TaskPage, GatewayError> {
-        let needed =
-            if query.list == WorkList::RedactionsToCheck { PROTOCOL_3 } else { PROTOCOL_2 };
+        let needed = match query.list {
+            WorkList::RedactionsToCheck
+            | WorkList::OfficerConflicts
+            | WorkList::AttributionsToApprove => PROTOCOL_3,
+            _ => PROTOCOL_2,
+        };
         if self.protocol().await? < needed {
             return Ok(TaskPage::default());
         }

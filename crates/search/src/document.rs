@@ -293,10 +293,12 @@ impl Document {
             uploader(&record.actor),
         ]);
         keywords.extend(Tag::Recording.references(&sealed.recording));
-        keywords.extend(Tag::Owner.all(&sealed.officers));
+        keywords.extend(Tag::Owner.all(custos_ledger::filing::named_officers(kv, record)));
         if let Some((person, number)) = custos_ledger::filing::attributed(kv, record.evidence_id) {
             keywords.push(holder(&person));
             keywords.extend(Tag::Officer.references(&number));
+            let former = custos_ledger::filing::former_officers(kv, record.evidence_id);
+            keywords.extend(Tag::Past.all(Tag::Officer.references(&former)));
         }
         keywords.extend(Conflict::ALL.iter().flat_map(|it| it.links(item)));
         for Selector { dimension, mut values } in dimensions(kv, item) {

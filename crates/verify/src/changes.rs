@@ -7,7 +7,8 @@
 use crate::entry::{Entry, Private, action};
 
 /// These commands have the action of a correction, and leave the description as it is.
-const NO_CORRECTIONS: [&str; 3] = ["decline_hold", "dismiss_match", "reinspect"];
+const NO_CORRECTIONS: [&str; 5] =
+    ["decline_hold", "dismiss_match", "reinspect", "reject_attribution", "request_attribution"];
 
 /// Counts the changes of one item.
 #[derive(Default)]

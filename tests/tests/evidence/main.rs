@@ -1,6 +1,7 @@
 //! What people do with evidence on the command line and in the console, also while the server
 //! crashes and its disks fail.
 
+mod attribution;
 mod axis;
 mod bad_input;
 mod case_files;

@@ -4,7 +4,7 @@ use custos_core::{
     CustodyAction, Descriptor, EvidenceId, EvidenceKind, EvidenceSummary, SignatureCheck,
     continuity::{Finding, Length},
     details::DescriptorDetails,
-    filing::{FilingReport, Unattributed},
+    filing::{AttributionReport, FilingReport, Unattributed},
     media::{FileProperties, Inspection, TimeSource},
     records::{Classification, Record},
     search::SearchFilter,
@@ -50,6 +50,8 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
     let filing = session.client.filing(evidence_id).await.ok();
     let mut fields = fields(&evidence, filing.as_ref());
     fields.extend(filing.iter().flat_map(filing_fields));
+    let attribution = session.client.attribution(evidence_id).await.ok();
+    fields.extend(attribution.iter().flat_map(attribution_fields));
     let details = session.client.details(evidence_id).await.ok();
     fields.extend(details.iter().flat_map(detail_fields));
     // A server of version 0.1.0 has only the properties in `evidence`.
@@ -90,6 +92,7 @@ pub(super) async fn run(session: &Session<'_>, evidence_id: EvidenceId) -> Resul
     };
     let mut object = json!(object);
     object["filing"] = json!(filing);
+    object["attribution"] = json!(attribution);
     object["media"] = json!(current.properties);
     session.console.print(&object, table::fields(&fields))
 }
@@ -127,6 +130,28 @@ fn filing_fields(FilingReport { filing, rules, .. }: &FilingReport) -> Fields {
         ("hold", filing.hold_undecided.then(|| undecided.to_owned())),
     ];
     fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+}
+
+fn attribution_fields(report: &AttributionReport) -> Fields {
+    let mut lines = Vec::new();
+    if !report.conflicting.is_empty() {
+        let named = report.conflicting.join(", ");
+        lines.push(format!("CONFLICT: the file names {named}; run `custos evidence attribute`"));
+    }
+    for it in &report.decisions {
+        let previous = it.previous_person.as_deref().unwrap_or("nobody");
+        let result = match it.is_confirmation() {
+            true => format!("confirmed for {previous}"),
+            false => format!("corrected from {previous} to {}", it.person),
+        };
+        let (first, second) = (&it.requested.actor, &it.approved.actor);
+        lines.push(format!("{result} by {first} and {second}, custody entry {}", it.log_index));
+    }
+    if let Some(it) = &report.pending {
+        let by = &it.requested;
+        lines.push(format!("requested for {} by {}: {}", it.person, by.actor, by.reason));
+    }
+    Vec::from_iter((!lines.is_empty()).then(|| ("attribution", lines.join("\n"))))
 }
 
 /// Returns the result of the last read-back, if there is one that the reader may see.

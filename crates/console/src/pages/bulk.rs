@@ -16,8 +16,8 @@ use custos_core::{
     EvidenceId, RejectionCode,
     limits::PAGE_ITEMS_MAX,
     records::{
-        AnyCommand, AssignEvidence, ClassifyEvidence, CreateDisposition, CreateGrant, CreateHold,
-        EvidenceFilter, GrantScope, ListPage, Record, RecordList,
+        AnyCommand, AssignEvidence, AttributeEvidence, ClassifyEvidence, CreateDisposition,
+        CreateGrant, CreateHold, EvidenceFilter, GrantScope, ListPage, Record, RecordList,
     },
 };
 use custos_ledger::{GetRetentionStatus, tokens::Permission};
@@ -25,7 +25,7 @@ use futures::{StreamExt, stream};
 use serde_json::json;
 
 use super::{
-    Visit, corrections, dispositions::warn_of_open_cases, item::Item, search,
+    Visit, attribution, corrections, dispositions::warn_of_open_cases, item::Item, search,
     submission::Submission,
 };
 use crate::{
@@ -42,8 +42,8 @@ const BODY_BYTES_MAX: usize = 512 << 10;
 /// Cases of a selection that are checked beforehand. The page of each disposition checks all of its own.
 const CASES_MAX: usize = 256;
 /// The fields of the dialogs, as rejections name them.
-const FIELDS: [&str; 7] =
-    ["case", "stage", "reason", "text", "reference", "classification", "purpose"];
+const FIELDS: [&str; 8] =
+    ["case", "stage", "reason", "text", "reference", "classification", "purpose", "person"];
 
 pub(crate) fn routes() -> Router<Console> {
     let perform = post(perform).layer(DefaultBodyLimit::max(BODY_BYTES_MAX));
@@ -59,14 +59,16 @@ pub(crate) enum Action {
     Assign,
     Hold,
     Classify,
+    Attribute,
     Export,
     Destroy,
 }
 
-const ACTIONS: [(Action, Permission, &str, &str); 5] = [
+const ACTIONS: [(Action, Permission, &str, &str); 6] = [
     (Action::Assign, Permission::Assign, "Assign to case", "归入案件"),
     (Action::Hold, Permission::Hold, "Hold selected", "保全所选"),
     (Action::Classify, Permission::Classify, "Classify selected", "定密所选"),
+    (Action::Attribute, Permission::Triage, "Attribute selected", "认定所选归属"),
     (Action::Export, Permission::Apply, "Export selected", "导出所选"),
     (Action::Destroy, Permission::Propose, "Propose destruction", "申请销毁"),
 ];
@@ -152,6 +154,15 @@ async fn perform(Path(name): Path<String>, submission: Submission) -> Result<Res
             _ => {}
         }
     }
+    if action == Action::Attribute {
+        ids.retain(|id| !failed.contains_key(id));
+        for id in ids {
+            if attribution::report(visit, id).await?.pending.is_some() {
+                response["notice"] = attribution::waits(page).into();
+                break;
+            }
+        }
+    }
     response["failed"] =
         failed.iter().map(|(id, it)| (id.to_string(), it.message(page.language))).collect();
     Ok(to_json(&response))
@@ -185,6 +196,10 @@ async fn commands(
         Action::Classify => {
             let first = corrections::classification(form)?;
             each.map(|evidence| ClassifyEvidence { evidence, ..first.clone() }.into()).collect()
+        }
+        Action::Attribute => {
+            let first = attribution::command(form)?;
+            each.map(|evidence| AttributeEvidence { evidence, ..first.clone() }.into()).collect()
         }
         Action::Hold => {
             let reason = form.required("reason")?;

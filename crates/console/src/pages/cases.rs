@@ -12,7 +12,7 @@ use custos_core::{
 };
 use custos_ledger::{finding::FindRecords, tokens::Permission};
 
-use super::{Visit, bulk, case_forms, case_url, corrections, picker};
+use super::{Visit, attribution, bulk, case_forms, case_url, corrections, picker};
 use crate::{
     Console,
     failure::{Failure, Problem},
@@ -28,6 +28,8 @@ pub(crate) fn routes() -> Router<Console> {
         .route("/cases", get(show))
         .route("/cases/{action}", post(case_forms::perform))
         .route("/actions/assign", post(corrections::assign))
+        .route("/actions/attribute", post(attribution::attribute))
+        .route("/actions/reject-attribution", post(attribution::reject))
         .route("/actions/classify", post(corrections::classify))
         .route("/actions/correct", post(corrections::correct))
         .route("/pick", get(picker::suggest))

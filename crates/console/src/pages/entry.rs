@@ -6,7 +6,7 @@ use custos_core::{
 };
 use custos_ledger::OWN_PURPOSES;
 
-use super::redaction::words;
+use super::{attribution, redaction::words};
 use crate::{advice, failure::sentences, language::Language, page::Page};
 
 pub(super) struct EntryRow {
@@ -34,7 +34,9 @@ impl EntryRow {
         }));
         parts.extend(parameters.iter().filter_map(|(key, value)| describe(page, *key, value)));
         let (action, detail) = (page.name(entry.action), parts.join(" · "));
-        let detail = words::of_entry(page, &entry.parameters).unwrap_or(detail);
+        let detail = words::of_entry(page, &entry.parameters)
+            .or_else(|| attribution::of_entry(page, &entry.parameters))
+            .unwrap_or(detail);
         let action = match parameters.first().filter(|_| entry.action != CustodyAction::Rejected) {
             Some((Key::Command, name)) => decision(page, name).map_or(action, str::to_owned),
             _ => action,
@@ -68,6 +70,10 @@ fn decision(page: &Page, command: &str) -> Option<&'static str> {
         "review_hold" => page.t("Hold reviewed", "复核保全"),
         "record_grant_arrival" => page.t("Arrival recorded", "登记收到时间"),
         "include_notes" => page.t("Notes chosen for packages", "选定随附备注"),
+        "request_attribution" => page.t("Attribution requested", "申请认定归属"),
+        "reject_attribution" => page.t("Attribution rejected", "驳回归属申请"),
+        "confirm_attribution" => page.t("Attribution confirmed", "确认归属"),
+        "correct_attribution" => page.t("Attribution corrected", "更正归属"),
         "decline_hold" => page.t("Decided against a hold", "决定不予保全"),
         "dismiss_match" => page.t("Doubtful match dismissed", "匹配存疑，保持现状"),
         "withdraw_dispatch_rule" => page.t("Dispatch rule withdrawn", "撤回派警归案规则"),

@@ -6,7 +6,7 @@ use axum::{
 use custos_core::{
     CustodyEntry, EvidenceId, EvidenceKind, LogIndex, RejectionCode, Timestamp,
     details::DescriptorDetails,
-    filing::{DispatchRule, Filing, FilingReport, Unattributed},
+    filing::{AttributionReport, DispatchRule, Filing, FilingReport, Unattributed},
     media::{FileProperties, TimeSource, UtcOffset},
     records::{CaseType, Hold, Note, Record, RecordKind, Review, Setting},
     search::{Search, SearchFilter},
@@ -41,6 +41,8 @@ struct EvidenceScreen {
     rules: Vec<DispatchRule>,
     /// Name and number of the person to whom the evidence is attributed.
     holder: Option<String>,
+    /// `None` until all servers are upgraded.
+    attribution: Option<AttributionReport>,
     /// The written records that a correction can name.
     documents: Vec<String>,
     screens: Vec<Screen>,
@@ -179,6 +181,7 @@ pub(crate) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
         filing,
         rules,
         holder,
+        attribution: visit.console.gateway.attribution(&visit.actor, id).await?,
         documents,
         file: visit
             .console

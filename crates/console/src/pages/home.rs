@@ -68,6 +68,8 @@ fn waiting(page: &Page) -> Vec<Row> {
         (Work::Unassigned, page.t("Evidence without a case", "未归入案件的证据"), triages),
         (Work::Unanswered, page.t("Findings to answer", "待我答复的问题"), page.may(Permission::RunCase)),
         (Work::Tasks(WorkList::DoubtfulMatches), page.t("Doubtful matches", "待确认的派警匹配"), triages),
+        (Work::Tasks(WorkList::OfficerConflicts), page.t("Files that name another officer", "人员与领用人不符的记录"), triages),
+        (Work::Tasks(WorkList::AttributionsToApprove), page.t("Attributions to approve", "待批准的归属认定"), triages),
         (Work::Tasks(WorkList::Important), page.t("Marked as important", "待决定是否保全的重点记录"), triages),
         (Work::Sampled, page.t("Recordings to review", "待审查的抽查录像"), reviews),
         (Work::Records(RecordList::FindingsOpen), page.t("Open findings", "未办结的问题"), reviews),

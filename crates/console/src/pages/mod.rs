@@ -4,6 +4,7 @@ pub(crate) mod administration;
 mod agency;
 mod approval_keys;
 pub(crate) mod approvals;
+mod attribution;
 mod bulk;
 pub(crate) mod case;
 mod case_forms;

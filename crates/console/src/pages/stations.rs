@@ -153,6 +153,15 @@ impl StationsScreen {
             problem::CARD_FULL => ("Card is full", "存储卡已满"),
             problem::CARD_READ_ONLY => ("Card is read-only", "存储卡只读"),
             problem::CLOCK_WRONG => ("Camera clock is wrong", "记录仪时钟有误"),
+            problem::EVIDENCE_LOST => {
+                ("Server cannot read a sealed file", "服务器无法读取已封存的文件")
+            }
+            problem::FOOTAGE_HIDDEN => {
+                ("Recording is hidden or in a trash", "音视频被隐藏或在回收站中")
+            }
+            problem::NOT_DELETED => {
+                ("Files may be in use, and stay", "无法确认文件已写完，未予删除")
+            }
             problem::FILE_GROWING => ("File is still being written", "文件仍在写入"),
             problem::GATEWAY_UNREACHABLE => ("Gateway is unreachable", "无法连接服务器"),
             problem::INTERRUPTED => ("Agent was interrupted", "采集程序曾意外中断"),

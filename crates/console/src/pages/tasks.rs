@@ -1,7 +1,7 @@
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
-    RejectionCode, Timestamp,
+    EvidenceId, RejectionCode, Timestamp,
     continuity::FindingKind,
     records::{HistoryPage, ListPage, Record, RecordKind, RecordList, Revision},
     search::{Search, SearchFilter},
@@ -11,7 +11,7 @@ use custos_core::{
 use custos_ledger::{tasks::ListTasks, tokens::Permission};
 use futures::future::try_join_all;
 
-use super::{Visit, case_url, dispositions, expiring, item::Item, list, redaction};
+use super::{Visit, attribution, case_url, dispositions, expiring, item::Item, list, redaction};
 use crate::{
     failure::Failure,
     page::{Page, render},
@@ -183,6 +183,7 @@ async fn work_list(
         Err(failure) if !is_alone && failure.is(RejectionCode::IndexRebuilding) => return Ok(None),
         found => found?,
     };
+    let ids = Vec::from_iter(found.tasks.iter().filter_map(|it| it.evidence));
     let tasks = found.tasks.into_iter().map(|it| {
         let of_redaction = (it.kind == "redaction").then(|| redaction::url(&it.id));
         let mut details: Vec<_> = it.causes.iter().map(|cause| page.name(cause)).collect();
@@ -203,8 +204,21 @@ async fn work_list(
     });
     let [title, time_title] = [name.title(), name.time_title()].map(|it| page.t(it[0], it[1]));
     let more = found.next.map(|next| more_url(visit, name.name(), &next, is_alone));
-    let list = TaskList { title, time_title, tasks: tasks.collect(), more };
+    let mut list = TaskList { title, time_title, tasks: tasks.collect(), more };
+    if matches!(name, WorkList::OfficerConflicts | WorkList::AttributionsToApprove) {
+        let texts = try_join_all(ids.into_iter().map(|id| of_attribution(visit, id))).await?;
+        for (task, texts) in list.tasks.iter_mut().zip(texts) {
+            (task.title, task.detail) = texts;
+        }
+    }
     Ok(Some(list).filter(|it| !it.tasks.is_empty() || it.more.is_some()))
+}
+
+/// Returns title and detail with the names of people. The ledger's detail has their IDs, in English.
+async fn of_attribution(visit: &Visit, id: EvidenceId) -> Result<(String, String), Failure> {
+    let report = attribution::report(visit, id).await?;
+    let evidence = visit.console.gateway.evidence(&visit.actor, id).await?;
+    Ok((Item::new(evidence, &visit.page).title(), visit.page.attribution_question(&report)))
 }
 
 async fn read(

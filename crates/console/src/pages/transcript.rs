@@ -73,6 +73,7 @@ impl Panel {
                 "语音识别未安装或未运行，请联系管理员。",
             ),
             (JobState::Queued, _) => ("Waiting to be transcribed.", "正在排队等待转写。"),
+            (_, code @ "tool-fault") => crate::viewing::reason(code),
             (_, "no-sound") => ("This recording has no sound.", "此记录没有声音。"),
             (_, "too-long") => {
                 ("This recording is too long to be transcribed.", "此记录过长，无法转写。")

@@ -2,6 +2,7 @@
 
 mod account;
 mod approval;
+mod attribution;
 mod case;
 mod cluster;
 mod copy;
@@ -47,8 +48,10 @@ use custos_wire::{
     WireError, statement,
     v1::{
         account_service_server::AccountServiceServer,
-        approval_service_server::ApprovalServiceServer, case_service_server::CaseServiceServer,
-        cluster_service_server::ClusterServiceServer, copy_service_server::CopyServiceServer,
+        approval_service_server::ApprovalServiceServer,
+        attribution_service_server::AttributionServiceServer,
+        case_service_server::CaseServiceServer, cluster_service_server::ClusterServiceServer,
+        copy_service_server::CopyServiceServer,
         custody_log_service_server::CustodyLogServiceServer,
         derived_file_service_server::DerivedFileServiceServer,
         directory_service_server::DirectoryServiceServer,
@@ -106,6 +109,7 @@ pub fn add_services<L>(gateway: Gateway, mut router: Router<L>) -> (Router<L>, V
     add!(
         AccountServiceServer,
         ApprovalServiceServer,
+        AttributionServiceServer,
         CaseServiceServer,
         ClusterServiceServer,
         CopyServiceServer,

@@ -62,7 +62,7 @@ permissions!(
     Assign = "assign evidence": Officer Unit, Custodian Unit, UnitHead Unit;
     /// An integration also needs the consent of two administrators.
     Dispatch = "sign dispatch lists": Custodian Unit, Integration Unit;
-    /// Doubtful matches, and evidence that a camera has marked as important.
+    /// Doubtful matches, attributions, and evidence that a camera has marked as important.
     Triage = "decide on new evidence": Custodian Unit, UnitHead Unit;
     Note = "write notes": Officer Unit, Custodian Unit, UnitHead Unit, Reviewer Unit,
         Auditor Agency;

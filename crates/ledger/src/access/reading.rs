@@ -28,7 +28,7 @@ use crate::{
     },
     custody,
     evidence::views,
-    filing::attributed,
+    filing::{attributed, named_officers},
     stored::{
         derived::original_of,
         evidence::{self, EvidenceLifecycle},
@@ -483,7 +483,7 @@ pub(crate) fn has_recorded(
         return true;
     }
     let number = principal.person.as_ref().and_then(|person| person.certificate_no.as_ref());
-    number.is_some_and(|number| record.descriptor.officers.contains(number))
+    number.is_some_and(|number| named_officers(kv, record).contains(number))
         || principal.person.as_ref().is_some_and(|person| {
             attributed(kv, record.evidence_id).is_some_and(|(id, _)| id == person.id)
         })

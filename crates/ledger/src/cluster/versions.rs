@@ -1,7 +1,10 @@
 //! Which version of the protocols a command or a setting needs (ADR 31). A member of the ledger stops
 //! at a command that it does not know, so a gateway sends none that is newer than its cluster.
 
-use custos_core::records::{AnyCommand, Setting};
+use custos_core::{
+    records::{AnyCommand, Setting},
+    redaction::RedactionStep,
+};
 
 use crate::{
     Command,
@@ -10,6 +13,9 @@ use crate::{
     tokens::{OpenLink, TokenCommand},
 };
 
+/// Members with protocol 2 reject a longer ID of a mask.
+const MASK_ID_BYTES_IN_PROTOCOL_2: usize = 24;
+
 impl Command {
     /// Returns the oldest version of the protocols in which a gateway may send it.
     #[must_use]
@@ -17,10 +23,22 @@ impl Command {
         match self {
             Self::Records { command, .. } => records_protocol(command),
             Self::Token(TokenCommand::OpenLink(OpenLink { visitor: Some(_), .. })) => PROTOCOL_3,
-            Self::Derived(it) if matches!(**it, DerivedCommand::ConfirmRedaction(_)) => PROTOCOL_3,
-            Self::Token(TokenCommand::Account(_)) | Self::Derived(_) => PROTOCOL_2,
+            Self::Derived(it) => derived_protocol(it),
+            Self::Token(TokenCommand::Account(_)) => PROTOCOL_2,
             _ => 1,
         }
+    }
+}
+
+fn derived_protocol(command: &DerivedCommand) -> u32 {
+    let has_long_id = |step: &RedactionStep| {
+        let RedactionStep::Save { draft, .. } = step else { return false };
+        draft.masks.iter().any(|it| it.id.len() > MASK_ID_BYTES_IN_PROTOCOL_2)
+    };
+    match command {
+        DerivedCommand::ConfirmRedaction(_) => PROTOCOL_3,
+        DerivedCommand::AdvanceRedaction(it) if has_long_id(&it.step) => PROTOCOL_3,
+        _ => PROTOCOL_2,
     }
 }
 
@@ -29,7 +47,9 @@ fn records_protocol(command: &AnyCommand) -> u32 {
         AnyCommand::UpdatePolicySettings(it) => {
             it.settings.iter().map(|(name, _)| setting_protocol(name)).fold(PROTOCOL_2, u32::max)
         }
-        AnyCommand::IncludeNotes(_) => PROTOCOL_3,
+        AnyCommand::IncludeNotes(_)
+        | AnyCommand::AttributeEvidence(_)
+        | AnyCommand::RejectAttribution(_) => PROTOCOL_3,
         _ if command.of_first_release().is_none() => PROTOCOL_2,
         _ => 1,
     }

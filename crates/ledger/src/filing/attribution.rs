@@ -1,18 +1,20 @@
-//! Decides at the seal whose evidence an item is. The decision never changes, so neither a later
-//! issue of the recorder nor a corrected descriptor gives anybody access.
+//! Decides at the seal whose evidence an item is. Only two people together can change that
+//! (`corrections.rs`), so neither a later issue of the recorder nor a corrected descriptor gives
+//! anybody access.
 
 use custos_core::{
     EvidenceId, EvidenceRecord, Role, Timestamp,
-    filing::{PERIOD_MS_MAX, Unattributed},
+    filing::{AttributionDecision, Filing, PERIOD_MS_MAX, Unattributed},
     media::{FileProperties, TimeSource},
     records::{Person, Record, RecordKind, Recorder, RecordsPolicy, Revision},
+    reference::fold,
 };
 
 use crate::{
     KvRead,
     access::{reading::unit_of, registers::holder_of},
     apply::context::{agency_of, find_person},
-    maintenance::PROTOCOL_2,
+    maintenance::{PROTOCOL_2, PROTOCOL_3},
     stored::{
         cluster,
         filing::{self, FilingState, Span},
@@ -35,6 +37,51 @@ pub fn attributed(kv: &impl KvRead, id: EvidenceId) -> Option<(String, Option<St
     Some((filing.attributed_to?, filing.officer))
 }
 
+/// Returns the last decision of two people on the attribution of evidence.
+pub(crate) fn decided(kv: &impl KvRead, id: EvidenceId) -> Option<AttributionDecision> {
+    filing::load(kv, id)?.decisions.pop()
+}
+
+/// Returns the certificate numbers to which evidence was attributed before. Legal holds still match them.
+pub fn former_officers(kv: &impl KvRead, id: EvidenceId) -> Vec<String> {
+    let decisions = filing::load(kv, id).unwrap_or_default().decisions;
+    decisions.into_iter().filter_map(|it| it.previous_officer).collect()
+}
+
+/// Returns the officers of the sealed descriptor, unless two people have overruled them.
+pub fn named_officers<'a>(kv: &impl KvRead, record: &'a EvidenceRecord) -> &'a [String] {
+    match decided(kv, record.evidence_id) {
+        Some(it) if !it.overruled.is_empty() => &[],
+        _ => &record.descriptor.officers,
+    }
+}
+
+/// Returns the officers of the sealed descriptor, if the attributed person is not among them.
+pub(super) fn named_instead(record: &EvidenceRecord, filing: &Filing) -> Vec<String> {
+    // Cameras fill their field with zeros, and have only zeros until somebody sets a number.
+    let plain = |text: &String| fold(text).trim_start_matches('0').to_owned();
+    let own = Vec::from_iter(filing.attributed_to.iter().chain(&filing.officer).map(plain));
+    let named = Vec::from_iter(record.descriptor.officers.iter().map(plain));
+    if own.is_empty()
+        || named.iter().all(String::is_empty)
+        || named.iter().any(|it| own.contains(it))
+    {
+        return Vec::new();
+    }
+    record.descriptor.officers.clone()
+}
+
+/// Returns the numbers that put an attribution in doubt. A holder who uploads a file in person has
+/// typed them, and leaves no doubt about who had the recorder.
+pub(super) fn conflicting(record: &EvidenceRecord, state: &FilingState) -> Vec<String> {
+    let is_by_holder = record.actor.role.is_person()
+        && state.filing.attributed_to.as_ref() == Some(&record.actor.name);
+    if is_by_holder || !state.decisions.is_empty() {
+        return Vec::new();
+    }
+    named_instead(record, &state.filing)
+}
+
 /// Returns the first state of new evidence, or `None` under protocol 1.
 pub(crate) fn decide(
     kv: &impl KvRead,
@@ -54,21 +101,36 @@ pub(crate) fn decide(
             state.recorder_unit = Some(recorder_unit);
         }
         Some(Err(cause)) => state.filing.unattributed = Some(cause),
-        None if record.actor.role == Role::Station => {}
-        None => return Some(state),
+        None => {}
     }
-    // An uploader who names a case or a routine has said where the evidence belongs.
-    if let (Ok(span), None, None) = (span, &descriptor.case, descriptor.routine) {
-        state.persons = dispatched(kv, record, &state);
-        if !state.persons.is_empty() {
-            Span(state.first_ms, state.last_ms) = span;
-        }
+    state.has_conflict =
+        cluster::protocol(kv) >= PROTOCOL_3 && !conflicting(record, &state).is_empty();
+    if let Ok(span) = span {
+        select_rules(kv, record, span, &mut state);
     }
     Some(state)
 }
 
+/// Notes whose dispatch rules apply to evidence with a plausible time.
+pub(super) fn select_rules(
+    kv: &impl KvRead,
+    record: &EvidenceRecord,
+    span: Span,
+    state: &mut FilingState,
+) {
+    let descriptor = &record.descriptor;
+    let is_from_device = descriptor.recorder.is_some() || record.actor.role == Role::Station;
+    // An uploader who names a case or a routine has said where the evidence belongs.
+    if is_from_device && descriptor.case.is_none() && descriptor.routine.is_none() {
+        state.persons = dispatched(kv, record, state);
+        if !state.persons.is_empty() {
+            Span(state.first_ms, state.last_ms) = span;
+        }
+    }
+}
+
 /// Returns the period of the capture, if the camera's clock was plausible.
-fn capture(
+pub(super) fn capture(
     policy: &RecordsPolicy,
     record: &EvidenceRecord,
     file: Option<&FileProperties>,

@@ -173,9 +173,11 @@ fn decide(
     let matching = matching_rules(kv, record, state, near);
     let filed = state.filing.rule.as_ref().and_then(|it| filing::rule(kv, it));
     let distinct = one_for_each_place(filed.iter().chain(&matching));
+    let is_unsupported = matching.is_empty() || distinct.len() > 1;
     let doubt = match &filed {
-        Some(rule) if rule.withdrawn.is_some() && (matching.is_empty() || distinct.len() > 1) => {
-            Some(Doubt::RuleWithdrawn)
+        Some(rule) if is_unsupported && rule.withdrawn.is_some() => Some(Doubt::RuleWithdrawn),
+        Some(rule) if is_unsupported && !state.persons.contains(&rule.line.officer) => {
+            Some(Doubt::OfficerChanged)
         }
         _ if distinct.len() > 1 => Some(Doubt::Ambiguous),
         None if !matching.is_empty() => file(kv, occasion, record, state, &matching),

@@ -3,13 +3,15 @@
 
 use custos_core::{
     EvidenceId, Rejection, Timestamp,
-    filing::{DispatchLine, DispatchRule, DispatchVerdict, FilingReport, LINES_MAX},
+    filing::{
+        AttributionReport, DispatchLine, DispatchRule, DispatchVerdict, FilingReport, LINES_MAX,
+    },
     limits::PAGE_ITEMS_MAX,
     station::StationStatus,
 };
 use custos_wire::{proto_message, proto_oneof, v1};
 
-use super::{JoinStation, JoiningStation, joining, rules, stations, tasks};
+use super::{JoinStation, JoiningStation, corrections, joining, rules, stations, tasks};
 use crate::{
     KvRead, LedgerQuery, Query, QueryResponse,
     access::{principal::Principal, reading::Reader},
@@ -26,6 +28,13 @@ const READ_MAX: usize = 10_000;
 /// Requests the [`FilingReport`] of sealed evidence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetFiling {
+    /// Evidence ID.
+    pub evidence: EvidenceId,
+}
+
+/// Requests the [`AttributionReport`] of sealed evidence. Needs protocol 3.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GetAttribution {
     /// Evidence ID.
     pub evidence: EvidenceId,
 }
@@ -124,6 +133,7 @@ macro_rules! queries {
 
 queries! {
     Item(GetFiling) -> FilingReport;
+    Attribution(GetAttribution) -> AttributionReport;
     Check(CheckLines) -> Verdicts;
     Rules(ListRules) -> RulePage;
     Stations(ListStations) -> StationPage;
@@ -131,6 +141,7 @@ queries! {
 }
 
 proto_message!(GetFiling => v1::GetFilingRequest { evidence });
+proto_message!(GetAttribution => v1::GetAttributionRequest { evidence });
 proto_message!(CheckLines => v1::CheckDispatchLinesRequest { lines });
 proto_message!(Verdicts => v1::CheckDispatchLinesResponse { verdicts });
 proto_message!(ListRules => internal::RuleListing { officer, case, before, limit });
@@ -146,6 +157,10 @@ pub(crate) fn respond(
     let principal = || Principal::new(kv, reader.clone()?.actor());
     Ok(match query {
         FilingQuery::Item(it) => FilingResponse::Item(report(kv, reader?, it.evidence)?),
+        FilingQuery::Attribution(it) => {
+            reader?.check_evidence_id(kv, it.evidence)?;
+            FilingResponse::Attribution(corrections::report(kv, &sealed(kv, it.evidence)?))
+        }
         FilingQuery::Check(it) => {
             FilingResponse::Check(check(kv, reader.clone()?, &principal()?, &it.lines)?)
         }

@@ -1,5 +1,5 @@
-//! What is left for a custodian: doubtful matches, and the hold on evidence that a camera has marked
-//! as important.
+//! What is left for a custodian: doubtful matches and attributions, and the hold on evidence that a
+//! camera has marked as important.
 
 use custos_core::{
     EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
@@ -9,11 +9,13 @@ use custos_core::{
     tasks::Task,
 };
 
+use super::corrections;
 use crate::{
     Kv, KvRead, Outcome,
+    access::registers::holder_of,
     apply::{
         checks::{check_reason, reject},
-        context::{find_case, metadata_history_of},
+        context::{agency_of, find_case, metadata_history_of},
         dispatch::{RecordsContext, handlers},
     },
     evidence::{metadata::permitted, queries::sealed},
@@ -120,7 +122,8 @@ pub(crate) fn doubtful_matches(
         let case = case.filter(|it| it.classification == Classification::Ordinary);
         case.map_or_else(|| id.clone(), |it| format!("{} ({id})", it.id))
     };
-    list(kv, Waiting::Match, after, wanted, |mut task, filing| {
+    list(kv, Waiting::Match, after, wanted, |mut task, record| {
+        let filing = current(kv, record);
         task.causes = vec![filing.doubt?.to_string()];
         task.detail = filing.candidates.iter().map(describe).collect::<Vec<_>>().join(", ");
         Some(task)
@@ -133,7 +136,53 @@ pub(crate) fn undecided_holds(
     after: Option<&str>,
     wanted: usize,
 ) -> Result<Vec<Candidate<Task>>, Rejection> {
-    list(kv, Waiting::Hold, after, wanted, |task, filing| filing.hold_undecided.then_some(task))
+    list(kv, Waiting::Hold, after, wanted, |task, record| {
+        current(kv, record).hold_undecided.then_some(task)
+    })
+}
+
+/// While a request waits for its second person, the evidence is on the other list.
+pub(crate) fn officer_conflicts(
+    kv: &impl KvRead,
+    after: Option<&str>,
+    wanted: usize,
+) -> Result<Vec<Candidate<Task>>, Rejection> {
+    list(kv, Waiting::Conflict, after, wanted, |mut task, record| {
+        let found = corrections::report(kv, record);
+        let agency = task.org_unit.as_ref().map(|it| agency_of(kv, it));
+        let name = |number: &String| match holder_of(kv, number) {
+            Some(it) if agency == Some(agency_of(kv, &it.org_unit)) => {
+                format!("{} {number}", it.id)
+            }
+            _ => number.clone(),
+        };
+        task.detail = format!(
+            "{} was issued to {}, but names {}",
+            record.descriptor.recorder.as_ref()?,
+            Vec::from_iter(found.person.iter().chain(&found.officer).cloned()).join(" "),
+            Vec::from_iter(found.conflicting.iter().map(name)).join(", "),
+        );
+        task.person = found.person;
+        found.pending.is_none().then_some(task)
+    })
+}
+
+pub(crate) fn requested_attributions(
+    kv: &impl KvRead,
+    after: Option<&str>,
+    wanted: usize,
+) -> Result<Vec<Candidate<Task>>, Rejection> {
+    list(kv, Waiting::Attribution, after, wanted, |mut task, record| {
+        let found = corrections::report(kv, record);
+        let pending = found.pending?;
+        task.detail = match found.person {
+            Some(it) if it == pending.person => format!("confirm {it}"),
+            Some(it) => format!("from {it} to {}", pending.person),
+            None => format!("to {}", pending.person),
+        };
+        (task.person, task.time) = (Some(pending.requested.actor), Some(pending.requested.at));
+        Some(task)
+    })
 }
 
 fn list(
@@ -141,12 +190,12 @@ fn list(
     list: Waiting,
     after: Option<&str>,
     wanted: usize,
-    complete: impl Fn(Task, Filing) -> Option<Task>,
+    complete: impl Fn(Task, &EvidenceRecord) -> Option<Task>,
 ) -> Result<Vec<Candidate<Task>>, Rejection> {
     let after = after.map(|it| it.parse().or_else(|_| invalid_position())).transpose()?;
     let candidate = |id: EvidenceId| Candidate {
         position: id.to_string(),
-        record: sealed(kv, id).and_then(|it| complete(of_evidence(kv, &it), current(kv, &it))),
+        record: sealed(kv, id).and_then(|it| complete(of_evidence(kv, &it), &it)),
     };
     Ok(filing::waiting(kv, list, after, wanted).into_iter().map(candidate).collect())
 }

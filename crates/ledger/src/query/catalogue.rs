@@ -172,7 +172,8 @@ pub fn case(kv: &impl KvRead, id: &str) -> Option<Case> {
 
 /// Returns the certificate numbers of the officers who answer for evidence: those of the sealed and the
 /// corrected descriptor, and if the sealed one has none, the holder of the recorder at the capture. An
-/// officer who uploads evidence without being named in it answers alone.
+/// officer who uploads evidence without being named in it answers alone. If two people have decided on
+/// the attribution, their choice replaces the holder, the uploader, and the numbers that they overruled.
 pub fn officers_of(
     kv: &impl KvRead,
     record: &EvidenceRecord,
@@ -186,8 +187,12 @@ pub fn officers_of(
         let recorder = crate::filing::attribution::recorder_at(kv, &known, time.as_millis())?;
         certificate_at(kv, &recorder.issued_to?, record.seal_index)
     };
-    let holder = sealed.officers.is_empty().then(holder).flatten();
-    let is_officer = record.actor.role == Role::Officer;
+    let decided = crate::filing::attribution::decided(kv, record.evidence_id);
+    let is_officer = record.actor.role == Role::Officer && decided.is_none();
+    let (holder, overruled) = match decided {
+        Some(it) => (it.officer, it.overruled),
+        None => (sealed.officers.is_empty().then(holder).flatten(), Vec::new()),
+    };
     let uploader =
         is_officer.then(|| certificate_at(kv, &record.actor.name, record.seal_index)).flatten();
     if let Some(uploader) = uploader.filter(|it| !sealed.officers.contains(it)) {
@@ -195,7 +200,8 @@ pub fn officers_of(
     }
     let corrected = metadata.descriptor.iter().flat_map(|it| &it.officers);
     let mut officers = Vec::new();
-    for officer in sealed.officers.iter().chain(&holder).chain(corrected) {
+    let named = sealed.officers.iter().filter(|it| !overruled.contains(it));
+    for officer in named.chain(&holder).chain(corrected) {
         if !officers.contains(officer) {
             officers.push(officer.clone());
         }

@@ -84,6 +84,8 @@ fn candidates<K: KvRead>(
         WorkList::Undescribed => of_found(undescribed),
         WorkList::DoubtfulMatches => filing::tasks::doubtful_matches(kv, query.now, after, wanted),
         WorkList::Important => filing::tasks::undecided_holds(kv, query.now, after, wanted),
+        WorkList::OfficerConflicts => filing::tasks::officer_conflicts(kv, after, wanted),
+        WorkList::AttributionsToApprove => filing::tasks::requested_attributions(kv, after, wanted),
         WorkList::HeldWithoutCopy => of_found(copies::missing_copy),
         WorkList::EvidenceToDeclassify => of_found(to_declassify),
         WorkList::MediaToCheck => Ok(copies::media_to_check(kv, query.now, after, wanted)),

@@ -15,7 +15,7 @@ use super::{clock_steps, policy};
 use crate::{
     KvRead,
     apply::context::{agency_of, is_within, metadata_history_of},
-    filing::attributed,
+    filing::{attributed, former_officers},
     references::Comparison,
     stored::{
         record_index::{self, SecondaryIndex},
@@ -177,7 +177,8 @@ fn matches(
         && descriptors.iter().any(|it| has(&filter.recorder, it.recorder.as_slice()))
         && (descriptors.iter().any(|it| has(&filter.officer, &it.officers))
             || attributed(kv, record.evidence_id)
-                .is_some_and(|(_, number)| has(&filter.officer, number.as_slice())))
+                .is_some_and(|(_, number)| has(&filter.officer, number.as_slice()))
+            || has(&filter.officer, &former_officers(kv, record.evidence_id)))
         && descriptors.iter().any(|it| has(&filter.location, it.location.as_slice()))
         && filter.kind.is_none_or(|kind| kind == sealed.kind)
         && descriptors.iter().any(is_in_time)

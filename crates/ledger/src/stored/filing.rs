@@ -7,10 +7,13 @@
 //! - `0x92 ‖ 3 ‖ SHA-256(rule ID ‖ 0x00 ‖ recording)[..16]`: the rule matches a segment of the recording.
 //! - `0x92 ‖ 4 ‖ evidence ID`, `0x92 ‖ 5 ‖ evidence ID`: doubtful matches, and undecided holds.
 //! - `0x92 ‖ 6 ‖ person`: the integrations that may send lists.
+//! - `0x92 ‖ 7 ‖ evidence ID`, `0x92 ‖ 8 ‖ evidence ID`: conflicts of officers, and requested attributions.
 
 use custos_core::{
-    EvidenceId,
-    filing::{DispatchLine, DispatchRule, Filing, PERIOD_MS_MAX},
+    EvidenceId, LogIndex,
+    filing::{
+        AttributionDecision, DispatchLine, DispatchRule, Filing, PERIOD_MS_MAX, PendingAttribution,
+    },
 };
 use custos_wire::{proto_message, v1};
 use sha2::{Digest, Sha256};
@@ -31,6 +34,8 @@ const INTEGRATIONS: u8 = 6;
 pub(crate) enum Waiting {
     Match = 4,
     Hold = 5,
+    Conflict = 7,
+    Attribution = 8,
 }
 
 /// The first and the last millisecond of a period.
@@ -62,10 +67,15 @@ pub(crate) struct FilingState {
     pub(crate) recorder_unit: Option<String>,
     /// A person has decided on the case, so rules no longer apply.
     pub(crate) is_settled: bool,
+    /// The upload names other officers than the holder of its recorder, and nobody has decided.
+    pub(crate) has_conflict: bool,
+    pub(crate) pending: Option<PendingAttribution>,
+    /// Oldest first.
+    pub(crate) decisions: Vec<AttributionDecision>,
 }
 
 proto_message!(FilingState => proto::FilingState {
-    persons, first_ms, last_ms, recorder_unit, is_settled,
+    persons, first_ms, last_ms, recorder_unit, is_settled, has_conflict, pending, decisions,
 } required { filing });
 
 impl FilingState {
@@ -79,6 +89,8 @@ impl FilingState {
         let lists = [
             self.filing.doubt.map(|_| Waiting::Match),
             self.filing.hold_undecided.then_some(Waiting::Hold),
+            self.has_conflict.then_some(Waiting::Conflict),
+            self.pending.as_ref().map(|_| Waiting::Attribution),
         ];
         let waiting =
             lists.into_iter().flatten().map(|it| (index_key(it as u8, id.as_bytes()), Vec::new()));
@@ -127,11 +139,25 @@ pub(crate) fn delete(kv: &mut impl Kv, id: EvidenceId) {
     replace(kv, id, before.as_ref(), None);
 }
 
-/// Returns whether two stored states have the same attribution, which no command changes.
-pub(super) fn keeps_attribution(before: &[u8], after: &[u8]) -> bool {
-    let [before, after] =
-        [before, after].map(|it| decode_stored::<proto::FilingState, FilingState>(it).filing);
-    (before.attributed_to, before.officer) == (after.attributed_to, after.officer)
+/// Returns whether only new decisions lead from one stored attribution to another. `is_entered`
+/// checks the custody log entry of each.
+pub(super) fn continues_attribution(
+    before: &[u8],
+    after: &[u8],
+    is_entered: impl Fn(LogIndex) -> bool,
+) -> bool {
+    let [before, after] = [before, after].map(decode_stored::<proto::FilingState, FilingState>);
+    let Some(new) = after.decisions.strip_prefix(before.decisions.as_slice()) else { return false };
+    let mut current = (before.filing.attributed_to.as_ref(), &before.filing.officer);
+    for it in new {
+        if current != (it.previous_person.as_ref(), &it.previous_officer)
+            || !is_entered(it.log_index)
+        {
+            return false;
+        }
+        current = (Some(&it.person), &it.officer);
+    }
+    current == (after.filing.attributed_to.as_ref(), &after.filing.officer)
 }
 
 pub(crate) fn waiting(

@@ -95,12 +95,15 @@ impl<K: KvRead> States<'_, K> {
             | prefix::LIST_BY_FORMER_CASE => {
                 key.last_chunk().is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id)))
             }
-            prefix::FILING => match other {
-                Some(other) => super::filing::keeps_attribution(value, other),
-                None => key
-                    .last_chunk()
-                    .is_some_and(|id| self.is_destroyed(EvidenceId::from_bytes(*id))),
-            },
+            prefix::FILING => key.last_chunk().is_some_and(|id| {
+                let id = EvidenceId::from_bytes(*id);
+                let is_entered =
+                    |index| self.entered_at(index, CustodyAction::EvidenceUpdated, id).is_some();
+                match other {
+                    Some(other) => super::filing::continues_attribution(value, other, is_entered),
+                    None => self.is_destroyed(id),
+                }
+            }),
             prefix::DERIVED => {
                 keeps_files(value, other)
                     || key

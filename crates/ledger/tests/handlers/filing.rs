@@ -38,7 +38,7 @@ fn wait_until(agency: &mut Agency, number: i64) {
 }
 
 /// The officer has the recorder from the first minute on. There are two cases.
-fn evening(protocol: u32) -> Agency {
+pub(crate) fn evening(protocol: u32) -> Agency {
     let mut agency = Agency::in_world(World::begun_with(policy(), protocol));
     agency.create_case("A");
     agency.create_case("B");
@@ -46,7 +46,7 @@ fn evening(protocol: u32) -> Agency {
     agency
 }
 
-fn clip(from: i64, until: i64) -> Descriptor {
+pub(crate) fn clip(from: i64, until: i64) -> Descriptor {
     Descriptor {
         recorder: Some(RECORDER.to_owned()),
         captured_at: Some(minute(from)),
@@ -63,11 +63,11 @@ fn dock_with(agency: &mut Agency, descriptor: Descriptor, written: Written) -> E
     id(number)
 }
 
-fn dock(agency: &mut Agency, descriptor: Descriptor) -> EvidenceId {
+pub(crate) fn dock(agency: &mut Agency, descriptor: Descriptor) -> EvidenceId {
     dock_with(agency, descriptor, Written::default())
 }
 
-fn line(from: i64, until: i64, case: &str) -> DispatchLine {
+pub(crate) fn line(from: i64, until: i64, case: &str) -> DispatchLine {
     let (officer, case) = (NUMBER.to_owned(), case.to_owned());
     DispatchLine {
         officer,
@@ -83,7 +83,7 @@ fn list(lines: &[DispatchLine]) -> Command {
     records(CreateDispatchRules { lines: lines.to_vec(), source: None })
 }
 
-fn sign(agency: &mut Agency, lines: &[DispatchLine]) {
+pub(crate) fn sign(agency: &mut Agency, lines: &[DispatchLine]) {
     agency.execute(&custodian(), list(lines)).expect("accepted");
 }
 
@@ -96,24 +96,24 @@ fn issue(agency: &mut Agency, to: Option<&Actor>) {
     agency.done(&custodian(), UpdateRecorder { recorder });
 }
 
-fn filing(agency: &Agency, evidence: EvidenceId) -> Filing {
+pub(crate) fn filing(agency: &Agency, evidence: EvidenceId) -> Filing {
     ask(&agency.kv, ReadAs { reader: developer(), query: GetFiling { evidence } }).filing
 }
 
 /// Returns the case and the doubt.
-fn place(agency: &Agency, id: EvidenceId) -> String {
+pub(crate) fn place(agency: &Agency, id: EvidenceId) -> String {
     let doubt = filing(agency, id).doubt.map_or("", Doubt::name);
     assert_eq!(tasks(agency, WorkList::DoubtfulMatches).contains(&id), !doubt.is_empty());
     format!("{} {doubt}", agency.metadata(id).case.unwrap_or_default()).trim().to_owned()
 }
 
-fn tasks(agency: &Agency, list: WorkList) -> Vec<EvidenceId> {
+pub(crate) fn tasks(agency: &Agency, list: WorkList) -> Vec<EvidenceId> {
     let page =
         ask(&agency.kv, ReadAs { reader: developer(), query: ListTasks::new(list, agency.now) });
     page.tasks.iter().filter_map(|it| it.evidence).collect()
 }
 
-fn may_watch(agency: &mut Agency, actor: &Actor, id: EvidenceId) -> bool {
+pub(crate) fn may_watch(agency: &mut Agency, actor: &Actor, id: EvidenceId) -> bool {
     agency.execute(actor, read(id, GrantScope::View, None)).is_ok()
 }
 

@@ -3,6 +3,7 @@
 mod accounts;
 mod agency;
 mod approvals;
+mod attribution;
 mod audit;
 mod authenticator;
 mod clock;

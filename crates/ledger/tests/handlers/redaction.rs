@@ -350,6 +350,16 @@ fn i10_the_largest_draft_fits_into_a_command_of_an_editor() {
     }
 }
 
+#[test]
+fn a_longer_id_of_a_mask_is_not_sent_to_members_that_would_reject_it() {
+    let protocols = [8, 9].map(|characters| {
+        let masks = vec![Mask::new("名".repeat(characters), MaskKind::Mute, MaskReason::Minor)];
+        let step = Step::Save { draft: Draft { label: None, masks }, revision: None };
+        custos_ledger::Command::from(AdvanceRedaction { redaction: "RD1".into(), step }).protocol()
+    });
+    assert_eq!(protocols, [2, PROTOCOL_3]);
+}
+
 /// Returns a video under protocol 2 whose application `G1` has lost the redaction of a part.
 fn given_up() -> (Agency, EvidenceId) {
     let (mut agency, video) = scene();

@@ -12,7 +12,7 @@ use custos_core::{
 };
 use custos_ledger::{
     Command, Envelope, GetCheckpoint, GetEvidence, ListEntries, MemoryKv, ReadAs, ViewRequest,
-    details::GetDetails, holdings::Written, maintenance::PROTOCOL_NEWEST,
+    details::GetDetails, filing::attributed, holdings::Written, maintenance::PROTOCOL_NEWEST,
 };
 use custos_verify::entry::action;
 use custos_wire::statement::REINSPECTION;
@@ -53,7 +53,7 @@ struct Facts {
     case: Option<String>,
     stage: Option<Stage>,
     volume: Option<String>,
-    description: (Descriptor, Vec<DescriptorDetails>),
+    description: (Descriptor, Vec<DescriptorDetails>, Option<String>),
     classification: Classification,
 }
 
@@ -68,11 +68,12 @@ impl Facts {
             });
         let query = GetDetails(vec![evidence()]);
         let details = ask(&agency.kv, ReadAs { reader: developer(), query });
+        let holder = attributed(&agency.kv, evidence()).map(|it| it.0);
         Self {
             case: case.or(stated.case.clone().filter(|_| volume.is_none())),
             stage: stage.or(stated.stage),
             volume,
-            description: (descriptor.unwrap_or(stated), details),
+            description: (descriptor.unwrap_or(stated), details, holder),
             classification,
         }
     }
@@ -217,10 +218,24 @@ fn stories(protocol: u32) -> Vec<(&'static str, usize, Story)> {
     ]
 }
 
+/// The camera of the first officer has the number of the second.
+fn attributions() -> [(&'static str, usize, Story); 3] {
+    let (evidence, reason) = (evidence(), || "command request_attribution".to_owned());
+    let to = |it: Actor| AttributeEvidence { evidence, person: it.name, reason: reason() };
+    let named = Descriptor { officers: vec!["310115-0002".to_owned()], ..recording() };
+    let requested = |it| Story::new(PROTOCOL_NEWEST, &station(), named.clone()).then(to(it));
+    let rejection = RejectAttribution { evidence, reason: reason() };
+    [
+        ("attribution rejected", 0, requested(officer()).then(rejection)),
+        ("attribution confirmed", 1, requested(officer()).by(&head(), to(officer()))),
+        ("attribution corrected", 1, requested(second_officer()).by(&head(), to(second_officer()))),
+    ]
+}
+
 #[test]
 fn i7_after_every_command_all_verifiers_report_exactly_the_real_changes() {
     let (mut packages, mut accepted) = (Vec::new(), BTreeSet::new());
-    for (name, count, mut story) in stories(PROTOCOL_NEWEST) {
+    for (name, count, mut story) in stories(PROTOCOL_NEWEST).into_iter().chain(attributions()) {
         assert_eq!(story.changes.len(), count, "{name}");
         for (_, envelope) in &story.agency.history {
             if let Command::Records { command, .. } = &envelope.command {

@@ -376,6 +376,11 @@ command!(DismissMatch(DismissMatchRequest [etag]) -> DismissMatchResponse {});
 proto_message!(DeclineHold => v1::DeclineHoldRequest { evidence, reason } header { request_id, etag });
 command!(DeclineHold(DeclineHoldRequest [etag]) -> DeclineHoldResponse {});
 
+proto_message!(AttributeEvidence => v1::AttributeEvidenceRequest { evidence, person, reason } header { request_id, etag });
+command!(AttributeEvidence(AttributeEvidenceRequest [etag]) -> AttributeEvidenceResponse {});
+proto_message!(RejectAttribution => v1::RejectAttributionRequest { evidence, reason } header { request_id, etag });
+command!(RejectAttribution(RejectAttributionRequest [etag]) -> RejectAttributionResponse {});
+
 proto_message!(UpdatePolicySettings => v1::UpdatePolicySettingsRequest { settings, policy } header { request_id, etag });
 command!(UpdatePolicySettings(UpdatePolicySettingsRequest [etag]) -> UpdatePolicySettingsResponse { policy: RecordsPolicy, change: Change });
 

@@ -3,7 +3,8 @@
 use custos_core::{
     LogIndex,
     filing::{
-        DispatchLine, DispatchRule, DispatchVerdict, Doubt, Filing, FilingReport, Unattributed,
+        AttributionDecision, AttributionReport, DispatchLine, DispatchRule, DispatchVerdict, Doubt,
+        Filing, FilingReport, PendingAttribution, Unattributed,
     },
     station::{StationProblem, StationReport, StationState, StationStatus},
 };
@@ -13,6 +14,7 @@ use crate::{FieldError, ProtoField, proto_message, v1};
 
 open_enums!(Doubt, StationState, Unattributed);
 open_messages! {
+    AttributionReport { person, officer, conflicting, pending, decisions }
     DispatchVerdict { problem, rule, matching, filed, doubtful }
     Filing { attributed_to, officer, unattributed, rule, doubt, candidates, hold_undecided }
     StationProblem { kind, subject, detail, since }
@@ -25,6 +27,10 @@ open_messages! {
     }
 }
 proto_message!(DispatchLine => v1::DispatchLine { officer, case, stage, reference } required { from, until });
+proto_message!(PendingAttribution => v1::PendingAttribution { person } required { requested });
+proto_message!(AttributionDecision => v1::AttributionDecision {
+    person, officer, previous_person, previous_officer, overruled, log_index,
+} required { requested, approved });
 
 fn required<M, T: ProtoField<M>>(field: &str, message: Option<M>) -> Result<T, FieldError> {
     message

@@ -148,9 +148,11 @@ impl End {
         Ok(Self { by_itself: when::until(text)?, time_of_day })
     }
 
-    pub(crate) fn after(self, start: Timestamp) -> Timestamp {
+    /// Returns the end, and a warning if it is probably not the one that was meant.
+    pub(crate) fn after(self, start: Timestamp) -> (Timestamp, Option<String>) {
         let times = Times { zone: TimeZone::system(), format: None };
-        self.time_of_day.and_then(|it| times.first_from(start, &it)).unwrap_or(self.by_itself)
+        let Some(text) = self.time_of_day else { return (self.by_itself, None) };
+        (times.first_from(start, &text).unwrap_or(self.by_itself), times.doubt_of_end(start, &text))
     }
 }
 

@@ -25,6 +25,16 @@ const EVIDENCE_HELP: &str = help!(
     "custos evidence relate 0190f6c3-… attachment-to 0190f6c2-…",
 );
 
+const ATTRIBUTE_HELP: &str = "\
+Examples:
+  custos tasks --list officer-conflicts
+  custos evidence attribute 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --to zhao.min --reason \"borrowed it\"
+  custos tasks --list attributions-to-approve
+  custos evidence attribute 0190f6c2-8a3e-7b11-9a54-3c1d5e7f9b20 --reject --reason \"was off duty\"
+
+JSON, one object for each item: evidence_id, log_index, attribution (person, officer, conflicting,
+pending, decisions; null if it cannot be read afterwards).";
+
 /// The commands of `custos evidence`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum EvidenceCommand {
@@ -45,6 +55,23 @@ pub(crate) enum EvidenceCommand {
         /// Reason; required if the evidence is already assigned
         #[arg(long, value_name = "TEXT")]
         reason: Option<String>,
+    },
+    /// Correct or confirm whose evidence it is; another custodian or unit head repeats the command
+    #[command(after_help = ATTRIBUTE_HELP)]
+    #[command(group = clap::ArgGroup::new("decision").required(true))]
+    Attribute {
+        /// Evidence IDs
+        #[arg(required = true)]
+        evidence: Vec<EvidenceId>,
+        /// ID or certificate number of the person who recorded it
+        #[arg(long, value_name = "PERSON", group = "decision")]
+        to: Option<String>,
+        /// Reject or withdraw the request that waits for a second person
+        #[arg(long, group = "decision")]
+        reject: bool,
+        /// Reason, recorded in the custody log
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
     },
     /// Classify evidence; a lower classification needs a unit head to repeat the command
     #[command(after_help = EVIDENCE_HELP)]

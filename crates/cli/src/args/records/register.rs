@@ -2,6 +2,7 @@ use std::path::PathBuf;
 
 use clap::{ArgAction, Args, Subcommand};
 use custos_core::{Role, media::UtcOffset, records::Classification};
+use custos_station::commands::{CheckArgs, JoinArgs, RunArgs};
 
 use super::{RecordArgs, RecordLsArgs, help, named};
 
@@ -288,28 +289,10 @@ const JOIN_HELP: &str = help!(
 /// The commands of `custos station`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum StationCommand {
-    /// Run the station agent: upload what cameras and folders have, and wipe them
     #[command(after_help = AGENT_HELP)]
-    Run {
-        /// Configuration of the agent; see docs/reference/station.md
-        #[arg(default_value = "/etc/custos-station/station.toml")]
-        file: PathBuf,
-        /// End when the files that are there now are done
-        #[arg(long)]
-        once: bool,
-    },
-    /// Show what the agent would upload from a folder; needs no server
+    Run(RunArgs),
     #[command(after_help = AGENT_HELP)]
-    Check {
-        /// A mounted camera, or a copy of its files
-        folder: PathBuf,
-        /// Use only this profile [default: those that fit]
-        #[arg(long, value_name = "NAME")]
-        profile: Option<String>,
-        /// Configuration of an agent, for its profiles and its zone
-        #[arg(long, value_name = "FILE")]
-        station: Option<PathBuf>,
-    },
+    Check(CheckArgs),
     /// Add a station, and print the command with which it joins
     #[command(after_help = JOIN_HELP)]
     Invite {
@@ -320,24 +303,8 @@ pub(crate) enum StationCommand {
         #[arg(long = "unit", value_name = "UNIT")]
         org_unit: Option<String>,
     },
-    /// Make this machine a station: create its key, and configure its agent
     #[command(after_help = JOIN_HELP)]
-    Join {
-        /// Address of the console
-        url: String,
-        /// The one-time code from the console or from `custos station invite`
-        code: String,
-        /// Directory for the key and the configuration
-        #[arg(long, default_value = custos_station::CONFIG_DIR)]
-        dir: PathBuf,
-        /// Upload the files of this folder; can be repeated [default: /srv/custos-inbox, or `inbox`
-        /// in another --dir]
-        #[arg(long = "folder", value_name = "PATH")]
-        folders: Vec<PathBuf>,
-        /// Mount the cameras that appear as these devices, such as `/dev/disk/by-path/*-usb-*`
-        #[arg(long, value_name = "PATTERN")]
-        devices: Vec<String>,
-    },
+    Join(JoinArgs),
     /// Add a station; with --out, also create a key and a certificate
     #[command(after_help = STATION_HELP)]
     Add {

@@ -29,7 +29,10 @@ pub(super) async fn run(session: &Session<'_>, command: DispatchCommand) -> Resu
     match command {
         DispatchCommand::Import(args) => import(session, &args).await,
         DispatchCommand::Add { officer, from, until, case, stage, reference } => {
-            let until = until.after(from);
+            let (until, doubt) = until.after(from);
+            if let Some(doubt) = doubt {
+                session.console.warn(&format!("--until: {doubt}"));
+            }
             warn_of_other_zone(session, from).await?;
             add(session, DispatchLine { officer, from, until, case, stage, reference }).await
         }

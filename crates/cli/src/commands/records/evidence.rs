@@ -1,3 +1,4 @@
+mod attribute;
 mod reinspect;
 
 use custos_client::{ClientError, RecordingReport};
@@ -29,6 +30,9 @@ pub(super) async fn run(session: &Session<'_>, command: EvidenceCommand) -> Resu
         EvidenceCommand::Update(args) => update(session, *args).await,
         EvidenceCommand::Assign { evidence, case, stage, reason } => {
             session.execute(AssignEvidence { evidence, case, stage, reason }).await
+        }
+        EvidenceCommand::Attribute { evidence, to, reason, reject: _ } => {
+            attribute::run(session, evidence, to, reason).await
         }
         EvidenceCommand::Classify { evidence, classification, reason } => {
             session.execute(ClassifyEvidence { evidence, classification, reason }).await

@@ -14,6 +14,7 @@ const REASONS: &[(&str, &str)] = &[
     ("appears twice", "此列出现了两次{}，请删除一列。"),
     ("unknown columns", "无法识别的列不会导入{}。"),
     ("without a name", "没有表头的列不会导入{}。"),
+    ("a time on the next day", "结束时间{}按次日计算，时段超过 12 小时。请改正，或写明日期。"),
     ("is ignored, because `", "案号或结束时间为空，此行不导入。"),
     ("is ignored", "此行是合计或位于表头之上，不导入。"),
     ("the sheets", "多个工作表都符合{}，请在“工作表”中填写其中之一。"),

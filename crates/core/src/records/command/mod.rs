@@ -30,6 +30,8 @@ macro_rules! topic {
 #[macro_use]
 mod administration;
 #[macro_use]
+mod attribution;
+#[macro_use]
 mod cases;
 #[macro_use]
 mod packages;
@@ -41,4 +43,4 @@ mod retention;
 mod supervision;
 
 // The golden files have the commands in this order.
-administration! { [cases retention supervision protocol_2 packages commands] }
+administration! { [cases retention supervision protocol_2 packages attribution commands] }

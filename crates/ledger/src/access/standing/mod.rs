@@ -167,6 +167,7 @@ pub fn has_consequences(command: &AnyCommand) -> bool {
             | AnyCommand::ClassifyCase(_)
             | AnyCommand::AssignEvidence(_)
             | AnyCommand::AssignVolume(_)
+            | AnyCommand::AttributeEvidence(_)
             | AnyCommand::CreateDispatchRules(_)
             | AnyCommand::UpdatePerson(_)
             | AnyCommand::InvitePerson(_)
