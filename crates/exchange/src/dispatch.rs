@@ -38,7 +38,7 @@ pub struct DispatchList {
     pub lines: Vec<(u64, DispatchLine)>,
     /// All errors, in order of line.
     pub faults: Vec<Fault>,
-    /// What was ignored, but does not prevent the import.
+    /// What was ignored or looks wrong, but does not prevent the import.
     pub warnings: Vec<String>,
 }
 
@@ -82,8 +82,12 @@ pub fn read(file: &[u8], sheet: Option<&str>, times: &Times) -> Result<DispatchL
                 plan.warn(row.number, format!("is ignored, because `{column}` is empty"));
                 continue;
             }
-            match (Cells { sheet, row, times }).lines() {
-                Ok(found) => lines.extend(found.into_iter().map(|it| (row.number, it))),
+            let cells = Cells { sheet, row, times };
+            match cells.lines() {
+                Ok(found) => {
+                    cells.doubts(found[0].from).for_each(|it| plan.warn(row.number, it));
+                    lines.extend(found.into_iter().map(|it| (row.number, it)));
+                }
                 Err(fault) => plan.faults.push(fault),
             }
         }
@@ -144,6 +148,16 @@ impl Cells<'_> {
         };
         let earliest = earliest()?.ok_or_else(no_day)?;
         self.times.first_from(earliest, text).ok_or_else(|| self.fault(column, error))
+    }
+
+    fn doubts(&self, from: Timestamp) -> impl Iterator<Item = String> {
+        ["from", "until"].into_iter().filter_map(move |column| {
+            let cell = self.sheet.cell(self.row, column)?;
+            let text = cell.date.as_ref().unwrap_or(&cell.text);
+            let of_hour = self.times.doubt_of_hour(text).map(|it| format!("{} {it}", quoted(text)));
+            let of_end = || self.times.doubt_of_end(from, text).filter(|_| column == "until");
+            Some(format!("{column}: {}", of_hour.or_else(of_end)?))
+        })
     }
 
     fn lines(&self) -> Result<Vec<DispatchLine>, Fault> {
@@ -259,6 +273,21 @@ mod tests {
                 matches!(&faults[..], [it] if it.to_string().contains(expected)),
                 "{line}: {faults:?}"
             );
+        }
+    }
+
+    #[test]
+    fn an_end_that_moves_to_the_next_day_and_far_away_gives_a_warning() {
+        for (period, warnings) in [
+            ("08:30:20,08:30", 1),
+            ("12:30,1:15", 1),
+            ("20:00,08:00", 0),
+            ("06:00,23:00", 0),
+            ("12:30,2026-04-18 01:15", 0),
+        ] {
+            let list =
+                parse(&format!("officer,from,until,case\n1;2,2026-04-17 {period},C\n"), None);
+            assert_eq!((list.lines.len(), list.warnings.len()), (2, warnings), "{period}");
         }
     }
 

@@ -4,16 +4,21 @@ use std::ops::Range;
 
 use custos_core::{
     Calendar, Period, Timestamp,
+    continuity::Length,
     text::quoted,
     when::{self, Direction},
 };
 use jiff::{
+    civil::DateTime,
     fmt::strtime,
-    tz::{Offset, TimeZone},
+    tz::{AmbiguousOffset, Offset, TimeZone},
 };
 
 /// The longest day, at the end of summer time.
 const DAY_MILLIS_MAX: i64 = 25 * 3_600_000;
+
+/// A period that passes midnight is a mistake more often than it is longer than this.
+const NIGHT_MILLIS_MAX: i64 = 12 * 3_600_000;
 
 /// The numbers that spreadsheets have for the days from 1970 to 2099.
 const SERIAL_DAYS: Range<f64> = 25_569.0..73_051.0;
@@ -52,10 +57,39 @@ impl Times {
     /// Returns the first moment from `earliest` on that has a time of day, such as `09:15`.
     #[must_use]
     pub fn first_from(&self, earliest: Timestamp, time_of_day: &str) -> Option<Timestamp> {
-        let first = jiff::Timestamp::from_millisecond(earliest.as_millis()).ok()?;
-        let days = self.zone.to_datetime(first).date().series(jiff::Span::new().days(1));
+        let days = self.local(earliest)?.date().series(jiff::Span::new().days(1));
         let on = |day| Some(self.parse(&format!("{day} {time_of_day}")).ok()?.since);
         days.take(2).filter_map(on).find(|it| *it >= earliest)
+    }
+
+    /// Warns of an end without a date that has moved to the next day, and makes its period long.
+    #[must_use]
+    pub fn doubt_of_end(&self, from: Timestamp, end: &str) -> Option<String> {
+        let until = self.first_from(from, end).filter(|_| Self::is_time_of_day(end))?;
+        let [first, last] = [from, until].map(|it| self.local(it).map(|it| it.date()));
+        let millis = until.as_millis() - from.as_millis();
+        (first != last && millis > NIGHT_MILLIS_MAX).then(|| {
+format!("{} is read as a time on the next day, so the period lasts {}; correct it, or add its date", quoted(end), Length(millis))
+})
+    }
+
+    /// Warns of a time without an offset that the zone has twice, or not at all.
+    pub(crate) fn doubt_of_hour(&self, text: &str) -> Option<&'static str> {
+        let at = |offset| Self { zone: TimeZone::fixed(offset), format: self.format.clone() };
+        let utc = at(Offset::UTC);
+        let time = utc.parse(text).ok().filter(|it| it.since == it.until)?;
+        let doubt = match self.zone.to_ambiguous_timestamp(utc.local(time.since)?).offset() {
+            AmbiguousOffset::Unambiguous { .. } => return None,
+            AmbiguousOffset::Fold { .. } => {
+                "occurs twice when summer time ends, and is read as the first; add its offset"
+            }
+            AmbiguousOffset::Gap { .. } => "is skipped when summer time starts; add its offset",
+        };
+        (at(Offset::constant(1)).parse(text).ok()? != time).then_some(doubt)
+    }
+
+    pub(crate) fn local(&self, time: Timestamp) -> Option<DateTime> {
+        Some(self.zone.to_datetime(jiff::Timestamp::from_millisecond(time.as_millis()).ok()?))
     }
 
     /// Whether a text is only a time of day. A bare number can mean other things.

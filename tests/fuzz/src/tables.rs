@@ -1,5 +1,6 @@
 //! Dispatch lists and the tables of old archives. The first line of an input has the options.
 
+use custos_core::Timestamp;
 use custos_exchange::{
     Times,
     archive::{self, FileNames, Mapping},
@@ -39,7 +40,8 @@ pub(crate) fn archive_table(input: &[u8]) -> bool {
     let Some((times, columns, file)) = split(input) else { return false };
     let columns: Result<Vec<_>, String> = columns.into_iter().map(str::parse).collect();
     let Ok(mapping) = columns.and_then(|it| Mapping::new(&it)) else { return false };
-    let Ok(table) = archive::read(file, None, &mapping, &times) else { return false };
+    let now = Timestamp::from_millis(1_800_000_000_000);
+    let Ok(table) = archive::read(file, None, &mapping, &times, now) else { return false };
     let names = FileNames::new("video", ["2019/1.mp4", "2020/1.mp4", "e7.mp4"].into_iter());
     let usable = table.entries.iter().filter(|it| it.faults.is_empty());
     usable.filter(|it| names.find(&it.file).len() == 1).count() > 0

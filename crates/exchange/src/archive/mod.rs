@@ -11,6 +11,7 @@ mod mapping;
 mod tests;
 mod values;
 
+use custos_core::Timestamp;
 use serde_json::{Map, Value};
 
 pub use checksums::Checksums;
@@ -55,6 +56,7 @@ pub fn read(
     sheet: Option<&str>,
     mapping: &Mapping,
     times: &Times,
+    now: Timestamp,
 ) -> Result<Inventory, NoTable> {
     let (sheet, mut plan) = Sheet::open(mapping, file, sheet)?;
     let Some(sheet) = sheet else {
@@ -63,7 +65,7 @@ pub fn read(
             "--column FIELD=HEADING chooses the column of a field, and --column FIELD= none";
         return Err(NoTable(format!("{}; {advice}", faults.join("; "))));
     };
-    let reader = values::Reader { sheet: &sheet, mapping, times };
+    let reader = values::Reader { sheet: &sheet, mapping, times, now };
     let mut entries: Vec<_> = sheet.rows.iter().map(|row| reader.entry(row, &mut plan)).collect();
     for fault in plan.faults {
         entries.push(Entry { line: fault.line, faults: vec![fault.reason], ..Entry::default() });

@@ -7,9 +7,13 @@ fn times(format: Option<&str>) -> Times {
     Times { zone: tz::offset(8).to_time_zone(), format: format.map(str::to_owned) }
 }
 
+fn now() -> Timestamp {
+    "2026-04-17T08:00:00Z".parse().expect("a time")
+}
+
 fn entries(table: &str, columns: &[&str]) -> Result<Vec<Entry>, String> {
     let columns = columns.iter().map(|it| it.parse()).collect::<Result<Vec<_>, String>>()?;
-    let inventory = read(table.as_bytes(), None, &Mapping::new(&columns)?, &times(None));
+    let inventory = read(table.as_bytes(), None, &Mapping::new(&columns)?, &times(None), now());
     inventory.map(|it| it.entries).map_err(|it| it.to_string())
 }
 
@@ -58,9 +62,39 @@ fn an_invalid_line_stays_an_entry_and_names_its_fault() {
 fn a_duration_that_can_have_thousands_is_not_read_silently() {
     let (table, mapping) =
         (b"file;duration_seconds\na;15,5\nb;1,200\nc;1.200\n", Mapping::new(&[]));
-    let found = read(table, None, &mapping.expect("valid"), &times(None)).expect("a table");
+    let found = read(table, None, &mapping.expect("valid"), &times(None), now()).expect("a table");
     assert!(found.entries.iter().map(|it| it.faults.len()).eq([0, 1, 0]));
     assert!(matches!(&found.warnings[..], [only] if only.starts_with("line 4")));
+}
+
+#[test]
+fn a_time_that_cannot_be_that_of_a_capture_is_not_read_silently() {
+    let zone = tz::TimeZone::posix("<+08>-8<+09>,M3.5.0,M10.5.0/3").expect("valid");
+    let (times, mapping) = (Times { zone, format: None }, Mapping::new(&[]).expect("valid"));
+    for (time, words, is_kept) in [
+        ("1899-12-30 00:00:00", "unknown time", false),
+        ("1900-01-01", "unknown time", false),
+        ("1970-01-01 08:00:00", "unknown time", false),
+        ("9999-12-31 00:00", "unknown time", false),
+        ("1965-05-01 10:00", "before 1970", true),
+        ("2000-01-01 00:03", "lost their time", true),
+        ("2038-01-19 03:14:07", "in the future", true),
+        ("2025-10-26 02:30", "occurs twice", true),
+        ("2025-03-30 02:30", "is skipped", true),
+        ("2025-10-26T02:30:00Z", "", true),
+        ("2026-01-01 00:00", "", true),
+    ] {
+        for field in ["captured_at", "captured_until"] {
+            let table = format!("file,{field}\na,{time}\n");
+            let found = read(table.as_bytes(), None, &mapping, &times, now()).expect("a table");
+            let warning = found.warnings.concat();
+            assert!(
+                warning.contains(words) && warning.is_empty() == words.is_empty(),
+                "{time}: {found:?}"
+            );
+            assert_eq!(found.entries[0].fields.contains_key(field), is_kept, "{time}");
+        }
+    }
 }
 
 #[test]

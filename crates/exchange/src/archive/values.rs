@@ -1,6 +1,6 @@
 //! Converts the cells of a line to the fields of a descriptor.
 
-use std::{fmt::Display, str::FromStr};
+use std::{fmt::Display, ops::Range, str::FromStr};
 
 use custos_core::{
     EvidenceKind, Stage, Timestamp,
@@ -29,11 +29,19 @@ const WITH_DATES: [&str; 5] =
     ["captured_at", "captured_until", "duration_seconds", "position", "note"];
 /// What exports of databases, and people, write into a cell without a value.
 const NO_VALUE: [&str; 8] = ["NULL", "null", "\\N", "N/A", "n/a", "-", "/", "无"];
+/// Databases and spreadsheets write their first or last day for an unknown time, such as one in 1753,
+/// 1899, 1904, 2099 or 9999.
+const REAL_YEARS: Range<i16> = 1905..2099;
+/// They also write the start of 1970, in any zone.
+const NEAR_ZERO_MILLIS: i64 = 14 * 3_600_000;
+/// A clock that has lost its time starts again on the first day of one of these years.
+const RESET_YEARS: [i16; 4] = [1970, 1980, 2000, 2001];
 
 pub(super) struct Reader<'a> {
     pub(super) sheet: &'a Sheet,
     pub(super) mapping: &'a Mapping,
     pub(super) times: &'a Times,
+    pub(super) now: Timestamp,
 }
 
 impl Reader<'_> {
@@ -102,8 +110,36 @@ impl Reader<'_> {
         }
         if has_value && column.field.starts_with("captured_") {
             doubts.extend(when::doubt(&joined));
+            let text = joined.trim();
+            if let Ok(period) = self.times.parse(text) {
+                has_value = !self.is_placeholder(period.since);
+                let doubt = match has_value {
+                    true => {
+                        self.doubt_of_time(period.since).or_else(|| self.times.doubt_of_hour(text))
+                    }
+                    false => Some("stands for an unknown time, and is left out"),
+                };
+                doubts.extend(doubt.map(|it| format!("{} {it}", quoted(text))));
+            }
         }
         Ok(has_value.then(|| joined.trim().to_owned()))
+    }
+
+    fn is_placeholder(&self, time: Timestamp) -> bool {
+        time.as_millis().abs() <= NEAR_ZERO_MILLIS
+            || self.times.local(time).is_none_or(|it| !REAL_YEARS.contains(&it.year()))
+    }
+
+    fn doubt_of_time(&self, time: Timestamp) -> Option<&'static str> {
+        let local = self.times.local(time)?;
+        if time > self.now.plus_days(1) {
+            Some("is in the future")
+        } else if time.as_millis() < 0 {
+            Some("is before 1970")
+        } else {
+            (RESET_YEARS.contains(&local.year()) && local.day_of_year() == 1)
+                .then_some("is on a day at which clocks start when they have lost their time")
+        }
     }
 
     fn set(&self, entry: &mut Entry, field: &str, text: &str) -> Result<(), String> {
