@@ -121,6 +121,14 @@ old_processor() {
     play
 }
 
+in_qemu() {
+    [ -e /dev/fuse ] && losetup --find || exit 77
+    if [ -z "${CUSTOS_PACKAGE_DIR:-}" ]; then
+        "$XTASK" package --kind local --binaries "$CUSTOS_BIN_DIR" --output packages
+    fi
+    python3 -B "${script%/*}/dock.py" "${CUSTOS_PACKAGE_DIR:-packages}"/*.deb
+}
+
 from_git() {
     local command
     command=$(grep -m1 'cargo install --locked --git URL' "$checkout/README.md")

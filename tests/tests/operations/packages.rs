@@ -95,6 +95,16 @@ fn the_archive_uploads_and_plays_without_avx2() {
     run_with_packages("isolated old_processor qemu64");
 }
 
+/// `tests/deployment/dock.py` has the scenarios.
+#[test]
+#[cfg(target_arch = "x86_64")]
+#[ignore = "only with --long, because it boots a virtual machine"]
+fn the_shipped_units_serve_usb_cards_in_qemu() {
+    if tool_dir("CUSTOS_GUEST_DIR").is_some() {
+        run("isolated in_qemu", None);
+    }
+}
+
 #[test]
 #[ignore = "only with --long, because it compiles the last commit"]
 fn programs_from_a_git_url_upload_and_play() {
