@@ -14,7 +14,6 @@ mod error;
 mod error_report;
 mod identity;
 mod input_file;
-mod interrupt;
 mod json;
 mod logging;
 mod output;
@@ -22,7 +21,6 @@ mod output_file;
 mod progress;
 mod records;
 mod remote;
-mod table;
 
 use std::{
     env,
@@ -33,6 +31,7 @@ use std::{
 
 use clap::FromArgMatches;
 use custos_core::text::printable;
+use custos_terminal::{errors, interrupt, table};
 use tokio::runtime::Runtime;
 
 use crate::{args::Cli, error::CliError, output::Console};
@@ -77,21 +76,13 @@ fn main() -> ExitCode {
 
 /// Prints help and version to standard output, and usage errors with exit code 2.
 fn reject_usage(usage: &clap::Error, arguments: &[OsString]) -> ExitCode {
-    let is_json = arguments.iter().take_while(|it| *it != "--").any(|it| it == "--json");
-    let is_help = usage.kind() == clap::error::ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
-    let is_disturbing = |it: &OsString| it.to_string_lossy().contains(printable::is_disturbing);
-    if usage.use_stderr() && is_json && !is_help {
-        eprintln!("{}", printable::json(&error_report::usage_json(usage).to_string()));
-    } else if usage.use_stderr() && arguments.iter().any(is_disturbing) {
-        eprint!("{}", printable::lines(&usage.to_string()));
-    } else {
-        // A closed standard error is not reported anywhere.
-        if let Err(error @ CliError::Stdout { .. }) = usage.print().map_err(CliError::from)
-            && !usage.use_stderr()
-        {
-            let _closed = writeln!(io::stderr(), "custos: {error}");
-            return ExitCode::from(error.exit_code());
-        }
+    // A closed standard error is not reported anywhere.
+    if let Err(error @ CliError::Stdout { .. }) =
+        errors::print_usage(usage, arguments).map_err(CliError::from)
+        && !usage.use_stderr()
+    {
+        let _closed = writeln!(io::stderr(), "custos: {error}");
+        return ExitCode::from(error.exit_code());
     }
     match usage.use_stderr() {
         true => ExitCode::from(custos_core::ErrorKind::Invalid.exit_code()),

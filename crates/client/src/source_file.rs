@@ -2,7 +2,6 @@ use std::{
     fmt::Debug,
     fs::{File, Metadata},
     io::{self, Read, Seek, SeekFrom},
-    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     sync::Arc,
     thread,
@@ -11,6 +10,7 @@ use std::{
 
 use bytes::{Bytes, BytesMut};
 use custos_core::{Blake3Hash, Receipt, limits, text};
+use custos_fsutil::portable::MetadataExt;
 use custos_wire::v1::{
     UploadChunk, UploadEvidenceRequest, UploadFinish, upload_evidence_request::Message,
 };

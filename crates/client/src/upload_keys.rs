@@ -1,12 +1,9 @@
 //! The keys with which a client finds the upload of a file again (ADR 39).
 
-use std::{
-    fs::Metadata,
-    os::unix::{ffi::OsStrExt, fs::MetadataExt},
-    path::Path,
-};
+use std::{fs::Metadata, path::Path};
 
 use custos_core::{Descriptor, UploadKey};
+use custos_fsutil::portable::MetadataExt;
 use custos_wire::ProtoField;
 use prost::Message;
 
@@ -29,8 +26,12 @@ pub fn upload_key_of(path: &Path, metadata: &Metadata, descriptor: &Descriptor) 
         hasher.update(&(bytes.len() as u64).to_le_bytes());
         hasher.update(bytes);
     };
-    field(absolute.as_os_str().as_bytes());
-    for number in [metadata.dev(), metadata.ino(), metadata.len()] {
+    field(absolute.as_os_str().as_encoded_bytes());
+    #[cfg(unix)]
+    let numbers = [metadata.dev(), metadata.ino(), metadata.len()];
+    #[cfg(windows)]
+    let numbers = [std::os::windows::fs::MetadataExt::creation_time(metadata), metadata.len()];
+    for number in numbers {
         field(&number.to_le_bytes());
     }
     field(&metadata.mtime().to_le_bytes());
@@ -50,7 +51,7 @@ pub(crate) fn file_key_of(
     let mut hasher = blake3::Hasher::new_derive_key("custos.v1 file key");
     let absolute = path.canonicalize().unwrap_or_else(|_| path.to_owned());
     for field in [
-        absolute.as_os_str().as_bytes(),
+        absolute.as_os_str().as_encoded_bytes(),
         &metadata.len().to_le_bytes(),
         &metadata.mtime().to_le_bytes(),
         &descriptor.to_proto().encode_to_vec(),
@@ -69,6 +70,8 @@ pub(crate) fn successor(key: UploadKey) -> UploadKey {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::ffi::OsStrExt;
+
     use custos_core::EvidenceKind;
 
     use super::*;

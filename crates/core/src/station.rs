@@ -20,12 +20,17 @@ pub mod problem {
     pub const CARD_READ_ONLY: &str = "card-read-only";
     /// The clock of a camera.
     pub const CLOCK_WRONG: &str = "clock-wrong";
+    /// The cluster cannot return a file that it has sealed.
+    pub const EVIDENCE_LOST: &str = "evidence-lost";
     pub const FILE_GROWING: &str = "file-growing";
+    pub const FOOTAGE_HIDDEN: &str = "footage-hidden";
     pub const GATEWAY_UNREACHABLE: &str = "gateway-unreachable";
     /// The agent was killed, or its machine lost power.
     pub const INTERRUPTED: &str = "interrupted";
     pub const MOUNT_FAILED: &str = "mount-failed";
     pub const NAME_COLLISION: &str = "name-collision";
+    /// The agent cannot tell whether files are still being written.
+    pub const NOT_DELETED: &str = "not-deleted";
     pub const NOT_UNDERSTOOD: &str = "not-understood";
     pub const RECORDER_UNREGISTERED: &str = "recorder-unregistered";
     pub const REJECTED: &str = "rejected";

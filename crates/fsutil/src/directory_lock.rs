@@ -1,13 +1,15 @@
 use std::{
     fs::{File, TryLockError},
     io,
-    os::unix::fs::MetadataExt,
     path::Path,
 };
+
+use crate::portable;
 
 /// An exclusive lock of a directory. The operating system releases it when the process ends.
 #[derive(Debug)]
 pub struct DirectoryLock {
+    #[cfg_attr(windows, expect(dead_code, reason = "it only has to stay open"))]
     file: File,
 }
 
@@ -18,7 +20,7 @@ impl DirectoryLock {
     /// If the file cannot be opened or locked.
     pub fn try_acquire(directory: &Path) -> io::Result<Option<Self>> {
         let path = directory.join("lock");
-        Self::lock(File::options().create(true).truncate(false).write(true).open(path)?)
+        Self::lock(portable::lock_file().create(true).truncate(false).write(true).open(path)?)
     }
 
     /// Like [`try_acquire`](Self::try_acquire), for a directory that cannot be written.
@@ -46,8 +48,9 @@ impl DirectoryLock {
     ///
     /// # Errors
     /// If the metadata of the file cannot be read.
+    #[cfg(unix)]
     pub fn is_deleted(&self) -> io::Result<bool> {
-        Ok(self.file.metadata()?.nlink() == 0)
+        Ok(portable::MetadataExt::nlink(&self.file.metadata()?) == 0)
     }
 }
 

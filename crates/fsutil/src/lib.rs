@@ -6,13 +6,10 @@
 #![allow(missing_docs, reason = "fields and variants whose names are sufficient have no comment")]
 
 mod directory_lock;
+pub mod portable;
 mod small_file;
 
-use std::{
-    fs::{self, File},
-    io,
-    path::Path,
-};
+use std::{fs, io, path::Path};
 
 pub use directory_lock::DirectoryLock;
 pub use small_file::{Readers, read_small, write_atomically};
@@ -42,7 +39,7 @@ pub fn create_directory(directory: &Path) -> io::Result<()> {
 /// # Errors
 /// If the directory cannot be synchronized.
 pub fn sync_directory(directory: &Path) -> io::Result<()> {
-    File::open(directory)?.sync_all()
+    portable::sync_directory(directory)
 }
 
 /// Makes the name of a file or directory durable.

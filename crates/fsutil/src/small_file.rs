@@ -1,11 +1,10 @@
 use std::{
-    fs::{self, File, OpenOptions},
+    fs::{self, File},
     io::{self, Read, Write},
-    os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
 };
 
-use crate::sync_parent;
+use crate::{portable, sync_parent};
 
 const SMALL_FILE_BYTES_MAX: u64 = 1 << 20;
 
@@ -30,13 +29,10 @@ pub fn write_atomically(path: &Path, bytes: &[u8], readers: Readers) -> io::Resu
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    let mode = match readers {
-        Readers::Everyone => 0o644,
-        Readers::OwnerOnly => 0o600,
-    };
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary)?;
+    let mut file = portable::create_new(&temporary, readers)?;
     file.write_all(bytes)?;
     file.sync_all()?;
+    drop(file);
     fs::rename(&temporary, path)?;
     sync_parent(path)
 }

@@ -2,8 +2,7 @@
 
 use std::{
     collections::HashMap,
-    fs::{self, DirBuilder},
-    os::unix::fs::DirBuilderExt,
+    fs,
     path::{Path, PathBuf},
     sync::{Arc, Weak},
     time::Duration,
@@ -11,7 +10,9 @@ use std::{
 
 use custos_client::{Client, ClientConfig};
 use custos_core::{station::problem, text};
-use custos_fsutil::{DirectoryLock, Readers, read_small, write_atomically};
+use custos_fsutil::{
+    DirectoryLock, Readers, portable::create_private_directory, read_small, write_atomically,
+};
 use custos_verify::key_set::KeySet;
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -27,9 +28,8 @@ use crate::{
     link::Link,
     page,
     profile::Profiles,
-    renewal,
-    seal::KEY_FILE,
-    sources,
+    receipts::KEY_FILE,
+    renewal, sources,
     spool::{self, Spool},
     zones::KnownZones,
 };
@@ -159,7 +159,8 @@ async fn work_once(station: &Arc<Station>) -> Result<(), StationError> {
         sources::serve(station, Until::Idle).await;
     }
     let (board, waiting) = (station.board.snapshot(), health::compose(station).waiting_files);
-    let faults = [problem::UNREADABLE, problem::MOUNT_FAILED, problem::CARD_READ_ONLY];
+    let faults =
+        [problem::UNREADABLE, problem::MOUNT_FAILED, problem::CARD_READ_ONLY, problem::NOT_DELETED];
     if waiting == 0
         && board.cameras.iter().all(|it| it.state == CameraState::Finished)
         && !board.problems.iter().any(|it| faults.contains(&it.kind.as_str()))
@@ -226,7 +227,8 @@ impl Station {
     }
 
     pub(crate) fn profiles(&self, name: Option<&str>) -> Profiles {
-        Profiles::select(&self.config.profiles, name).expect("the configuration was checked")
+        let profiles = Profiles::select(&self.config.profiles, name);
+        profiles.expect("the configuration was checked").in_zone(self.config.zone.as_ref())
     }
 
     /// Shows a failure in the log, on the status page and in the health reports.
@@ -299,7 +301,7 @@ impl Drop for Running {
 
 /// Creates a private directory if it is missing, and keeps other agents out of it.
 pub(crate) fn lock_directory(path: &Path) -> Result<DirectoryLock, StationError> {
-    let created = DirBuilder::new().recursive(true).mode(0o700).create(path);
+    let created = create_private_directory(path);
     let lock = created.and_then(|()| DirectoryLock::try_acquire(path));
     lock.map_err(|it| {
         StationError::config(path, format!("the agent cannot keep its files here: {it}"))

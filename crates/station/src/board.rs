@@ -22,7 +22,7 @@ use crate::{
     now,
 };
 
-const PROBLEMS_OF_KIND_MAX: usize = 100;
+pub(crate) const PROBLEMS_OF_KIND_MAX: usize = 100;
 /// A problem that is neither resolved nor reported again is shown for this long.
 const PROBLEM_LIFETIME: Duration = Duration::from_secs(86_400);
 /// Most recent file names that are compared between cameras.

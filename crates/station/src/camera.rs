@@ -25,7 +25,9 @@ use crate::{
     now,
     profile::Profiles,
     scan::{Scan, Scanner},
+    system::{self, Space},
     transfer::{Job, Outcome, Transfer},
+    treatment::LeftOut,
 };
 
 const TICK: Duration = Duration::from_millis(250);
@@ -54,6 +56,7 @@ pub(crate) struct Camera {
     pub(crate) recorder: Option<String>,
     pub(crate) profiles: Profiles,
     pub(crate) settle: Duration,
+    pub(crate) trusts_settle: bool,
     pub(crate) deletes: bool,
 }
 
@@ -65,6 +68,11 @@ impl Camera {
             Attachment::Folder => self.root.is_dir(),
             Attachment::Disk(device) => device.is_present(),
         }
+    }
+
+    /// Whether the agent has mounted it, so that no other program writes to it.
+    pub(crate) fn is_private(&self) -> bool {
+        cfg!(unix) && matches!(self.attachment, Attachment::Disk(_))
     }
 
     /// Returns the recorder, unless it is the name of a folder, which can differ at the next docking.
@@ -88,9 +96,8 @@ impl Camera {
 
     /// A card that was full has probably missed a recording. Blocks.
     fn check_space(&self, station: &Station) {
-        let Ok(space) = rustix::fs::statvfs(&self.root) else { return };
-        let free = space.f_bavail * space.f_frsize;
-        if space.f_bavail < space.f_blocks / 50 && free < 1 << 30 {
+        let Some(Space { free, total }) = system::space(&self.root) else { return };
+        if free < total / 50 && free < 1 << 30 {
             let detail = format!("had only {} free; recordings can be missing", text::size(free));
             station.board.report(problem::CARD_FULL, &self.name, detail);
         }
@@ -117,9 +124,14 @@ pub(crate) struct Session {
 
 impl Session {
     pub(crate) fn new(station: Arc<Station>, camera: Arc<Camera>) -> Self {
-        let scanner = Scanner::new(camera.root.clone(), camera.profiles.clone(), camera.settle);
+        let scanner = Scanner::new(camera.clone());
         let finished = CameraStatus::new(&camera);
-        for kind in [problem::CAMERA_PULLED, problem::CARD_READ_ONLY, problem::MOUNT_FAILED] {
+        for kind in [
+            problem::CAMERA_PULLED,
+            problem::CARD_READ_ONLY,
+            problem::NOT_DELETED,
+            problem::MOUNT_FAILED,
+        ] {
             station.board.resolve(kind, &camera.name);
         }
         station.board.show(&camera.root, finished.clone());
@@ -249,7 +261,11 @@ impl Session {
                 .unreadable
                 .iter()
                 .map(|(path, it)| fault(problem::UNREADABLE, &**path, it.to_string()));
-            overdue.chain(unreadable).collect()
+            let left_out = scan
+                .left_out
+                .iter()
+                .map(|(path, it)| fault(it.problem(), &**path, it.reason(scan.left_out.len())));
+            overdue.chain(left_out).chain(unreadable).collect()
         };
         let (board, new) = (&self.station.board, faults(new));
         for (kind, subject) in faults(&self.scan).into_keys().filter(|it| !new.contains_key(it)) {
@@ -354,9 +370,18 @@ impl Session {
             Outcome::Changed => CameraState::Working,
             Outcome::Failed => CameraState::Failed,
         };
+        let of_left_out = |(_, why): &(_, LeftOut)| match why {
+            LeftOut::Empty if self.finished.is_folder => CameraState::Waiting,
+            LeftOut::Empty => CameraState::Finished,
+            LeftOut::Hidden(_) => CameraState::Failed,
+        };
         let states = self.deferred.iter().map(of_job);
         let states = states
-            .chain((self.scan.settling_files > 0).then_some(CameraState::Working))
+            .chain(
+                (self.scan.settling_files > 0 || self.scan.expects_more)
+                    .then_some(CameraState::Working),
+            )
+            .chain(self.scan.left_out.iter().map(of_left_out))
             .chain((!self.scan.unreadable.is_empty()).then_some(CameraState::Failed));
         states.max().unwrap_or(CameraState::Finished)
     }

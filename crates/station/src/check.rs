@@ -12,6 +12,7 @@ use crate::{
     profile::Profiles,
     recordings::{self, Part},
     scan::{self, Found, Met},
+    treatment::Hidden,
     zones,
 };
 
@@ -49,6 +50,7 @@ pub struct CheckedFile {
 pub fn check(folder: &Path, config: &Config, profile: Option<&str>) -> Result<Check, StationError> {
     let profiles = Profiles::select(&config.profiles, profile);
     let profiles = profiles.map_err(|it| StationError::config(folder, it))?;
+    let profiles = profiles.in_zone(config.zone.as_ref());
     let root = folder.canonicalize().map_err(|it| StationError::config(folder, it))?;
     let relative = |path: &Path| readable_path(path.strip_prefix(&root).unwrap_or(path));
     let (mut check, mut files) = (Check::default(), Vec::new());
@@ -66,6 +68,15 @@ pub fn check(folder: &Path, config: &Config, profile: Option<&str>) -> Result<Ch
     scan::walk(&root, |it| profiles.is_ignored(&readable_path(it)), visit)
         .map_err(|it| StationError::config(folder, it))?;
     check.ignored.sort();
+    let find_hidden = |path: std::path::PathBuf, met| {
+        if let (Met::File, Some(hidden)) = (met, Hidden::of(&root, &path))
+            && hidden.is_footage(&path, &profiles).unwrap_or(false)
+        {
+            check.warnings.push(format!("{} {}", relative(&path), hidden.advice()));
+        }
+    };
+    scan::walk(&root, |it| profiles.is_excluded(&readable_path(it)), find_hidden)
+        .map_err(|it| StationError::config(folder, it))?;
 
     let mut recordings = recordings::join(files.into_iter(), &profiles);
     recordings.sort_by_key(|it| !it.is_important());
@@ -75,7 +86,7 @@ pub fn check(folder: &Path, config: &Config, profile: Option<&str>) -> Result<Ch
         let latest = now().plus_days(zone.is_none().into());
         let assumed = zone.clone().unwrap_or(TimeZone::UTC);
         let plans = Plan::all_of(recording, None, &assumed, config.location.as_deref());
-        let mut expected = plans[0].first_sequence;
+        let mut expected = plans[0].first_sequence.or(plans[0].sequence);
         for (file, mut plan) in recording.files.iter().zip(plans) {
             let path = relative(&file.found.path);
             let is_unknown = file.profile.is_none() && file.part == Part::Single;

@@ -13,6 +13,7 @@ use crate::{
     StationError, amounts,
     axis::AxisConfig,
     link::{FILES_PER_SLOT, Window},
+    places,
     profile::{Profile, Profiles},
     zones::Zone,
 };
@@ -52,7 +53,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             path: PathBuf::new(),
-            state: "/var/lib/custos-station".into(),
+            state: places::state_dir(),
             keys: None,
             delete: false,
             read_back: true,
@@ -86,6 +87,9 @@ pub(crate) struct FolderConfig {
     pub(crate) delete: Option<bool>,
     #[serde(default = "default_settle", deserialize_with = "time_span")]
     pub(crate) settle: Duration,
+    /// Deletes also where the system cannot tell whether a file is open for writing.
+    #[serde(default)]
+    pub(crate) trust_settle: bool,
 }
 
 #[derive(Debug, Deserialize)]
@@ -96,6 +100,9 @@ pub(crate) struct DiskConfig {
     #[serde(default = "default_file_systems")]
     pub(crate) file_systems: Vec<String>,
     pub(crate) profile: Option<String>,
+    pub(crate) recorder: Option<String>,
+    /// Whether the USB serial number is that of a camera. By default, the device's names decide.
+    pub(crate) usb_serial: Option<bool>,
     pub(crate) delete: Option<bool>,
 }
 
@@ -176,7 +183,8 @@ impl Config {
         let paths = paths
             .chain(folders.iter_mut().map(|it| &mut it.path))
             .chain(renewal.iter_mut().map(|it| &mut it.certificate))
-            .chain(disks.iter_mut().map(|it| &mut it.devices))
+            // Windows has drive letters there.
+            .chain(disks.iter_mut().filter(|_| cfg!(unix)).map(|it| &mut it.devices))
             .chain(unlocks.iter_mut().map(|it| &mut it.devices))
             .chain(spool.iter_mut().flat_map(|it| it.key.iter_mut().chain([&mut it.path])));
         paths.for_each(|it| *it = base.join(&it));
@@ -219,6 +227,9 @@ impl Config {
         if self.unlocks.iter().any(|it| it.command.is_empty()) {
             return Err("unlock.command is empty; must name a program".to_owned());
         }
+        if cfg!(windows) && self.unlocks.iter().flat_map(|it| &it.devices).any(|it| it == "?:") {
+            return Err("unlock.devices must name its drive, such as E:".to_owned());
+        }
         if self.disks.iter().any(|it| it.file_systems.is_empty()) {
             return Err("disk.file_systems is empty".to_owned());
         }
@@ -226,7 +237,10 @@ impl Config {
         for name in self.folders.iter().map(|it| &it.profile).chain(of_disks) {
             Profiles::select(&self.profiles, name.as_deref())?;
         }
-        for recorder in self.folders.iter().map(|it| it.recorder.clone()).chain([None]) {
+        let of_disks = self.disks.iter().map(|it| it.recorder.clone());
+        for recorder in
+            self.folders.iter().map(|it| it.recorder.clone()).chain(of_disks).chain([None])
+        {
             let (location, video) = (self.location.clone(), EvidenceKind::Video);
             let descriptor = Descriptor { recorder, location, ..Descriptor::of_kind(video) };
             descriptor.check().map_err(|it| it.to_string())?;
@@ -238,6 +252,12 @@ impl Config {
     fn check_folders(&self) -> Result<(), String> {
         let spool = self.spool.iter().flat_map(|it| it.key.iter().chain([&it.path]));
         let own: Vec<_> = spool.chain(&self.keys).chain([&self.state, &self.path]).collect();
+        #[cfg(windows)]
+        {
+            let used = self.folders.iter().map(|it| &it.path).chain(own.clone());
+            let used: Vec<_> = used.flat_map(|it| [it.clone(), real_path(it)]).collect();
+            self.disks.iter().try_for_each(|it| crate::disks::check_drives(it, &used))?;
+        }
         for (number, FolderConfig { path, .. }) in self.folders.iter().enumerate() {
             for other in self.folders[..number].iter().map(|it| &it.path).chain(own.clone()) {
                 let (one, two) = (real_path(path), real_path(other));
@@ -289,6 +309,7 @@ mod tests {
             ("zone = 'Mars'", "Asia/Shanghai"),
             ("location = ''", "location"),
             ("[[disk]]", "missing field `devices`"),
+            ("[[disk]]\ndevices = 'a'\nrecorder = ''", "recorder"),
             ("[[folder]]\npath = '.'", "overlaps"),
             ("state = 'in/state'\n[[folder]]\npath = 'in'", "overlaps"),
             ("folder = [{path = 'a/b'}, {path = 'a'}]", "overlaps"),

@@ -3,12 +3,13 @@
 use std::{
     fs::File,
     io::{self, Write},
-    os::unix::fs::{FileExt, OpenOptionsExt},
     path::{Path, PathBuf},
     sync::Arc,
 };
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
+use custos_core::Blake3Hash;
+use custos_fsutil::portable::{FileExt, private_file};
 
 use crate::{
     StationError,
@@ -71,6 +72,18 @@ impl Content {
         Ok(())
     }
 
+    /// Reads all of it.
+    pub(crate) fn hash(&self) -> io::Result<Blake3Hash> {
+        let (file, mut hasher) = (File::open(&self.path)?, blake3::Hasher::new());
+        let mut buffer = vec![0; BLOCK_BYTES as usize];
+        for offset in (0..self.size).step_by(BLOCK_BYTES as usize) {
+            let piece = &mut buffer[..(self.size - offset).min(BLOCK_BYTES) as usize];
+            self.read_at(&file, offset, piece)?;
+            hasher.update(piece);
+        }
+        self.check(&file).map(|()| Blake3Hash(*hasher.finalize().as_bytes()))
+    }
+
     /// Reads a small file as a whole.
     pub(crate) fn read(&self) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; self.size as usize];
@@ -121,8 +134,7 @@ pub(crate) struct EncryptedWriter {
 impl EncryptedWriter {
     pub(crate) fn create(path: &Path, key: &[u8; 32]) -> io::Result<Self> {
         let header = [&MAGIC[..], &random_bytes()].concat();
-        let mut file =
-            File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+        let mut file = private_file().write(true).create(true).truncate(true).open(path)?;
         file.write_all(&header)?;
         Ok(Self { file, cipher: cipher(key, &header), block: Vec::new(), blocks: 0 })
     }

@@ -26,6 +26,8 @@ pub enum StationError {
          station has uploaded it, dock the camera there"
     )]
     NotReadBack(EvidenceId),
+    #[error("sealed as {0}, but the cluster cannot return it, so the file is kept: {1}")]
+    Lost(EvidenceId, String),
     #[error("no certificate from {url}: {reason}")]
     NoCertificate { url: String, kind: ErrorKind, reason: String },
     #[error("the code was accepted, but no gateway answers; mend this and repeat the command: {0}")]
@@ -51,9 +53,11 @@ impl StationError {
             Self::NoCertificate { kind, .. } => *kind,
             Self::WrongReceipt(_) => ErrorKind::Integrity,
             Self::NotReadBack(_) => ErrorKind::PermissionDenied,
-            Self::File { .. } | Self::Paused | Self::Offline | Self::Unfinished(_) => {
-                ErrorKind::Unavailable
-            }
+            Self::File { .. }
+            | Self::Lost(..)
+            | Self::Paused
+            | Self::Offline
+            | Self::Unfinished(_) => ErrorKind::Unavailable,
         }
     }
 
@@ -80,6 +84,7 @@ impl StationError {
     pub(crate) fn problem(&self) -> &'static str {
         match self {
             _ if self.is_of_link() => problem::GATEWAY_UNREACHABLE,
+            Self::Lost(..) => problem::EVIDENCE_LOST,
             Self::WrongReceipt(_) => problem::WRONG_RECEIPT,
             Self::File { .. } | Self::Client(ClientError::File { .. }) => problem::UNREADABLE,
             _ => problem::REJECTED,

@@ -8,7 +8,7 @@ use custos_core::{
 };
 use tokio::time::{sleep, timeout};
 
-use crate::{Station, StationError, board::Backlog, now};
+use crate::{Station, StationError, board::Backlog, now, system};
 
 /// The subject of problems with the connection.
 pub(crate) const CLUSTER: &str = "cluster";
@@ -69,10 +69,7 @@ pub(crate) fn compose(station: &Station) -> StationReport {
     let (board, spool) = (station.board.snapshot(), station.spool.as_ref());
     let waiting: Backlog =
         board.cameras.iter().map(|it| it.waiting).chain(spool.map(|it| it.backlog())).sum();
-    let of_state = || {
-        let it = rustix::fs::statvfs(&station.config.state).ok()?;
-        Some((it.f_bavail * it.f_frsize, it.f_blocks * it.f_frsize))
-    };
+    let of_state = || system::space(&station.config.state).map(|it| (it.free, it.total));
     let mut report = StationReport::default();
     env!("CARGO_PKG_VERSION").clone_into(&mut report.version);
     report.interval_seconds = station.config.report_every.as_secs() as u32;

@@ -8,7 +8,9 @@ use std::{
 use custos_authority::{JoinCode, StationAnswer};
 use custos_client::{Client, ClientConfig};
 use custos_core::ErrorKind;
-use custos_fsutil::{Readers, create_directory, write_atomically};
+use custos_fsutil::{
+    Readers, create_directory, portable::create_private_directory, write_atomically,
+};
 use rcgen::KeyPair;
 use serde::Serialize;
 use toml::Value;
@@ -16,12 +18,10 @@ use toml::Value;
 use crate::{
     Config, StationError,
     config::read_text,
+    places,
     renewal::{self, ANSWER_BYTES_MAX, refused},
 };
 
-/// Where the service of the agent has its configuration.
-pub const CONFIG_DIR: &str = "/etc/custos-station";
-const INBOX: &str = "/srv/custos-inbox";
 const AUTHORITIES: &str = "tls/ca.pem";
 const CERTIFICATE: &str = "tls/station.pem";
 const KEY: &str = "tls/station.key.pem";
@@ -35,7 +35,7 @@ pub struct JoinOptions {
     pub console: String,
     /// The code from an administrator.
     pub code: JoinCode,
-    /// For the configuration. Any other than [`CONFIG_DIR`] also gets the state of the agent.
+    /// For the configuration. Any other than that of the service also gets the state of the agent.
     pub dir: PathBuf,
     /// Folders to upload from.
     pub folders: Vec<PathBuf>,
@@ -66,12 +66,18 @@ pub struct Joined {
 pub async fn join(options: &JoinOptions) -> Result<Joined, StationError> {
     let JoinOptions { console, code, .. } = options;
     let dir = path::absolute(&options.dir).map_err(|it| StationError::config(&options.dir, it))?;
-    let (agent_config, client_config) = (dir.join("station.toml"), dir.join("client.toml"));
+    let (agent_config, client_config) =
+        (dir.join(places::AGENT_FILE), dir.join(places::CLIENT_FILE));
     let settings = agent_settings(options, &agent_config)?;
     let agent = Config::parse(&agent_config, &settings)
         .map_err(|it| StationError::config(&agent_config, it))?;
     let authorities = fetch_authorities(console, code).await?;
     check_replaceable(&client_config, code)?;
+    if cfg!(windows) {
+        // Otherwise every user could read the folder or, in most places, change it.
+        dir.parent().map(create_directory).transpose().map_err(unwritable(&dir))?;
+        create_private_directory(&dir).map_err(unwritable(&dir))?;
+    }
     let new_folders = agent.folders.iter().map(|it| &it.path).filter(|_| !agent_config.exists());
     for folder in [&dir.join("tls")].into_iter().chain(new_folders) {
         create_directory(folder).map_err(unwritable(folder))?;
@@ -144,7 +150,7 @@ fn check_replaceable(client_config: &Path, code: &JoinCode) -> Result<(), Statio
 
 /// Returns the text of the agent's configuration, with the sources and the renewal that it lacks.
 fn agent_settings(options: &JoinOptions, path: &Path) -> Result<String, StationError> {
-    let is_service = path.parent() == Some(Path::new(CONFIG_DIR));
+    let is_service = path.parent() == Some(&places::config_dir());
     let mut text = match path.exists() {
         true => read_text(path)?,
         false => format!(
@@ -157,7 +163,7 @@ fn agent_settings(options: &JoinOptions, path: &Path) -> Result<String, StationE
     let before = Config::parse(path, &text).map_err(|it| StationError::config(path, it))?;
     let mut folders = options.folders.clone();
     if !before.has_sources() && folders.is_empty() && options.devices.is_empty() {
-        folders.push(if is_service { INBOX.into() } else { path.with_file_name("inbox") });
+        folders.push(if is_service { places::inbox() } else { path.with_file_name("inbox") });
     }
     for folder in folders {
         let folder = path::absolute(&folder).map_err(|it| StationError::config(&folder, it))?;
@@ -183,10 +189,11 @@ fn write(path: &Path, text: &str, readers: Readers) -> Result<(), StationError> 
 }
 
 fn unwritable(path: &Path) -> impl Fn(std::io::Error) -> StationError {
+    let root = if cfg!(windows) { "administrator" } else { "root" };
     move |error| match error.kind() {
         std::io::ErrorKind::PermissionDenied => StationError::config(
             path,
-            format!("{error}; run this as root, or choose another --dir"),
+            format!("{error}; run this as {root}, or choose another --dir"),
         ),
         _ => StationError::file(path)(error),
     }

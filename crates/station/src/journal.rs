@@ -1,18 +1,18 @@
 //! What the agent knows of the files that it has not deleted (`docs/formats/station.md`).
 //!
-//! The journal saves work and keeps descriptors the same. No file is deleted on its word, so a lost
+//! The journal keeps descriptors the same. No file is deleted or passed over on its word, so a lost
 //! or damaged line costs only time. All functions block.
 
 use std::{
     collections::HashMap,
     fs::{self, File},
     io::{self, BufRead, BufReader, BufWriter, Write},
-    os::unix::fs::FileExt,
     path::{Path, PathBuf},
     sync::Arc,
 };
 
 use custos_core::{Blake3Hash, EvidenceId, Timestamp, UploadKey};
+use custos_fsutil::portable::FileExt;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
@@ -22,7 +22,7 @@ use crate::{Content, Plan, Upload};
 /// The journal is rewritten when it has this many lines more than three for each entry.
 const SPARE_LINES_MAX: usize = 10_000;
 
-/// Identifies a file, wherever its camera is docked.
+/// Finds a file again, wherever its camera is docked. Files with other bytes can have the same.
 pub(crate) type FileKey = Blake3Hash;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,7 +32,9 @@ pub(crate) struct Entry {
     /// The camera on which the file was seen, or from which it was sealed.
     pub(crate) camera: String,
     pub(crate) evidence: Option<EvidenceId>,
-    pub(crate) is_read_back: bool,
+    /// Only in the spool: the key of the file, if a copy of other bytes had taken that name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) copy_of: Option<FileKey>,
 }
 
 impl Entry {

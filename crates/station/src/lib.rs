@@ -1,8 +1,8 @@
 //! The station agent: takes files from cameras and folders, has them sealed, and deletes them when a
 //! signed receipt proves that it may (ADR 45).
 //!
-//! Owns sources, profiles, the spool, the state directory and the status page. Must not know
-//! terminals or the servers: it uses the public API through `custos-client`.
+//! Owns sources, profiles, the spool, the state directory, the status page and the texts of its
+//! commands. Must not print, or know the servers: it uses the public API through `custos-client`.
 //!
 //! A file takes this way: `sources` finds its camera, `scan` lists it, `recordings` joins it with its
 //! neighbours, `camera` queues the recording, `transfer` decides what happens to each file, `seal`
@@ -15,6 +15,7 @@ mod axis;
 mod board;
 mod camera;
 mod check;
+pub mod commands;
 mod config;
 mod content;
 mod disks;
@@ -26,15 +27,20 @@ mod link;
 pub mod local;
 mod page;
 mod pattern;
+pub mod places;
 mod plan;
 mod profile;
+mod receipts;
 mod recordings;
 mod renewal;
 mod scan;
 mod seal;
 mod sources;
 mod spool;
+mod summer_time;
+mod system;
 mod transfer;
+mod treatment;
 mod wipe;
 mod zones;
 
@@ -44,7 +50,7 @@ pub use axis::describe_axis_object;
 pub use check::{Check, CheckedFile, check};
 pub use config::Config;
 pub use error::StationError;
-pub use join::{CONFIG_DIR, JoinOptions, Joined, join};
+pub use join::{JoinOptions, Joined, join};
 pub use plan::Plan;
 
 use agent::Station;

@@ -184,9 +184,12 @@ impl Link {
     pub(crate) fn check_open(&self) -> Result<(), StationError> {
         match self.limit() {
             Limit::Pause => Err(StationError::Paused),
-            _ if self.is_online() => Ok(()),
-            _ => Err(StationError::Offline),
+            _ => self.check_online(),
         }
+    }
+
+    pub(crate) fn check_online(&self) -> Result<(), StationError> {
+        if self.is_online() { Ok(()) } else { Err(StationError::Offline) }
     }
 
     /// Returns how long these bytes must wait.

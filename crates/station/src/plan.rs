@@ -1,7 +1,5 @@
 //! What the agent claims about a file.
 
-use std::os::unix::ffi::OsStrExt;
-
 use custos_core::{Descriptor, EvidenceKind, Timestamp, details::DescriptorDetails};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
@@ -46,9 +44,13 @@ impl Plan {
             Part::Segment { sequence } => Some(sequence),
             _ => None,
         };
-        let sequences = || files.iter().filter_map(sequence_of);
-        let (first, last) =
-            (sequences().chain([files[0].first_sequence()]).min(), sequences().max());
+        // The files on a card do not show whether others were deleted before or after them (rule R5). Only
+        // a camera that counts within each recording states its start, and no name states the end.
+        let is_counted = |it: &Member| {
+            it.stated_sequence().is_some() || (it.stream.recording.is_some() && it.start.is_none())
+        };
+        let first = files.iter().filter_map(sequence_of).chain([files[0].first_sequence()]).min();
+        let first = first.filter(|_| is_counted(&files[0]));
         let id = recording_id(&files[0], recorder);
         let plan = |file: &Member| {
             let owner = match file.part {
@@ -56,7 +58,7 @@ impl Plan {
                 _ => None,
             };
             let (named, sequence) = (owner.unwrap_or(file), sequence_of(file));
-            let start = named.start.and_then(|it| zone.to_timestamp(it).ok());
+            let start = named.captured_at(zone);
             Self {
                 file_name: name_of(file),
                 kind: file.found.kind,
@@ -67,7 +69,7 @@ impl Plan {
                 recording: sequence.map(|_| id.clone()),
                 sequence,
                 first_sequence: sequence.and(first),
-                last_sequence: sequence.and(last),
+                last_sequence: None,
                 important: file.is_important,
                 sidecar_of: owner.map(name_of),
             }
@@ -101,7 +103,7 @@ impl Plan {
         details
     }
 
-    /// Says why the time of a file cannot be right.
+    /// Says why the time of a file is wrong or in doubt.
     pub(crate) fn clock_fault(&self, file: &Member, now: Timestamp) -> Option<&'static str> {
         match self.captured_at {
             _ if file.has_invalid_time => Some("has a time that does not exist"),
@@ -109,13 +111,13 @@ impl Plan {
             Some(time) if time > now.plus_seconds(AHEAD_SECONDS_MAX) => {
                 Some("is dated in the future")
             }
-            _ => None,
+            _ => file.clock.fault(),
         }
     }
 }
 
 fn name_of(file: &Member) -> String {
-    valid_name(&readable_name(file.found.path.file_name().unwrap_or_default().as_bytes()))
+    valid_name(&readable_name(file.found.path.file_name().unwrap_or_default().as_encoded_bytes()))
 }
 
 /// Ends with a hash, because counters and unset clocks repeat their values. The hash leaves out the

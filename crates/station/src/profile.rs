@@ -1,31 +1,14 @@
 //! How makers name and arrange files.
 
-use std::{
-    path::Path,
-    sync::{Arc, LazyLock},
-};
+use std::sync::{Arc, LazyLock};
 
 use serde::Deserialize;
 
 use crate::{
-    local::kind,
+    local::leftovers::is_leftover,
     pattern::{Fields, Pattern},
     zones::Zone,
 };
-
-/// What operating systems leave on cards.
-static ALWAYS_IGNORED: LazyLock<Vec<Pattern>> = LazyLock::new(|| {
-    let names = ".*|System Volume Information|$RECYCLE.BIN|LOST.DIR|lost+found|Thumbs.db|\
-                 desktop.ini";
-    names.split('|').map(Pattern::of_wildcards).collect()
-});
-
-/// Returns the path that a file will have when its transfer or recording is finished.
-fn final_path(path: &str) -> Option<&str> {
-    let (rest, extension) = path.rsplit_once('.')?;
-    let temporary = ["tmp", "part", "partial", "filepart"];
-    temporary.iter().any(|it| it.eq_ignore_ascii_case(extension)).then_some(rest)
-}
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -79,25 +62,25 @@ impl Profiles {
         Ok(Self(selected))
     }
 
+    /// Gives a zone to the profiles that have none of their own.
+    pub(crate) fn in_zone(mut self, zone: Option<&Zone>) -> Self {
+        for profile in self.0.iter_mut().filter(|it| it.zone.is_none()) {
+            Arc::make_mut(profile).zone = zone.cloned();
+        }
+        self
+    }
+
     pub(crate) fn has_patterns(&self) -> bool {
         self.0.iter().any(|it| !it.files.is_empty())
     }
 
     pub(crate) fn is_ignored(&self, path: &str) -> bool {
-        final_path(path).is_some() || self.is_excluded(path)
+        path.rsplit('/').next().is_some_and(is_leftover) || self.is_excluded(path)
     }
 
-    /// Whether this is footage that only its temporary name keeps from being uploaded.
-    pub(crate) fn is_unfinished(&self, path: &str) -> bool {
-        let is_footage = |it: &str| {
-            self.understand(it).is_some() || kind::of_name(Path::new(it)).is_audio_visual()
-        };
-        final_path(path).is_some_and(is_footage) && !self.is_excluded(path)
-    }
-
-    fn is_excluded(&self, path: &str) -> bool {
-        let of_profiles = self.0.iter().flat_map(|it| &it.ignore);
-        ALWAYS_IGNORED.iter().chain(of_profiles).any(|it| it.matches(path))
+    /// Whether a profile says that this is no evidence, such as the voice prompts of a camera.
+    pub(crate) fn is_excluded(&self, path: &str) -> bool {
+        self.0.iter().flat_map(|it| &it.ignore).any(|it| it.matches(path))
     }
 
     pub(crate) fn is_sidecar(&self, path: &str) -> bool {

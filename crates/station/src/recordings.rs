@@ -1,23 +1,29 @@
 //! Joins consecutive files to recordings.
 //!
 //! The place of a file depends only on the files before it. A camera is wiped from the end of a
-//! recording, so what remains after an interruption is described alike at every station.
+//! recording, so what remains after an interruption is described alike at every station. The exception is
+//! the hour that occurs twice, which `summer_time` also decides by later files.
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
-use jiff::{SignedDuration, civil::DateTime};
+use jiff::{
+    SignedDuration,
+    civil::DateTime,
+    tz::{Offset, TimeZone},
+};
 
 use crate::{
     local::names::readable_path,
     pattern::Field,
     profile::{Profile, Profiles},
     scan::Found,
+    summer_time::{self, Clock, moment},
 };
 
 /// Names have whole seconds, and some cameras repeat a few seconds in the next file.
-const TOLERANCE_MS: i128 = 5000;
+pub(crate) const TOLERANCE_MS: i128 = 5000;
 /// Longest segment that is assumed if a file does not tell its duration.
-const UNKNOWN_DURATION_MS_MAX: i128 = 15 * 60_000;
+pub(crate) const UNKNOWN_DURATION_MS_MAX: i128 = 15 * 60_000;
 /// Without a counter, only a pause as long as a segment of at least this length is a missing file.
 const FULL_SEGMENT_MS_MIN: i128 = 55_000;
 /// Most files in a row that are assumed to be missing.
@@ -65,6 +71,12 @@ pub(crate) struct Stream {
 }
 
 impl Stream {
+    /// Returns what the files of one counter have in common, whatever their kind is.
+    pub(crate) fn counted(&self) -> [Option<&str>; 5] {
+        [&self.recorder, &self.officer, &self.recording, &self.channel, &self.folder]
+            .map(|it| it.as_deref())
+    }
+
     /// Cameras write zeros until an officer is entered.
     pub(crate) fn entered_officer(&self) -> Option<&str> {
         self.officer.as_deref().filter(|it| it.contains(|it| it != '0'))
@@ -80,6 +92,7 @@ pub(crate) struct Member {
     pub(crate) stream: Arc<Stream>,
     /// Start of the capture by the camera's clock.
     pub(crate) start: Option<DateTime>,
+    pub(crate) clock: Clock,
     /// The name has a time that does not exist.
     pub(crate) has_invalid_time: bool,
     pub(crate) is_important: bool,
@@ -97,6 +110,7 @@ impl Member {
         let is_anonymous = recorder.is_none() && officer.is_none();
         let folder = is_anonymous.then(|| fields.folder.into());
         let kind = found.kind.name();
+        let zone = profile.and_then(|it| it.zone.as_ref());
         Self {
             found,
             part: if profiles.is_sidecar(&path) {
@@ -107,6 +121,9 @@ impl Member {
             profile: profile.cloned(),
             stream: Arc::new(Stream { recorder, officer, recording, channel, folder, kind }),
             start: fields.time(),
+            clock: zone
+                .zip(fields.time())
+                .map_or(Clock::Unzoned, |(zone, it)| Clock::new(&zone.0, it)),
             has_invalid_time: fields.text(Field::Year).is_some() && fields.time().is_none(),
             is_important: profile.is_some_and(|it| it.is_important(&path)),
             counter: fields.number(Field::Sequence),
@@ -120,8 +137,29 @@ impl Member {
     }
 
     /// Returns the number that the camera has given the file within a recording that it has named.
-    fn stated_sequence(&self) -> Option<u64> {
+    pub(crate) fn stated_sequence(&self) -> Option<u64> {
         self.counter.filter(|_| self.stream.recording.is_some()).map(u64::from)
+    }
+
+    /// Returns the start in milliseconds, which a change of the clocks does not disturb.
+    fn moment(&self) -> Option<i128> {
+        Some(moment(self.start?, self.clock.offset().unwrap_or(Offset::UTC)))
+    }
+
+    /// Returns the moment just before the change that skips the time of this file.
+    fn before_change(&self) -> Option<i128> {
+        let Clock::Skipped(_) = self.clock else { return None };
+        let zone = &self.profile.as_ref()?.zone.as_ref()?.0;
+        let earlier = zone.to_ambiguous_timestamp(self.start?).earlier().ok()?;
+        Some(i128::from(zone.following(earlier).next()?.timestamp().as_millisecond()) - 1)
+    }
+
+    /// `zone` applies if none is configured.
+    pub(crate) fn captured_at(&self, zone: &TimeZone) -> Option<jiff::Timestamp> {
+        match self.clock.offset() {
+            Some(offset) => offset.to_timestamp(self.start?).ok(),
+            None => zone.to_timestamp(self.start?).ok(),
+        }
     }
 
     fn end(&self) -> Option<DateTime> {
@@ -145,6 +183,8 @@ pub(crate) fn join(files: impl Iterator<Item = Found>, profiles: &Profiles) -> V
             _ => recordings.push(Recording { files: vec![file] }),
         }
     }
+    let singles = recordings.iter_mut().flat_map(|it| &mut it.files);
+    summer_time::decide(streams.values_mut().flatten().chain(singles));
     streams.into_values().for_each(|it| divide(it, &mut recordings));
     attach(sidecars, &mut recordings);
     recordings.sort_unstable_by(|one, other| order(&one.files[0]).cmp(&order(&other.files[0])));
@@ -152,7 +192,7 @@ pub(crate) fn join(files: impl Iterator<Item = Found>, profiles: &Profiles) -> V
 }
 
 fn order(file: &Member) -> impl Ord {
-    (file.start, file.counter, file.found.path.as_os_str())
+    (file.before_change().or(file.moment()), file.start, file.counter, file.found.path.as_os_str())
 }
 
 /// Divides the files of one stream into recordings.
@@ -160,11 +200,11 @@ fn divide(mut files: Vec<Member>, recordings: &mut Vec<Recording>) {
     files.sort_unstable_by(|one, other| order(one).cmp(&order(other)));
     let (mut current, mut sequence): (Vec<Member>, u64) = (Vec::new(), 0);
     for mut file in files {
-        let step = step(&current, &file);
+        let step = step(&current, &file, file.moment()).or_else(|| run_on(&current, &mut file));
         if let (Some(step), Some(previous)) = (step, current.last()) {
             sequence += step;
             // Some cameras put the start of the recording into the names of all its files.
-            if file.start == current[0].start {
+            if file.moment() == current[0].moment() {
                 file.start = previous.end().filter(|_| step == 1);
             }
         } else {
@@ -187,8 +227,22 @@ fn close(current: &mut Vec<Member>, recordings: &mut Vec<Recording>) {
     }
 }
 
+/// Continues a recording whose camera has not changed its clock together with its zone.
+fn run_on(recording: &[Member], next: &mut Member) -> Option<u64> {
+    let previous = recording.last().filter(|it| !it.clock.is_undecided())?;
+    let offset = previous.clock.offset()?;
+    // Without a counter, the files of the second hour can have replaced those of the first.
+    let is_next = match previous.counter {
+        Some(counter) => next.counter == Some(counter + 1),
+        None => previous.clock.fault().is_some(),
+    };
+    let step = step(recording, next, Some(moment(next.start?, offset))).filter(|_| is_next)?;
+    next.clock = Clock::Unchanged(offset);
+    Some(step)
+}
+
 /// Returns by how many segments `next` follows a recording, or `None` if it starts another one.
-fn step(recording: &[Member], next: &Member) -> Option<u64> {
+fn step(recording: &[Member], next: &Member, start: Option<i128>) -> Option<u64> {
     let previous = recording.last()?;
     let counted = previous.counter.zip(next.counter).and_then(|(one, next)| next.checked_sub(one));
     let counted = counted.map(u64::from).filter(|it| (1..=MISSING_MAX + 1).contains(it));
@@ -198,12 +252,13 @@ fn step(recording: &[Member], next: &Member) -> Option<u64> {
     if recording.len() == SEGMENTS_MAX {
         return None;
     }
-    if next.start == recording[0].start {
+    if start == recording[0].moment() {
         return counted;
     }
-    let distance = next.start?.duration_since(previous.start?).as_millis();
+    let distance = start? - previous.moment()?;
     let Some(duration) = previous.found.duration_ms.map(i128::from) else {
-        return counted.filter(|it| distance <= i128::from(*it) * UNKNOWN_DURATION_MS_MAX);
+        return counted
+            .filter(|it| (0..=i128::from(*it) * UNKNOWN_DURATION_MS_MAX).contains(&distance));
     };
     let error = |step: &u64| (distance - i128::from(*step) * duration).abs();
     let may_lack_one = next.counter.is_none() && duration >= FULL_SEGMENT_MS_MIN;
@@ -212,15 +267,24 @@ fn step(recording: &[Member], next: &Member) -> Option<u64> {
     steps.min_by_key(error).filter(|it| error(it) <= TOLERANCE_MS)
 }
 
-/// Adds each sidecar to the recording of the first file whose path begins with its own stem.
+/// Identifies a segment of a recording that the camera has named.
+fn named_segment(file: &Member) -> Option<impl Ord + use<>> {
+    let sequence = file.stated_sequence()?;
+    Some((file.stream.counted().map(|it| it.map(str::to_owned)), sequence))
+}
+
+/// Adds each sidecar to the recording of the first file whose path begins with its own stem, or else of
+/// the segment that its name states.
 fn attach(mut sidecars: Vec<Member>, recordings: &mut Vec<Recording>) {
     if sidecars.is_empty() {
         return;
     }
-    let mut places = BTreeMap::<Arc<Path>, _>::new();
+    let (mut places, mut segments) = (BTreeMap::<Arc<Path>, _>::new(), BTreeMap::new());
     for (number, recording) in recordings.iter().enumerate() {
-        let files = recording.files.iter().zip(0..);
-        places.extend(files.map(|(it, at)| (it.found.path.clone(), (number, at))));
+        for (file, at) in recording.files.iter().zip(0..) {
+            places.insert(file.found.path.clone(), (number, at));
+            segments.extend(named_segment(file).map(|it| (it, (number, at))));
+        }
     }
     sidecars.sort_unstable_by(|one, other| one.found.path.cmp(&other.found.path));
     for mut sidecar in sidecars {
@@ -229,8 +293,10 @@ fn attach(mut sidecars: Vec<Member>, recordings: &mut Vec<Recording>) {
             path.as_os_str().as_encoded_bytes().starts_with(stem.as_os_str().as_encoded_bytes())
         });
         sidecar.is_important = false;
-        match owner {
-            Some((_, &(number, at))) => {
+        match owner.map(|it| it.1).or_else(|| segments.get(&named_segment(&sidecar)?)) {
+            Some(&(number, at)) => {
+                // It gets the time of its owner, so its own is in no doubt.
+                sidecar.clock = Clock::Unzoned;
                 sidecar.part = Part::Sidecar { of: Some(at) };
                 recordings[number].files.push(sidecar);
             }
@@ -241,8 +307,6 @@ fn attach(mut sidecars: Vec<Member>, recordings: &mut Vec<Recording>) {
 
 #[cfg(test)]
 mod tests {
-    use jiff::tz::TimeZone;
-
     use super::*;
     use crate::{Plan, local::kind};
 

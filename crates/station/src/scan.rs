@@ -5,25 +5,27 @@ use std::{
     fs::{self, File, Metadata},
     hash::{BuildHasher, RandomState},
     io, mem,
-    os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
     sync::Arc,
-    time::{Duration, Instant},
+    time::{Duration, Instant, UNIX_EPOCH},
 };
 
 use custos_core::EvidenceKind;
-use custos_media::BLOCK_BYTES;
+use custos_fsutil::portable::FileExt;
 
 use crate::{
-    local::{kind, names::readable_path, writers::Writers},
-    profile::Profiles,
+    camera::{Attachment, Camera},
+    local::{kind, leftovers::has_copies, names::readable_path},
     recordings::{self, Recording},
+    sources::name_of,
+    system,
+    treatment::{self, Hidden, LeftOut, Treatment},
 };
 
 /// Most unfinished files of one camera that are in memory. Later scans find the others.
 const FILES_MAX: usize = 125_000;
-/// Most files with temporary names that are watched.
-const UNFINISHED_MAX: usize = 100;
+/// Most files that are watched although they are not uploaded.
+const LEFT_OUT_MAX: usize = 10_000;
 const SAMPLE_BYTES: u64 = 16 << 10;
 /// A file is reported if it is incomplete for this many times as long as it needs to settle.
 const SETTLE_PERIODS_MAX: u32 = 5;
@@ -33,14 +35,16 @@ const SETTLE_PERIODS_MAX: u32 = 5;
 pub(crate) struct Stamp {
     pub(crate) size: u64,
     pub(crate) modified_ns: i64,
-    changed_ns: i64,
+    pub(crate) changed_ns: i64,
 }
 
 impl Stamp {
     pub(crate) fn of(it: &Metadata) -> Self {
-        let ns = |seconds: i64, ns| seconds.wrapping_mul(1_000_000_000).wrapping_add(ns);
-        let modified_ns = ns(it.mtime(), it.mtime_nsec());
-        Self { size: it.len(), modified_ns, changed_ns: ns(it.ctime(), it.ctime_nsec()) }
+        let modified_ns = match it.modified().unwrap_or(UNIX_EPOCH).duration_since(UNIX_EPOCH) {
+            Ok(after) => after.as_nanos() as i64,
+            Err(before) => (before.duration().as_nanos() as i64).wrapping_neg(),
+        };
+        Self { size: it.len(), modified_ns, changed_ns: system::changed_ns(it) }
     }
 }
 
@@ -59,12 +63,7 @@ impl Found {
     pub(crate) fn read(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
         let stamp = Stamp::of(&file.metadata()?);
-        let mut read_block = |number: u64| {
-            let offset = number.checked_mul(BLOCK_BYTES as u64)?;
-            let mut block =
-                vec![0; stamp.size.checked_sub(offset)?.min(BLOCK_BYTES as u64) as usize];
-            file.read_exact_at(&mut block, offset).ok().map(|()| block)
-        };
+        let mut read_block = |number| kind::block_of(&file, number).ok();
         let media = custos_media::inspect(stamp.size, &Default::default(), &mut read_block);
         Ok(Self {
             path: path.into(),
@@ -73,6 +72,12 @@ impl Found {
             kind: media.as_ref().and_then(|it| it.kind()).unwrap_or_else(|| kind::of_file(path)),
             duration_ms: media.and_then(|it| it.duration_ms?.try_into().ok()),
         })
+    }
+
+    /// Stands for a file that its writer lets nobody read. Its stamp makes the next scan look again.
+    fn locked(path: &Path) -> Self {
+        let (stamp, sample, duration_ms) = Default::default();
+        Self { path: path.into(), stamp, sample, kind: kind::of_name(path), duration_ms }
     }
 
     pub(crate) fn has_stamp(&self) -> io::Result<bool> {
@@ -146,12 +151,14 @@ pub(crate) struct Scan {
     pub(crate) expects_more: bool,
     /// Those that have been incomplete for long, with the reason.
     pub(crate) overdue: Vec<(Arc<Path>, String)>,
+    pub(crate) left_out: Vec<(Arc<Path>, LeftOut)>,
     pub(crate) unreadable: Vec<(PathBuf, io::Error)>,
 }
 
 #[derive(Debug)]
 struct Watched {
     found: Found,
+    left_out: Option<LeftOut>,
     first_seen: Instant,
     /// By the station's monotonic clock, because the times of files can be anything.
     last_changed: Instant,
@@ -159,23 +166,20 @@ struct Watched {
 
 #[derive(Debug)]
 pub(crate) struct Scanner {
-    root: PathBuf,
-    profiles: Profiles,
-    settle: Duration,
+    camera: Arc<Camera>,
     watched: HashMap<Arc<Path>, Watched>,
     /// The files of the recordings that were returned.
     taken: HashSet<Arc<Path>>,
-    /// Hashes of the paths and stamps of files that are finished and stay.
+    /// Hashes of the paths and stamps of files that are finished and stay, or are ignored.
     finished: HashSet<u64>,
-    /// Footage with a temporary name, and since when it has had its stamp.
-    unfinished: HashMap<(PathBuf, Stamp), Instant>,
+    left_out: HashMap<Arc<Path>, Watched>,
     hasher: RandomState,
 }
 
 impl Scanner {
-    pub(crate) fn new(root: PathBuf, profiles: Profiles, settle: Duration) -> Self {
-        let (watched, taken, finished, unfinished, hasher) = Default::default();
-        Self { root, profiles, settle, watched, taken, finished, unfinished, hasher }
+    pub(crate) fn new(camera: Arc<Camera>) -> Self {
+        let (watched, taken, finished, left_out, hasher) = Default::default();
+        Self { camera, watched, taken, finished, left_out, hasher }
     }
 
     /// Lets the next scan find the files of a recording again.
@@ -202,10 +206,10 @@ impl Scanner {
             scan.unreadable.retain(|it| !has_vanished(it));
         }
         let incomplete = self.incomplete(now, &mut scan);
-        scan.overdue.extend(self.abandoned());
+        self.report_left_out(&mut scan);
         if incomplete.len() < self.watched.len() {
             let files = self.watched.values().map(|it| it.found.clone());
-            scan.ready = recordings::join(files, &self.profiles);
+            scan.ready = recordings::join(files, &self.camera.profiles);
             scan.ready.retain(|it| !it.files.iter().any(|it| incomplete.contains(&it.found.path)));
         }
         for file in scan.ready.iter().flat_map(|it| &it.files) {
@@ -221,55 +225,74 @@ impl Scanner {
         Ok(scan)
     }
 
-    /// Returns the footage that a flat battery or a broken transfer has left with a temporary name.
-    fn abandoned(&self) -> impl Iterator<Item = (Arc<Path>, String)> {
-        let reason = "was never finished; rename it to have it uploaded";
-        let old =
-            self.unfinished.iter().filter(|it| it.1.elapsed() >= self.settle * SETTLE_PERIODS_MAX);
-        old.map(move |((path, _), _)| (path.as_path().into(), reason.to_owned()))
+    /// Spares the files that a transfer may still finish.
+    fn report_left_out(&self, scan: &mut Scan) {
+        let settle = self.camera.settle;
+        for (path, file) in &self.left_out {
+            let is_at_rest = file.last_changed.elapsed() >= settle;
+            match file.left_out.filter(|_| is_at_rest) {
+                Some(why) => scan.left_out.push((path.clone(), why)),
+                None if file.first_seen.elapsed() > settle * SETTLE_PERIODS_MAX => {
+                    scan.settling_files += 1
+                }
+                None => scan.expects_more = true,
+            }
+        }
     }
 
     /// Brings the lists of files up to date. Returns what cannot be read.
     fn list(&mut self) -> io::Result<Vec<(PathBuf, io::Error)>> {
-        let Self { root, profiles, watched, taken, finished, unfinished, hasher, .. } = self;
+        let Self { camera, watched, taken, finished, left_out, hasher } = self;
         let (mut earlier, were_finished) = (mem::take(watched), mem::take(finished));
-        let room = FILES_MAX.saturating_sub(taken.len());
+        earlier.extend(left_out.drain());
+        let (root, room) = (&camera.root, FILES_MAX.saturating_sub(taken.len()));
         let mut watch = |path: &Path| -> io::Result<()> {
-            let stamp = Stamp::of(&path.symlink_metadata()?);
+            let Some(path) = system::restore_name(path, |it| taken.contains(it))? else {
+                return Ok(());
+            };
+            let (path, stamp) = (path.as_path(), Stamp::of(&path.symlink_metadata()?));
             let hash = hasher.hash_one((path, stamp));
-            if were_finished.contains(&hash) {
-                finished.insert(hash);
-            } else if watched.len() < room {
+            let treatment = match were_finished.contains(&hash) {
+                true => Treatment::Ignore,
+                false => Treatment::of(camera, path, stamp)?,
+            };
+            let (list, room, why) = match treatment {
+                Treatment::Upload => (&mut *watched, room, None),
+                Treatment::Report(why) => (&mut *left_out, LEFT_OUT_MAX, Some(why)),
+                Treatment::Ignore => {
+                    finished.insert(hash);
+                    return Ok(());
+                }
+            };
+            if list.len() < room {
                 let file = match earlier.remove(path) {
-                    Some(same) if same.found.stamp == stamp => same,
+                    Some(same) if same.found.stamp == stamp => Watched { left_out: why, ..same },
                     other => {
-                        let (found, now) = (Found::read(path)?, Instant::now());
+                        let found = match Found::read(path) {
+                            Err(error) if system::is_locked(&error) => Found::locked(path),
+                            read => read?,
+                        };
+                        let now = Instant::now();
                         let first_seen = other.map_or(now, |it| it.first_seen);
-                        Watched { found, first_seen, last_changed: now }
+                        Watched { found, left_out: why, first_seen, last_changed: now }
                     }
                 };
-                watched.insert(file.found.path.clone(), file);
+                list.insert(file.found.path.clone(), file);
             }
             Ok(())
         };
-        let (mut unreadable, were_unfinished) = (Vec::new(), mem::take(unfinished));
-        let is_skipped = |it: &Path| taken.contains(it) || profiles.is_ignored(&readable_path(it));
+        let is_skipped = |it: &Path| {
+            taken.contains(it)
+                || camera.profiles.is_excluded(&readable_path(it))
+                || matches!(camera.attachment, Attachment::Inbox) && has_copies(&name_of(it))
+        };
+        let mut unreadable = Vec::new();
         walk(root, is_skipped, |path, met| {
             let error = match met {
                 Met::File => watch(&path).err(),
-                Met::Ignored => {
-                    if unfinished.len() < UNFINISHED_MAX
-                        && !taken.contains(&*path)
-                        && profiles.is_unfinished(&readable_path(&path))
-                        && let Ok(metadata) = path.symlink_metadata()
-                    {
-                        let key = (path.clone(), Stamp::of(&metadata));
-                        let since = were_unfinished.get(&key).copied().unwrap_or_else(Instant::now);
-                        unfinished.insert(key, since);
-                    }
-                    None
-                }
-                Met::Unreadable(error) => Some(error),
+                Met::Ignored => None,
+                Met::Unreadable(error) => Some(error)
+                    .filter(|it| !treatment::is_private(it) || Hidden::of(root, &path).is_none()),
             };
             unreadable.extend(error.map(|it| (path, it)));
         })?;
@@ -281,21 +304,21 @@ impl Scanner {
     /// Returns the files that had changed lately when the scan began, or are open for writing.
     fn incomplete(&self, now: Instant, scan: &mut Scan) -> HashSet<Arc<Path>> {
         let mut incomplete = HashSet::new();
-        if self.settle.is_zero() {
+        if self.camera.settle.is_zero() {
             return incomplete;
         }
-        let is_quiet = |it: &Watched| now - it.last_changed >= self.settle;
+        let is_quiet = |it: &Watched| now - it.last_changed >= self.camera.settle;
         let quiet = self.watched.values().filter(|it| is_quiet(it));
         let quiet: Vec<_> = quiet.map(|it| it.found.path.to_path_buf()).collect();
-        let writers = if quiet.is_empty() { Writers::default() } else { Writers::find(&quiet) };
+        let writer_of = system::writers_of(&quiet);
         for (path, file) in &self.watched {
-            let reason = match is_quiet(file).then(|| writers.of(path)) {
+            let reason = match is_quiet(file).then(|| writer_of(path)) {
                 Some(None) => continue,
                 Some(Some(writer)) => format!("is still open for writing in {writer}"),
                 None => "is still changing".to_owned(),
             };
             incomplete.insert(path.clone());
-            match now - file.first_seen > self.settle * SETTLE_PERIODS_MAX {
+            match now - file.first_seen > self.camera.settle * SETTLE_PERIODS_MAX {
                 true => scan.overdue.push((path.clone(), reason)),
                 false => scan.expects_more = true,
             }
@@ -309,6 +332,7 @@ mod tests {
     use std::thread;
 
     use super::*;
+    use crate::profile::Profiles;
 
     #[test]
     fn a_camera_that_is_away_for_a_moment_is_never_seen_in_part() {
@@ -317,9 +341,18 @@ mod tests {
         let [docked, away] = ["docked", "away"].map(|it| folder.path().join(it));
         fs::create_dir(&docked).expect("created");
         (0..FILES).for_each(|it| fs::write(docked.join(format!("{it}.mp4")), "").expect("written"));
-        let profiles = Profiles::select(&[], None).expect("all");
+        let camera = Arc::new(Camera {
+            name: "bay".to_owned(),
+            root: docked.clone(),
+            attachment: Attachment::Folder,
+            recorder: None,
+            profiles: Profiles::select(&[], None).expect("all"),
+            settle: Duration::ZERO,
+            trusts_settle: true,
+            deletes: false,
+        });
         for pause in (1..30).map(|it| Duration::from_micros(it * 50)) {
-            let mut scanner = Scanner::new(docked.clone(), profiles.clone(), Duration::ZERO);
+            let mut scanner = Scanner::new(camera.clone());
             let scan = thread::scope(|scope| {
                 scope.spawn(|| {
                     for (from, to) in [(&docked, &away), (&away, &docked)] {

@@ -12,12 +12,10 @@ use custos_client::{
     PutReport, StreamOptions, random_upload_key,
 };
 use custos_core::{
-    Blake3Hash, Descriptor, ErrorKind, EvidenceId, Receipt, RejectionCode, Timestamp, UploadKey,
-    details::DescriptorDetails,
+    Blake3Hash, Descriptor, ErrorKind, EvidenceId, Receipt, RejectionCode, UploadKey,
+    details::DescriptorDetails, limits::EVIDENCE_BYTES_MAX, station::problem,
 };
-use custos_fsutil::{Readers, create_directory, write_atomically};
-use custos_verify::{key_set::KeySet, receipt};
-use custos_wire::v1::{GetReceiptRequest, MergeScope};
+use custos_wire::{WireError, v1::MergeScope};
 use tokio::sync::OwnedMutexGuard;
 use tracing::info;
 
@@ -31,7 +29,6 @@ const RETRY_FOR: Duration = Duration::from_secs(5);
 /// Most upload keys that are derived for one file. A random one follows.
 const KEYS_MAX: usize = 16;
 const READ_BACK_PURPOSE: &str = "check before the original is deleted";
-pub(crate) const KEY_FILE: &str = "custos.keys";
 
 #[derive(Debug, Clone)]
 pub(crate) struct Upload {
@@ -49,7 +46,7 @@ pub(crate) struct Sealed {
     pub(crate) size: u64,
     pub(crate) blake3: Blake3Hash,
     /// The receipt shows that a second gateway has read it back.
-    is_read_back: bool,
+    pub(crate) is_read_back: bool,
 }
 
 /// Reads content at the pace of the bandwidth schedule.
@@ -74,12 +71,13 @@ impl Station {
     /// Does all that must precede the deletion of an original.
     pub(crate) async fn seal(&self, upload: &Upload) -> Result<Sealed, StationError> {
         let priority = Priority::of_mark(upload.details.important);
+        self.link.check_open()?;
         let sealed = self.upload(upload, priority, |_| {}).await?;
         self.read_back(sealed, priority).await.map(|()| sealed)
     }
 
     /// Uploads content, and verifies and saves its receipt. Content that is sealed already is hashed
-    /// again, but not sent.
+    /// again, and the gateway asks its disks for it. It is not sent, so that works during a pause too.
     pub(crate) async fn upload(
         &self,
         upload: &Upload,
@@ -90,20 +88,60 @@ impl Station {
             let _only = self.lock_key(upload.key).await;
             let slot =
                 self.link.uploads.take(priority, self.link.weight(upload.content.size)).await;
-            self.link.check_open()?;
+            self.link.check_online()?;
             let Receipt { evidence_id, size, blake3, .. } =
                 self.put(upload, on_progress).await?.receipt;
             // The next upload need not wait until the ledger has signed.
             drop(slot);
-            let request = GetReceiptRequest { evidence: evidence_id.to_string(), read_back: false };
-            let text = self.client().call(request).await?.signed_receipt;
-            self.keep_receipt(text, Sealed { evidence_id, size, blake3, is_read_back: false }).await
+            self.fetch_receipt(Sealed { evidence_id, size, blake3, is_read_back: false }).await
         };
         sealed.await.map_err(|it| self.noted(it))
     }
 
+    /// Asks whether the ledger still knows evidence. It does not ask the disks.
+    pub(crate) async fn is_known(&self, id: EvidenceId) -> Result<bool, StationError> {
+        Ok(self.refusal_of(id).await? != RejectionCode::NotFound)
+    }
+
+    /// A file that is never deleted outlasts its evidence, and must not bring it back. Returns whether
+    /// the evidence of these very bytes was destroyed.
+    pub(crate) async fn was_destroyed(
+        &self,
+        evidence: Option<EvidenceId>,
+        content: &Content,
+    ) -> Result<bool, StationError> {
+        let Some(evidence_id) = evidence else { return Ok(false) };
+        if self.refusal_of(evidence_id).await? != RejectionCode::EvidenceDestroyed {
+            return Ok(false);
+        }
+        let read = content.clone();
+        let blake3 =
+            blocking(move || read.hash()).await.map_err(StationError::file(&content.path))?;
+        self.has_receipt(Sealed { evidence_id, size: content.size, blake3, is_read_back: false })
+            .await
+    }
+
+    /// Asks for bytes that no evidence has. Each version of the ledger refuses that with the state of
+    /// the evidence, whoever has uploaded it, and records no view.
+    async fn refusal_of(&self, id: EvidenceId) -> Result<RejectionCode, StationError> {
+        use RejectionCode::{EvidenceDestroyed, NotFound, OutOfRange};
+        self.link.check_online()?;
+        let (start, purpose) = (EVIDENCE_BYTES_MAX + 1, Some(READ_BACK_PURPOSE.to_owned()));
+        let options = StreamOptions { start, purpose, ..StreamOptions::whole(id) };
+        match self.client().open_stream(options).await {
+            Err(ClientError::Server(WireError {
+                code: Some(code @ (EvidenceDestroyed | NotFound | OutOfRange)),
+                ..
+            })) => Ok(code),
+            Err(error) => Err(self.noted(error.into())),
+            Ok(_) => {
+                Err(StationError::WrongReceipt("it offers bytes that cannot exist".to_owned()))
+            }
+        }
+    }
+
     /// Two uploads with one key would interrupt each other.
-    async fn lock_key(&self, key: UploadKey) -> OwnedMutexGuard<()> {
+    pub(crate) async fn lock_key(&self, key: UploadKey) -> OwnedMutexGuard<()> {
         let lock = {
             let mut locks = self.key_locks.lock();
             locks.retain(|_, it| it.strong_count() > 0);
@@ -115,7 +153,7 @@ impl Station {
     }
 
     /// Skips the keys that earlier uploads have used up. The ledger merges equal uploads whatever
-    /// their keys are (ADR 39), so this never stores a file twice.
+    /// their keys are (ADR 39), so this stores a file twice only if the cluster has lost it.
     async fn put(
         &self,
         upload: &Upload,
@@ -124,12 +162,12 @@ impl Station {
         // A key belongs to one uploader, and another station derives the same one for this file.
         let mut key = UploadKey(*blake3::keyed_hash(&self.salt, &upload.key.0).as_bytes());
         let client = self.connection();
-        let mut used_keys = 0;
+        let (mut used_keys, mut was_lost) = (0, false);
         loop {
             let mut options = PutOptions::new(upload.descriptor.clone());
             (options.upload_key, options.retry_for) = (Some(key), RETRY_FOR);
             let mut handling = FileHandling::default();
-            handling.merge = Some(MergeScope::Footage);
+            handling.merge = (!was_lost).then_some(MergeScope::Footage);
             handling.details = upload.details.clone();
             handling.reader = Some(Arc::new(Paced(upload.content.clone(), self.link.clone())));
             let mut opened_at = None;
@@ -142,7 +180,15 @@ impl Station {
                 PutEvent::Retrying { .. } => {}
             };
             let put = client.put_file_with(&upload.content.path, options, handling, on_event);
-            match put.await {
+            let ended = put.await;
+            if was_lost && (opened_at.is_some() || ended.is_err()) {
+                let name = upload.descriptor.file_name.as_deref().unwrap_or_default();
+                let done = if ended.is_ok() { "was uploaded again" } else { "is kept" };
+                let detail = format!("{done}, because the disks of the cluster no longer have it");
+                self.board.report(problem::EVIDENCE_LOST, name, detail);
+            }
+            match ended {
+                Err(error) if used_keys < KEYS_MAX && is_lost(&error) => was_lost = true,
                 Err(error) if used_keys < KEYS_MAX && is_used_up(&error, opened_at) => {}
                 Err(ClientError::OtherContent { evidence_id, sealed, .. }) => {
                     let reason = format!("it names {evidence_id} with another hash, {sealed}");
@@ -161,64 +207,22 @@ impl Station {
         }
     }
 
-    /// Returns the keys of the ledger. Without a key file, those of the first contact are saved.
-    pub(crate) async fn keys(&self) -> Result<&KeySet, StationError> {
-        let fetch = async || {
-            let keys = self.client().signed_checkpoint().await?.keys;
-            let (path, text) = (self.config.state.join(KEY_FILE), keys.to_string());
-            let error = StationError::file(&path);
-            info!(log = keys.origin, path = %path.display(), "saving the keys of the ledger");
-            let write = move || write_atomically(&path, text.as_bytes(), Readers::Everyone);
-            blocking(write).await.map(|()| keys).map_err(error)
-        };
-        self.keys.get_or_try_init(fetch).await
-    }
-
-    /// `claimed` has the hash of the bytes that were read, and the ID that the gateway has named.
-    async fn keep_receipt(&self, text: String, claimed: Sealed) -> Result<Sealed, StationError> {
-        let Sealed { evidence_id, size, blake3, .. } = claimed;
-        let report = receipt::verify(text.as_bytes(), self.keys().await?);
-        let items = report.map_err(|it| StationError::WrongReceipt(it.to_string()))?.items;
-        let item = items.first().filter(|it| {
-            (it.size, it.content.blake3) == (size, blake3.0)
-                && it.evidence_id == evidence_id.to_string()
-        });
-        let other = || StationError::WrongReceipt("the receipt is for other evidence".to_owned());
-        let item = item.ok_or_else(other)?;
-
-        let time = Timestamp::from_millis(item.sealed_at_ms).to_string();
-        let folder =
-            self.config.state.join("receipts").join(time.split('T').next().unwrap_or(&time));
-        let path = folder.join(format!("{evidence_id}.receipt"));
-        // Two cameras can have the same evidence.
-        let _only =
-            self.lock_key(UploadKey(*blake3::hash(evidence_id.as_bytes()).as_bytes())).await;
-        blocking(move || {
-            create_directory(&folder)
-                .and_then(|()| write_atomically(&path, text.as_bytes(), Readers::Everyone))
-                .map_err(StationError::file(&path))
-        })
-        .await?;
-        Ok(Sealed { is_read_back: item.read_back_chunks > 0, ..claimed })
-    }
-
-    /// Checks that the cluster can return the content, unless the configuration waives it.
+    /// Checks that the cluster returns all of the content now, unless the configuration waives it.
     pub(crate) async fn read_back(
         &self,
         sealed: Sealed,
         priority: Priority,
     ) -> Result<(), StationError> {
-        if !self.config.read_back || sealed.is_read_back || sealed.size == 0 {
+        if !self.config.read_back || sealed.size == 0 {
             return Ok(());
         }
         let _slot = self.link.read_backs.take(priority, self.link.weight(sealed.size)).await;
         self.link.check_open()?;
         let read = async {
-            if self.ask_second_gateway(sealed).await? {
-                Ok(())
-            } else {
-                self.download(sealed).await
+            if !sealed.is_read_back {
+                self.ask_second_gateway(sealed).await?;
             }
+            self.download(sealed).await
         };
         read.await.map_err(|error| match error {
             StationError::Client(error) if error.kind() == ErrorKind::Integrity => {
@@ -229,23 +233,26 @@ impl Station {
             {
                 StationError::NotReadBack(sealed.evidence_id)
             }
+            StationError::Client(ClientError::Server(it)) if it.kind == ErrorKind::Unavailable => {
+                StationError::Lost(sealed.evidence_id, it.to_string())
+            }
             error => self.noted(error),
         })
     }
 
-    /// Returns whether a second gateway has confirmed the content (ADR 27).
-    async fn ask_second_gateway(&self, sealed: Sealed) -> Result<bool, StationError> {
+    /// Lets a second gateway check some chunks, which exposes a first one that lies (ADR 27).
+    async fn ask_second_gateway(&self, sealed: Sealed) -> Result<(), StationError> {
         let config = match self.config.read_back_from.clone() {
             Some(endpoint) => ClientConfig { endpoint, ..self.client_config() },
             None if self.client_config().endpoints().count() > 1 => self.client_config(),
-            None => return Ok(false),
+            None => return Ok(()),
         };
         match Client::read_back(&config, sealed.evidence_id, sealed.blake3).await {
-            Ok((text, _)) => Ok(self.keep_receipt(text, sealed).await?.is_read_back),
+            Ok((text, _)) => self.keep_receipt(text, sealed).await.map(drop),
             Err(error) if error.kind() == ErrorKind::Integrity => Err(error.into()),
             Err(error) => {
-                info!(%error, "no second gateway has read back; reading the whole content");
-                Ok(false)
+                info!(%error, "no second gateway has read back");
+                Ok(())
             }
         }
     }
@@ -267,6 +274,11 @@ impl Station {
         }
         Ok(())
     }
+}
+
+/// Whether the cluster has sealed the file before, and its disks no longer have it.
+fn is_lost(error: &ClientError) -> bool {
+    error.kind() == ErrorKind::Unavailable && error.field() == Some("upload_key")
 }
 
 /// Whether an error is about an earlier upload with the same key. `opened_at` is the offset at which

@@ -16,8 +16,7 @@ use crate::{
     Station, Until, blocking,
     camera::{Attachment, Camera, Session},
     config::FolderConfig,
-    disks::{self, Device},
-    joined,
+    disks, joined,
     local::names::{readable_path, valid_name},
     profile::Profiles,
 };
@@ -30,14 +29,13 @@ pub(crate) async fn serve(station: &Arc<Station>, until: Until) {
     let folders = join_all(config.folders.iter().map(|it| serve_folder(station, it, until)));
     let unlocks = join_all(config.unlocks.iter().map(|hook| {
         let (pattern, command) = (hook.devices.clone(), &hook.command);
-        let unlock =
-            move |path| disks::unlock(station.clone(), Device::at(path), command.clone(), until);
+        let unlock = move |path| disks::unlock(station.clone(), path, command.clone(), until);
         watch(until, move || disks::expand(&pattern), unlock)
     }));
-    let disks = join_all(config.disks.iter().enumerate().map(|(number, disk)| {
-        let pattern = disk.devices.clone();
-        let serve = move |path| disks::serve(station.clone(), number, Device::at(path), until);
-        watch(until, move || disks::candidates(&pattern), serve)
+    let disks = join_all((0..config.disks.len()).map(|number| {
+        let serve = move |path| disks::serve(station.clone(), number, path, until);
+        let station = station.clone();
+        watch(until, move || disks::candidates(&station.config.disks, number), serve)
     }));
     let devices = async {
         if until == Until::Idle {
@@ -89,6 +87,7 @@ async fn serve_folder(station: &Arc<Station>, folder: &FolderConfig, until: Unti
             attachment: if folder.cameras { Attachment::Folder } else { Attachment::Inbox },
             profiles: profiles.clone(),
             settle: folder.settle,
+            trusts_settle: folder.trust_settle || folder.settle.is_zero(),
             deletes: folder.delete.unwrap_or(station.config.delete),
         };
         Session::new(station.clone(), Arc::new(camera)).serve(until)

@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use custos_core::{Timestamp, station::problem, text};
+use custos_core::{Blake3Hash, Timestamp, station::problem, text};
 use custos_fsutil::{DirectoryLock, sync_directory};
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
@@ -22,6 +22,7 @@ use crate::{
     config::SpoolConfig,
     journal::{Entry, FileKey},
     link::{Priority, Slots},
+    system,
 };
 
 /// Stays free for receipts and the journal, which can be on the same file system.
@@ -40,6 +41,13 @@ pub(crate) struct Spool {
     pub(crate) copies: Slots,
     index: Mutex<Index>,
     _lock: DirectoryLock,
+}
+
+/// The name that a file has in the spool, or would get.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Place {
+    Copied(FileKey),
+    Free(FileKey),
 }
 
 #[derive(Debug, Default)]
@@ -119,6 +127,20 @@ impl Spool {
         matches!(self.index.lock().items.get(&key), Some(Some(_)))
     }
 
+    /// Looks for a copy that can be read, and has exactly these bytes. Blocks.
+    pub(crate) fn find(&self, mut key: FileKey, content: &Content) -> io::Result<Place> {
+        let mut wanted = None;
+        while self.contains(key) {
+            let hash = wanted.map_or_else(|| content.hash(), Ok)?;
+            wanted = Some(hash);
+            if self.read(key).is_ok_and(|(_, copy)| copy.hash().is_ok_and(|it| it == hash)) {
+                return Ok(Place::Copied(key));
+            }
+            key = Blake3Hash(*blake3::hash(&key.0).as_bytes());
+        }
+        Ok(Place::Free(key))
+    }
+
     pub(crate) fn backlog(&self) -> Backlog {
         let of_item = |it: &Item| Backlog::new(1, it.size, it.first_seen);
         self.index.lock().items.values().flatten().map(of_item).sum()
@@ -126,7 +148,7 @@ impl Spool {
 
     /// Returns the free and the total bytes.
     pub(crate) fn space(&self) -> (u64, u64) {
-        let on_disk = rustix::fs::statvfs(&self.folder).map_or(0, |it| it.f_bavail * it.f_frsize);
+        let on_disk = system::space(&self.folder).map_or(0, |it| it.free);
         let unused = self.bytes_max.saturating_sub(self.index.lock().bytes);
         (unused.min(on_disk.saturating_sub(FREE_BYTES_MIN)), self.bytes_max)
     }
@@ -145,7 +167,10 @@ impl Spool {
         if index.items.contains_key(&key) {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
-        if content.size > free || index.bytes + content.size > self.bytes_max {
+        // Files that were sealed once leave half of the spool to new footage.
+        let bytes_max = if entry.evidence.is_some() { self.bytes_max / 2 } else { self.bytes_max };
+        let free = free.min(bytes_max.saturating_sub(index.bytes));
+        if content.size > free {
             let [size, free] = [content.size, free].map(text::size);
             let reason =
                 format!("a file needs {size}, but {free} are free; it stays on its camera");
@@ -272,12 +297,18 @@ async fn upload(
 ) -> Result<(), StationError> {
     let (reader, deleter) = (spool.clone(), spool.clone());
     let (mut entry, content) = blocking(move || reader.read(key)).await?;
-    (entry.evidence, entry.is_read_back) = match station.seal(&entry.upload(key, content)).await {
-        // Another station has sealed the original, and reads it back before it deletes that.
-        Err(StationError::NotReadBack(id)) => (Some(id), false),
-        sealed => (Some(sealed?.evidence_id), station.config.read_back),
-    };
-    station.board.count_seal(&entry);
-    station.remember(key, entry).await?;
+    let original = entry.copy_of.take().unwrap_or(key);
+    let upload = entry.upload(original, content);
+    if !station.was_destroyed(entry.evidence, &upload.content).await? {
+        let evidence = match station.seal(&upload).await {
+            // Another station has sealed the original, and reads it back before it deletes that.
+            Err(StationError::NotReadBack(id)) => id,
+            sealed => sealed?.evidence_id,
+        };
+        if entry.evidence.replace(evidence) != Some(evidence) {
+            station.board.count_seal(&entry);
+        }
+        station.remember(original, entry).await?;
+    }
     blocking(move || deleter.delete(key)).await.map_err(StationError::file(&spool.folder))
 }

@@ -1,8 +1,12 @@
 //! Takes one recording from its camera: describes its files, seals or spools them, and wipes them.
 
-use std::{io, os::unix::ffi::OsStrExt, sync::Arc};
+use std::{
+    collections::HashSet,
+    io,
+    sync::{Arc, OnceLock},
+};
 
-use custos_core::{Blake3Hash, Timestamp, station::problem};
+use custos_core::{Blake3Hash, EvidenceId, Timestamp, station::problem};
 use futures::{StreamExt, stream};
 use jiff::tz::TimeZone;
 use parking_lot::Mutex;
@@ -16,7 +20,11 @@ use crate::{
     now,
     recordings::{Member, Part, Recording},
     scan::Found,
-    wipe, zones,
+    seal::Sealed,
+    spool::Place,
+    treatment::Hidden,
+    wipe::{self, Proven},
+    zones,
 };
 
 /// How far a file has come. A recording has the outcome of its file that is last in this order.
@@ -42,6 +50,8 @@ pub(crate) struct Job {
     pub(crate) recording: Recording,
     pub(crate) priority: Priority,
     pub(crate) progress: Mutex<Progress>,
+    /// What was read back at this docking. A long recording can need several attempts on a slow link.
+    read_back: Mutex<HashSet<EvidenceId>>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -56,7 +66,8 @@ impl Job {
     pub(crate) fn new(recording: Recording, first_seen: Timestamp) -> Self {
         let (files, bytes) = (recording.files.len() as u64, recording.bytes());
         let priority = Priority::of_mark(recording.is_important());
-        Self { recording, priority, progress: Mutex::new(Progress { files, bytes, first_seen }) }
+        let progress = Mutex::new(Progress { files, bytes, first_seen });
+        Self { recording, priority, progress, read_back: Mutex::default() }
     }
 
     /// Resets the progress for another attempt.
@@ -86,6 +97,8 @@ struct Planned {
     key: FileKey,
     entry: Entry,
     is_to_delete: bool,
+    /// Is set when this attempt has done all that must precede the deletion.
+    proof: OnceLock<Sealed>,
     /// The bytes that count as done in the progress of the job; `None` when the whole file does.
     counted: Mutex<Option<u64>>,
 }
@@ -118,8 +131,10 @@ impl Transfer {
         let outcomes: Vec<_> =
             outcomes.buffer_unordered(self.station.config.files_in_progress()).collect().await;
         let outcome = outcomes.into_iter().max().unwrap_or(Outcome::Finished);
-        let doomed = files.iter().filter(|it| it.is_to_delete);
-        let doomed: Vec<_> = doomed.map(|it| (it.key, it.found.clone())).collect();
+        let proven = |it: &Arc<Planned>| {
+            Some(Proven { key: it.key, found: it.found.clone(), sealed: *it.proof.get()? })
+        };
+        let doomed: Vec<_> = files.iter().filter_map(proven).collect();
         if outcome != Outcome::Finished || doomed.is_empty() {
             return outcome;
         }
@@ -150,18 +165,23 @@ impl Transfer {
             let (is_new, first_seen) = (known.is_none(), job.progress.lock().first_seen);
             let entry = known.unwrap_or_else(|| {
                 let camera = camera.name.clone();
-                Entry { plan, first_seen, camera, evidence: None, is_read_back: false }
+                Entry { plan, first_seen, camera, evidence: None, copy_of: None }
             });
             if is_new {
                 station.journal.set(key, Some(&entry))?;
                 has_new = true;
             }
-            job.progress.lock().first_seen = first_seen.min(entry.first_seen);
             if entry.evidence.is_none() {
+                job.progress.lock().first_seen = first_seen.min(entry.first_seen);
                 let name = &entry.plan.file_name;
                 if let Some(fault) = entry.plan.clock_fault(file, now()) {
                     let detail = format!("{name} {fault}; check the camera's clock and its zone");
                     station.board.report(problem::CLOCK_WRONG, &camera.name, detail);
+                }
+                if Hidden::of(&camera.root, &file.found.path).is_some() {
+                    let detail =
+                        format!("{name} has a hidden or temporary name, and is uploaded as it is");
+                    station.board.report(problem::FOOTAGE_HIDDEN, &camera.name, detail);
                 }
                 let is_unknown = file.profile.is_none() && file.part == Part::Single;
                 if is_unknown && file.found.kind.is_audio_visual() && camera.profiles.has_patterns()
@@ -176,7 +196,14 @@ impl Transfer {
             }
             let is_to_delete = wipe::is_to_delete(station, camera, file);
             let (found, counted) = (file.found.clone(), Mutex::new(Some(0)));
-            files.push(Arc::new(Planned { found, key, entry, is_to_delete, counted }));
+            files.push(Arc::new(Planned {
+                found,
+                key,
+                entry,
+                is_to_delete,
+                proof: OnceLock::new(),
+                counted,
+            }));
         }
         if has_new {
             station.journal.sync()?;
@@ -190,7 +217,7 @@ impl Transfer {
         let mut hasher = blake3::Hasher::new_derive_key("custos.v1 file at a station");
         for field in [
             recorder.unwrap_or_default().as_bytes(),
-            path.strip_prefix(&self.camera.root).unwrap_or(path).as_os_str().as_bytes(),
+            path.strip_prefix(&self.camera.root).unwrap_or(path).as_os_str().as_encoded_bytes(),
             &stamp.size.to_le_bytes(),
             &stamp.modified_ns.to_le_bytes(),
             sample,
@@ -200,21 +227,22 @@ impl Transfer {
         Blake3Hash(*hasher.finalize().as_bytes())
     }
 
-    /// For a file that is to be deleted, `Finished` means that this attempt has proven it stored.
+    /// A camera can leave after `Finished`, `Undeleted` and `Spooled`. Each means that this attempt has
+    /// read the whole file, and has found those bytes on the disks of the cluster or in the spool.
     async fn deliver(&self, file: Arc<Planned>) -> Outcome {
         let Self { station, camera, job } = self;
-        let is_sealed = file.entry.evidence.is_some() && file.entry.camera == camera.name;
-        if is_sealed {
+        let spooled = |key| {
             file.complete(job);
-            if !file.is_to_delete {
-                return Outcome::Finished;
-            }
-        }
-        let is_spooled = station.spool.as_ref().is_some_and(|it| it.contains(file.key));
+            Outcome::Spooled(key)
+        };
+        let place = match self.place_in_spool(&file).await {
+            Ok(Place::Copied(key)) => return spooled(key),
+            Ok(Place::Free(key)) => key,
+            Err(error) => return self.judge(&file.found, &error).await,
+        };
         let is_slow = station.link.limit() != Limit::Unlimited || !station.link.is_online();
-        if is_spooled || (is_slow && !is_sealed && self.spool(&file).await) {
-            file.complete(job);
-            return Outcome::Spooled(file.key);
+        if is_slow && file.entry.evidence.is_none() && self.spool(&file, place).await {
+            return spooled(place);
         }
         let Err(error) = self.seal(&file).await else {
             station.resolved(&camera.subject(&file.found.path));
@@ -222,9 +250,8 @@ impl Transfer {
         };
         let is_sealed = file.counted.lock().is_none();
         let is_of_cluster = error.problem() != problem::UNREADABLE && error.kind().is_retryable();
-        if !is_sealed && (is_of_cluster || error.is_of_link()) && self.spool(&file).await {
-            file.complete(job);
-            return Outcome::Spooled(file.key);
+        if !is_sealed && (is_of_cluster || error.is_of_link()) && self.spool(&file, place).await {
+            return spooled(place);
         }
         file.advance(job, 0);
         match self.judge(&file.found, &error).await {
@@ -236,31 +263,53 @@ impl Transfer {
     async fn seal(&self, file: &Planned) -> Result<(), StationError> {
         let Self { station, camera, job } = self;
         let mut entry = Entry { camera: camera.name.clone(), ..file.entry.clone() };
+        if entry.evidence.is_none() {
+            station.link.check_open()?;
+        }
         let upload = entry.upload(file.key, Content::of(&file.found));
+        if !file.is_to_delete && station.was_destroyed(entry.evidence, &upload.content).await? {
+            file.complete(job);
+            return Ok(());
+        }
         let sealed = station.upload(&upload, job.priority, |it| file.advance(job, it)).await?;
         if entry.evidence.replace(sealed.evidence_id) != Some(sealed.evidence_id) {
-            entry.is_read_back = false;
             station.board.count_seal(&entry);
         }
-        station.remember(file.key, entry.clone()).await?;
+        if entry != file.entry {
+            station.remember(file.key, entry).await?;
+        }
         file.complete(job);
-        if file.is_to_delete && station.config.read_back && !entry.is_read_back {
-            station.read_back(sealed, job.priority).await?;
-            station.remember(file.key, Entry { is_read_back: true, ..entry }).await?;
+        if file.is_to_delete {
+            if !job.read_back.lock().contains(&sealed.evidence_id) {
+                station.read_back(sealed, job.priority).await?;
+                job.read_back.lock().insert(sealed.evidence_id);
+            }
+            file.proof.get_or_init(|| sealed);
         }
         Ok(())
     }
 
+    async fn place_in_spool(&self, file: &Planned) -> Result<Place, StationError> {
+        let spool = self.station.spool.as_ref().filter(|it| it.contains(file.key));
+        let Some(spool) = spool else { return Ok(Place::Free(file.key)) };
+        let _slot = spool.copies.take(self.job.priority, u64::MAX).await;
+        let (spool, key, content) = (spool.clone(), file.key, Content::of(&file.found));
+        blocking(move || spool.find(key, &content))
+            .await
+            .map_err(StationError::file(&file.found.path))
+    }
+
     /// Returns whether the spool has taken the file.
-    async fn spool(&self, file: &Arc<Planned>) -> bool {
+    async fn spool(&self, file: &Arc<Planned>, place: FileKey) -> bool {
         let Some(spool) = &self.station.spool else { return false };
         let _slot = spool.copies.take(self.job.priority, u64::MAX).await;
         let (spool, file, Self { station, camera, job }) =
             (spool.clone(), file.clone(), self.clone());
         blocking(move || {
-            let entry = Entry { camera: camera.name.clone(), ..file.entry.clone() };
+            let copy_of = Some(file.key).filter(|it| *it != place);
+            let entry = Entry { camera: camera.name.clone(), copy_of, ..file.entry.clone() };
             let (content, advance) = (Content::of(&file.found), |it| file.advance(&job, it));
-            let Err(error) = spool.add(file.key, &entry, &content, job.priority, advance) else {
+            let Err(error) = spool.add(place, &entry, &content, job.priority, advance) else {
                 return true;
             };
             match error.kind() {

@@ -16,6 +16,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-decoder",
         "custos-media",
         "custos-models",
+        "custos-terminal",
         "custos-transcript",
         "custos-wire",
     ],
@@ -40,7 +41,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-worker",
     ],
     &["custos-console", "custos-station"],
-    &["custos-server", "custos-cli", "custos-xtask"],
+    &["custos-server", "custos-cli", "custos-station-program", "custos-xtask"],
 ];
 
 /// Packages that may import everything, and that no other package may import.

@@ -11,6 +11,7 @@ mod demo;
 mod dependencies;
 mod footage;
 mod fuzz;
+mod guest;
 mod image;
 mod layers;
 mod package;
@@ -26,6 +27,7 @@ mod steps;
 mod suite;
 mod tools;
 mod verify;
+mod windows;
 mod workspace;
 
 use std::ffi::OsString;
@@ -47,7 +49,8 @@ cargo xtask COMMAND
   test --long [FILTER…]
                     Run all tests in full size, with all seeds and scenarios (several hours)
   verify            Run all checks, and one short case of each test
-  lint              Check the Python, JavaScript and shell files
+  lint              Check the Python, JavaScript and shell files, and what pages need of a browser
+  verifier          Write the pinned library for Ed25519 into docs/verifiers/verify.html
   fix               Format the code and apply the automatic fixes of clippy
   setup             Install the system packages that the build needs
   sim [--long] [--seed N]
@@ -68,6 +71,11 @@ cargo xtask COMMAND
                     upgrades the same version; --binaries takes the programs from DIR instead
   package --kind engines [--output DIR] [--revision N]
                     Write the optional package with the speech engine to target/packages/engines
+  package --kind local --binaries DIR [--output DIR] [--revision N]
+                    Write only a .deb, of programs that were built for this system, to
+                    target/packages/local; it needs this system's version of glibc
+  windows [--profile NAME]
+                    Build the station agent for Windows, and write it to target/packages/windows
   footage           Fetch the test footage and print its path
 
 The first build takes at least 15 to 23 minutes on two cores; later ones take seconds.
@@ -111,11 +119,13 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
             image::run(&workspace, &arguments)
         }
         "package" => package::run(&workspace, &arguments),
+        "windows" => windows::run(&workspace, &arguments),
         "fuzz" => fuzz::run(&workspace, &arguments),
         "sim" => sim::run(&workspace, &arguments),
         name if !arguments.is_empty() => bail!("`{name}` takes no arguments\n\n{HELP}"),
         "verify" => verify::run(&workspace),
         "lint" => script_lints::check(&workspace),
+        "verifier" => script_lints::update_verifier(&workspace),
         "fix" => verify::fix(&workspace),
         "setup" => setup::run(),
         "footage" => footage::print(&workspace),

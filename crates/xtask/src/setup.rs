@@ -61,8 +61,9 @@ const PROOF_PACKAGES: &str = "golang-go golang-golang-x-mod-dev openssl";
 
 const BROWSER_PACKAGES: &str =
     "chromium curl ffmpeg fonts-noto-cjk libnss3-tools pocketsphinx-testdata";
-/// For the long form of the test of formats.
-const PLAYER_PACKAGES: &str = "firefox-esr vlc-bin vlc-plugin-base";
+/// For the long tests: other players, Java as a reader of ZIP, and the libraries of Qt WebEngine.
+const PLAYER_PACKAGES: &str = "firefox-esr vlc-bin vlc-plugin-base default-jdk-headless libgl1 \
+    libgssapi-krb5-2 libxcursor1 libxi6 libxtst6";
 
 /// Lets a ledger seal evidence in the past.
 const BUCKET_PACKAGES: &str = "libfaketime";

@@ -129,6 +129,11 @@ fn tools(workspace: &Workspace, tier: Tier) -> Result<Vec<(&'static str, PathBuf
     if tier == Tier::Long {
         tools.push(("CUSTOS_DEBIAN_DIR", tools::debian(workspace)?));
         tools.push(("CUSTOS_GLIBC_DIR", tools::old_glibc(workspace)?));
+        tools.push(("CUSTOS_FFMPEG_BUILDS_DIR", tools::ffmpeg_builds(workspace)?));
+        tools.push(("CUSTOS_CHROMIUM_83_DIR", tools::old_chromium(workspace, "5.15.2")?));
+        tools.push(("CUSTOS_CHROMIUM_87_DIR", tools::old_chromium(workspace, "5.15.19")?));
+        tools.push(("CUSTOS_GUEST_DIR", crate::guest::debian(workspace)?));
+        tools.push(("CUSTOS_WINDOWS_DIR", crate::windows::for_tests(workspace)?));
     }
     Ok(tools.into_iter().filter_map(|(variable, dir)| Some((variable, dir?))).collect())
 }

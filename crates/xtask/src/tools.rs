@@ -33,6 +33,14 @@ const KUBERNETES_PACKAGES: [&str; 4] =
     ["kubernetes-server=1.34.3", "kubernetes-node=1.34.3", "kubernetes-client=1.34.3", "etcd"];
 const S3_PACKAGES: [&str; 3] =
     ["minio-server=2025.01.20.14.49.07", "seaweedfs=4.18", "garage=2.2.0"];
+/// The folder and the package of each. This build of 7.1 duplicates its output in a way of its own.
+const FFMPEG_BUILDS: [(&str, &str); 5] = [
+    ("4.2", "ffmpeg=4.2.3"),
+    ("4.4", "ffmpeg=4.4.2=gpl_*"),
+    ("7.1", "ffmpeg=7.1.1=gpl_*_911"),
+    ("newest", "ffmpeg=*=gpl_*"),
+    ("without-x264", "ffmpeg=6.0.0=lgpl_*"),
+];
 /// The oldest glibc on which the packages run.
 pub(crate) const GLIBC: &str = "2.28";
 /// What Debian's installer adds to the smallest system, as far as Custos uses it, and ffmpeg,
@@ -68,6 +76,17 @@ pub(crate) fn python(workspace: &Workspace) -> Result<Option<PathBuf>> {
     from_pip(workspace, "python", &PYTHON_PACKAGES)
 }
 
+/// Returns the directory of a `python` with the Chromium of this version of Qt WebEngine, or `None` if
+/// it cannot be installed.
+///
+/// # Errors
+/// In CI, if it cannot be installed.
+pub(crate) fn old_chromium(workspace: &Workspace, qt: &str) -> Result<Option<PathBuf>> {
+    let [base, engine] = ["PyQt5", "PyQtWebEngine"].map(|it| format!("{it}-Qt5=={qt}"));
+    let packages = ["PyQt5==5.15.11", "PyQtWebEngine==5.15.7", &base, &engine];
+    from_pip(workspace, &format!("qt-{qt}"), &packages)
+}
+
 /// Returns the directory of the programs of Kubernetes, or `None` if they or the system packages of
 /// the deployment tests cannot be installed.
 ///
@@ -90,6 +109,19 @@ pub(crate) fn s3_servers(workspace: &Workspace, is_long: bool) -> Result<Option<
         return Ok(None);
     }
     from_conda(workspace, "s3", &S3_PACKAGES)
+}
+
+/// Returns a directory with other builds of ffmpeg, or `None` if one cannot be installed.
+///
+/// # Errors
+/// In CI, if an installation fails.
+pub(crate) fn ffmpeg_builds(workspace: &Workspace) -> Result<Option<PathBuf>> {
+    for (name, package) in FFMPEG_BUILDS {
+        if from_conda(workspace, &format!("ffmpeg/{name}"), &[package])?.is_none() {
+            return Ok(None);
+        }
+    }
+    Ok(Some(workspace.tools().join("ffmpeg")))
 }
 
 /// Returns the directory of a GCC that builds for [`GLIBC`], or `None` if it cannot be installed.

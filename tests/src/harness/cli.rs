@@ -3,7 +3,7 @@ use std::{
     fs,
     io::Read,
     path::{Path, PathBuf},
-    process::Stdio,
+    process::{Command, Stdio},
     sync::mpsc::{Receiver, Sender, channel},
     thread::{self, JoinHandle},
     time::{Duration, Instant},
@@ -28,6 +28,8 @@ const RUN_LIMIT: Duration = Duration::from_secs(120);
 pub struct Cli {
     config: PathBuf,
     home: PathBuf,
+    /// What runs in place of `custos`, with its first arguments.
+    program: Vec<String>,
     namespace: Option<String>,
     environment: Vec<(&'static str, String)>,
     limit: Duration,
@@ -87,12 +89,24 @@ impl Cli {
     /// Creates a client that keeps its state, such as uploads to resume, below `home`.
     pub fn new(config: PathBuf, home: &Path) -> Self {
         let home = home.to_path_buf();
-        Self { config, home, namespace: None, environment: Vec::new(), limit: RUN_LIMIT }
+        Self {
+            config,
+            home,
+            program: Vec::new(),
+            namespace: None,
+            environment: Vec::new(),
+            limit: RUN_LIMIT,
+        }
     }
 
     /// Returns the client with another time limit for each run.
     pub fn within(&self, limit: Duration) -> Self {
         Self { limit, ..self.clone() }
+    }
+
+    /// Returns a client that runs this command line in place of `custos`.
+    pub fn with_program(&self, words: &[&str]) -> Self {
+        Self { program: words.iter().map(ToString::to_string).collect(), ..self.clone() }
     }
 
     /// Returns the client in a network namespace.
@@ -116,7 +130,11 @@ impl Cli {
     /// blocks when the pipe is full.
     pub fn spawn_unread<S: AsRef<OsStr>>(&self, args: impl IntoIterator<Item = S>) -> CliChild {
         let args: Vec<OsString> = args.into_iter().map(|arg| arg.as_ref().to_owned()).collect();
-        let mut command = programs::command("custos", self.namespace.as_deref());
+        let mut command = match self.program.first() {
+            Some(program) => Command::new(program),
+            None => programs::command("custos", self.namespace.as_deref()),
+        };
+        command.args(self.program.iter().skip(1));
         command.arg("--config").arg(&self.config).args(&args);
         let inherited = ["CUSTOS_CONFIG", "RUST_LOG"];
         let xdg = ["XDG_CONFIG_HOME", "XDG_STATE_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME"];

@@ -8,7 +8,9 @@ use std::{
     time::Duration,
 };
 
-use custos_tests::{Cli, CliChild, DevCluster, Scratch, free_address, text, tool_dir, wait_until};
+use custos_tests::{
+    Cli, CliChild, DevCluster, Scratch, free_address, remove_disk, text, tool_dir, wait_until,
+};
 use data_encoding::BASE64;
 use serde_json::{Value, json};
 
@@ -18,6 +20,7 @@ const CLIP: &str = "20250417_083000_1A2B.mp4";
 const BOOKMARK: &str = "bookmark_2025-04-17T08:30:02Z_1";
 const TRACK: &str = "20250417_083000_1A2B_B8A44F000042_gpstrail.json";
 const TIMES: [&str; 2] = ["StartTime: 1744878600", "StopTime: 1744878610"];
+const CATEGORIES: &str = "categories = [{ id = '7', name = '现场检查' }]\n";
 const LIMIT: Duration = Duration::from_secs(120);
 
 /// It knows only the connection file.
@@ -50,6 +53,10 @@ fn name(path: &Path) -> &str {
 
 impl Site {
     fn start() -> Option<Self> {
+        Self::with(CATEGORIES)
+    }
+
+    fn with(settings: &str) -> Option<Self> {
         let (tools, scratch) = (tool_dir("CUSTOS_RCLONE_DIR")?, Scratch::new("axis"));
         let cluster = DevCluster::start(&scratch);
         let (cli, dock) = (cluster.cli(), scratch.path().join("dock.toml"));
@@ -57,8 +64,7 @@ impl Site {
         cli.run_json(&["station", "add", "dock", "--unit", "city", "--out", name(&dock)]);
         let (status, axis) = (free_address(), free_address());
         let config = format!(
-            "state = 'state'\nstatus = '{status}'\n[axis]\nurl = 'https://{axis}'\n\
-             categories = [{{ id = '7', name = '现场检查' }}]\n"
+            "state = 'state'\nstatus = '{status}'\n[axis]\nurl = 'https://{axis}'\n{settings}"
         );
         scratch.text_file("station.toml", &config);
         let agent = start_agent(&scratch);
@@ -266,6 +272,69 @@ fn wrong_requests_store_nothing_and_rejected_content_is_kept() {
         assert!(text(descriptor, "note").ends_with("Rejected content: No duration"));
         assert_eq!(descriptor["recorder"], "B8A44F000042");
     }
+}
+
+#[test]
+fn r5_clips_that_arrive_out_of_order_are_numbered_by_their_times() {
+    let Some(site) = Site::start() else { return };
+    site.controller.create(RECORDING, &[TIMES[0], "StopTime: 1744878630"]);
+    for number in [3, 1, 2] {
+        let stop = 1_744_878_600 + 10 * number;
+        let [start, stop] = [("Start", stop - 10), ("Stop", stop)]
+            .map(|(key, it)| format!("-HX-Object-Meta-{key}Time: {it}"));
+        let args = ["-XPUT", &format!("-d{number}"), &start, &stop];
+        site.controller.expect(201, &format!("{RECORDING}/{number}.mp4"), &args);
+    }
+    let evidence = site.cluster.cli().run_json_lines(&["ls"]);
+    let numbers = Vec::from_iter(evidence.iter().map(|it| &it["descriptor"]["sequence"]));
+    assert_eq!(numbers, [3, 1, 2]);
+}
+
+#[test]
+fn categories_are_declared_once_there_are_some_and_never_withdrawn() {
+    let Some(mut site) = Site::with("") else { return };
+    let config = fs::read_to_string(site.scratch.path().join("station.toml")).expect("read");
+    for (settings, is_declared) in [("", false), (CATEGORIES, true), ("", true)] {
+        site.agent.process.kill9();
+        site.scratch.text_file("station.toml", &format!("{config}{settings}"));
+        site.agent = start_agent(&site.scratch);
+        let file = site.controller.expect(200, "System/Capabilities.json", &[]);
+        assert!(file.contains(&format!(r#""ReadCategories":{is_declared}"#)), "{file}");
+    }
+}
+
+#[test]
+#[ignore = "only with --long, because the agent waits for the disks before it gives up"]
+fn a_clip_that_the_cluster_has_lost_is_not_confirmed_again() {
+    let Some(site) = Site::start() else { return };
+    let (controller, clip) = (&site.controller, &format!("{RECORDING}/{CLIP}"));
+    controller.create(RECORDING, &[]);
+    controller.expect(201, clip, &["-XPUT", "-dabc"]);
+    controller.expect(200, clip, &["-I"]);
+    (0..6).for_each(|it| remove_disk(&site.cluster.disk_dir(it)));
+    controller.expect(503, clip, &["-XPUT", "-dabc"]);
+}
+
+#[test]
+fn a_clip_that_the_ledger_lacks_is_missing_until_it_is_sent_again() {
+    let Some(site) = Site::start() else { return };
+    let (controller, clip) = (&site.controller, &format!("{RECORDING}/{CLIP}"));
+    controller.create(RECORDING, &[]);
+    controller.expect(201, clip, &["-XPUT", "-dabc"]);
+    // The agent remembers an ID that the ledger does not know, as after a restore.
+    let id = site.cluster.cli().list_ids().remove(0);
+    let unknown = format!("{}{}", &id[..id.len() - 1], u8::from(id.ends_with('0')));
+    let state = format!("state/axis/containers/{}.json", blake3::hash(RECORDING.as_bytes()));
+    let state = site.scratch.path().join(state);
+    fs::write(&state, fs::read_to_string(&state).expect("read").replace(&id, &unknown))
+        .expect("written");
+
+    let complete = ["-XPOST", "-HX-Container-Meta-Status: Complete"];
+    controller.expect(404, clip, &["-I"]);
+    assert!(!controller.expect(200, RECORDING, &[]).contains(CLIP));
+    controller.expect(503, RECORDING, &complete);
+    controller.expect(201, clip, &["-XPUT", "-dabc"]);
+    controller.expect(204, RECORDING, &complete);
 }
 
 #[test]

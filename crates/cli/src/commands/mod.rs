@@ -39,7 +39,6 @@ mod watch;
 mod witness;
 
 use clap::CommandFactory;
-use custos_station::Until;
 
 use self::session::Session;
 use crate::{
@@ -65,23 +64,16 @@ pub(crate) async fn run(cli: Cli, console: &Console) -> Result<()> {
         Command::Records(RecordsCommands::Policy(PolicyCommand::Check { file })) => {
             records::check_policy(file, console)
         }
-        Command::Records(RecordsCommands::Station(StationCommand::Run { file, once })) => {
-            let until = if once { Until::Idle } else { Until::Stopped };
-            station_agent::run(&file, until, &cli.global, console).await
+        Command::Records(RecordsCommands::Station(StationCommand::Run(args))) => {
+            station_agent::run(&args, &cli.global, console).await
         }
         // These commands need no server, or not always.
-        Command::Records(RecordsCommands::Station(StationCommand::Check {
-            folder,
-            profile,
-            station,
-        })) => station_agent::check(folder, profile, station.as_deref(), console).await,
-        Command::Records(RecordsCommands::Station(StationCommand::Join {
-            url,
-            code,
-            dir,
-            folders,
-            devices,
-        })) => station_agent::join(&url, &code, dir, (folders, devices), console).await,
+        Command::Records(RecordsCommands::Station(StationCommand::Check(args))) => {
+            station_agent::check(args, console).await
+        }
+        Command::Records(RecordsCommands::Station(StationCommand::Join(args))) => {
+            station_agent::join(&args, console).await
+        }
         Command::Ca(command) => ca::run(command, console),
         Command::Model(args) => model::run(args, console).await,
         Command::Verify(args) => verify::package(args, console).await,

@@ -122,7 +122,7 @@ impl Upload {
             Ok(original) if original.evidence_id != evidence_id => {
                 info!(upload = %evidence_id, evidence = %original.evidence_id, "uploaded again");
                 self.delete_shards().await;
-                Ok(original.receipt(true))
+                self.gateway.repeat_receipt(&original).await
             }
             Ok(record) => {
                 info!(evidence = %evidence_id, size, log_index = record.seal_index.0, "sealed");

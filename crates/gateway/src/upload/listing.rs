@@ -44,10 +44,10 @@ impl Listing {
             }
             self.pages += 1;
             if self.pages > FIRST_PAGES_MAX + chunk.0 / CHUNKS_PER_PAGE_MIN {
-                warn!(store = self.store.name(), "too many shards listed for a resumed upload");
+                warn!(store = self.store.name(), "too many shards listed for an upload");
                 self.has_more = false;
             } else if let Err(error) = self.next_page().await {
-                warn!(%error, "cannot list the shards of a resumed upload");
+                warn!(%error, "cannot list the shards of an upload");
                 self.has_more = false;
             }
         }

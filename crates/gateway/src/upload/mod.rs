@@ -11,6 +11,7 @@ mod hashing;
 mod holdings;
 mod listing;
 mod media;
+mod presence;
 mod reachability;
 mod resume;
 
@@ -22,9 +23,8 @@ use custos_codec::{
     Sha256Midstate,
 };
 use custos_core::{
-    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskId, ErasureProfile, ErrorKind,
-    EvidenceId, ManifestRoot, Receipt, RejectionCode, Salt, ShardSlot, UploadKey, UploadSession,
-    limits,
+    Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskId, ErasureProfile, EvidenceId,
+    ManifestRoot, Receipt, RejectionCode, Salt, ShardSlot, UploadKey, UploadSession, limits,
 };
 use custos_ledger::{
     Command, MergeScope, Outcome, Recognition,
@@ -150,11 +150,10 @@ impl Gateway {
             recognition,
         };
         let outcome = self.submit(actor, command).await.map_err(|error| match error {
-            // The disks of the earlier evidence can return, so the client may retry.
             GatewayError::Ledger(LedgerError::Rejected(it))
                 if it.code == RejectionCode::InsufficientDisks && it.field == "upload_key" =>
             {
-                GatewayError::new(ErrorKind::Unavailable, it.reason)
+                presence::unreadable(it.reason)
             }
             other => other,
         });
@@ -164,7 +163,7 @@ impl Gateway {
             }
             Outcome::AlreadySealed(record) => {
                 self.return_placement_group_turn();
-                return Ok(Opened::Sealed(record.receipt(true)));
+                return Ok(Opened::Sealed(self.repeat_receipt(&record).await?));
             }
             _ => return Err(GatewayError::unexpected("OpenUpload")),
         };

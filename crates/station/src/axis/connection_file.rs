@@ -25,6 +25,8 @@ pub(super) struct Credentials {
     /// The password of the controller.
     pub(super) key: String,
     pub(super) tls: Option<TlsAcceptor>,
+    /// Controllers take their categories from here, in place of their own.
+    pub(super) has_categories: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -35,12 +37,16 @@ struct Secrets {
     host: String,
     certificate_pem: String,
     private_key_pem: String,
+    /// Categories were never declared. A file without this field is of an agent that always did.
+    #[serde(default)]
+    is_without_categories: bool,
 }
 
 impl Secrets {
     /// Creates them at the first start, and a new certificate for a new host.
     fn load(path: &Path, config: &AxisConfig) -> Result<Self, Box<dyn Error>> {
-        let key = match read_small(path)?
+        let is_empty = config.categories.is_empty();
+        let (key, is_without_categories) = match read_small(path)?
             .map(|it| serde_json::from_slice::<Self>(&it))
             .transpose()?
         {
@@ -51,14 +57,20 @@ impl Secrets {
                 );
                 return Err(reason.into());
             }
-            Some(earlier) if earlier.host == config.url.host => return Ok(earlier),
+            Some(mut earlier) if earlier.host == config.url.host => {
+                if earlier.is_without_categories && !is_empty {
+                    earlier.is_without_categories = false;
+                    earlier.save(path)?;
+                }
+                return Ok(earlier);
+            }
             Some(earlier) => {
                 tracing::warn!(
                     "axis.url has another host; load the new connection file into the controller"
                 );
-                earlier.key
+                (earlier.key, earlier.is_without_categories && is_empty)
             }
-            None => HEXLOWER.encode(&random_upload_key().0[..24]),
+            None => (HEXLOWER.encode(&random_upload_key().0[..24]), is_empty),
         };
         let made = rcgen::generate_simple_self_signed([config.url.host.clone()])?;
         let secrets = Self {
@@ -67,9 +79,13 @@ impl Secrets {
             host: config.url.host.clone(),
             certificate_pem: made.cert.pem(),
             private_key_pem: made.signing_key.serialize_pem(),
+            is_without_categories,
         };
-        write_atomically(path, &serde_json::to_vec(&secrets)?, Readers::OwnerOnly)?;
-        Ok(secrets)
+        secrets.save(path).map(|()| secrets)
+    }
+
+    fn save(&self, path: &Path) -> Result<(), Box<dyn Error>> {
+        Ok(write_atomically(path, &serde_json::to_vec(self)?, Readers::OwnerOnly)?)
     }
 
     fn acceptor(&self) -> Result<TlsAcceptor, Box<dyn Error>> {
@@ -112,5 +128,5 @@ pub(super) fn write(directory: &Path, config: &AxisConfig) -> Result<Credentials
     let path = directory.join(NAME);
     write_atomically(&path, format!("{file:#}\n").as_bytes(), Readers::OwnerOnly)
         .map_err(StationError::file(&path))?;
-    Ok(Credentials { key: secrets.key, tls })
+    Ok(Credentials { key: secrets.key, tls, has_categories: !secrets.is_without_categories })
 }

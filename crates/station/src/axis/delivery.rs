@@ -1,18 +1,18 @@
 //! Receives an object of a recording, and seals it. The controller may delete its copy after the
-//! answer, so nothing is acknowledged before the receipt is verified.
+//! answer, so each request needs a proof, also one that repeats an object.
 
 use std::{
     collections::HashSet,
     fs,
     io::{self, Write},
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use axum::body::{Body, Bytes};
 use custos_client::random_upload_key;
 use custos_core::{
-    UploadKey,
+    EvidenceId, UploadKey,
     limits::{DESCRIPTOR_NOTE_BYTES_MAX, EVIDENCE_BYTES_MAX},
 };
 use data_encoding::HEXLOWER;
@@ -24,12 +24,12 @@ use tokio::{sync::mpsc, task::spawn_blocking, time::timeout};
 
 use super::{
     Destination,
-    containers::{DEVICES, Delivery, Object, USERS},
+    containers::{Container, DEVICES, Delivery, Object, USERS},
     description::{Arrival, Description, ObjectKind, Origin, SUMMARY},
     metadata::Metadata,
     refusal::Refusal,
 };
-use crate::{Content, EncryptedWriter, StationError, Upload, now};
+use crate::{Content, EncryptedWriter, StationError, Upload, link::Priority, now, seal::Sealed};
 
 /// Objects that are received or sealed at once.
 const OBJECTS_MAX: usize = 32;
@@ -175,21 +175,19 @@ impl Destination {
             Ok(container.deliveries.entry(id.clone()).or_insert(new).clone())
         });
         let mut delivery = noted.await?;
-        if delivery.evidence_id.is_none() {
-            let upload = Upload {
-                content: Content::open_encrypted(&slot.path, &slot.key)?,
-                key,
-                descriptor: delivery.description.descriptor(offer.name),
-                details: delivery.description.details.clone(),
-            };
-            let sealed = self.station.seal(&upload).await?;
-            if sealed.blake3.to_string() != received.blake3 {
-                let reason = "it is for other content than the controller has sent".to_owned();
-                return Err(StationError::WrongReceipt(reason).into());
-            }
-            tracing::info!(offer.container, offer.name, evidence = %sealed.evidence_id, "sealed");
-            delivery.evidence_id = Some(sealed.evidence_id);
+        let upload = Upload {
+            content: Content::open_encrypted(&slot.path, &slot.key)?,
+            key,
+            descriptor: delivery.description.descriptor(offer.name),
+            details: delivery.description.details.clone(),
+        };
+        let sealed = self.prove(&upload, delivery.evidence_id).await?;
+        if sealed.blake3.to_string() != received.blake3 {
+            let reason = "it is for other content than the controller has sent".to_owned();
+            return Err(StationError::WrongReceipt(reason).into());
         }
+        tracing::info!(offer.container, offer.name, evidence = %sealed.evidence_id, "sealed");
+        delivery.evidence_id = Some(sealed.evidence_id);
         let Received { size, md5, .. } = received;
         let object = Object { metadata: offer.metadata, size, md5: md5.clone(), stored_at: now() };
         let acknowledged = self.containers.update(offer.container, |container| {
@@ -198,6 +196,46 @@ impl Destination {
             Ok(md5)
         });
         acknowledged.await
+    }
+
+    /// Seals an object and reads it back. `earlier` is the evidence of its last attempt.
+    async fn prove(
+        &self,
+        upload: &Upload,
+        earlier: Option<EvidenceId>,
+    ) -> Result<Sealed, StationError> {
+        let began = Instant::now();
+        if self.late_proofs.take(upload.key, began) {
+            let priority = Priority::of_mark(upload.details.important);
+            let sealed = self.station.upload(upload, priority, |_| {}).await?;
+            if Some(sealed.evidence_id) == earlier {
+                return Ok(sealed);
+            }
+        }
+        let sealed = self.station.seal(upload).await?;
+        self.late_proofs.note(upload.key, began, Instant::now());
+        Ok(sealed)
+    }
+
+    /// Returns the names of acknowledged objects that the ledger no longer has, of all or of one name.
+    /// A client does not send an object that it finds here, and can delete it. The agent's own summary
+    /// is left out, because each completion seals it again.
+    pub(super) async fn lost(
+        &self,
+        container: &Container,
+        name: Option<&str>,
+    ) -> Result<Vec<String>, Refusal> {
+        let mut lost = Vec::new();
+        for delivery in container.deliveries.values() {
+            if let Some(id) = delivery.evidence_id
+                && delivery.name != SUMMARY
+                && name.is_none_or(|it| it == delivery.name)
+                && !self.station.is_known(id).await?
+            {
+                lost.push(delivery.name.clone());
+            }
+        }
+        Ok(lost)
     }
 
     /// Seals all metadata of a recording, because a descriptor has room for only a part of it.

@@ -8,14 +8,17 @@ use custos_core::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{config::Category, containers::Container, metadata::Metadata};
+use super::{
+    config::Category,
+    containers::Container,
+    metadata::Metadata,
+    numbering::{self, Span},
+};
 
 /// The object in which the agent seals the metadata of a complete recording.
 pub(super) const SUMMARY: &str = "recording.json";
 const REJECTED: &str = "RejectedContent_";
 const ORIGINAL: &str = "RejectedContentOriginalContainer";
-/// Two clips follow each other if at most this lies between them. Their times are whole seconds.
-const SEAM_MILLIS_MAX: i64 = 2000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ObjectKind {
@@ -112,13 +115,20 @@ impl Description {
         let is_segment =
             matches!(kind, ObjectKind::Clip(_)) && !container.name.starts_with(REJECTED);
         let recording = field(origin.recording);
-        let sequence = (is_segment && recording.is_some()).then(|| sequence_of(container, start));
-        if let Some(own) = sequence {
-            details.first_sequence = start.and(whole.time("StartTime")).map(|_| 1);
-            // The highest statement counts, so "at least one more" is enough to find a missing end.
-            let ends = until.zip(whole.time("StopTime"));
-            details.last_sequence = ends.map(|(clip, all)| own + u64::from(has_gap(clip, all)));
-        }
+        let sequence = (is_segment && recording.is_some()).then(|| {
+            let known = container.deliveries.values().map(|it| &it.description);
+            let numbered =
+                |it: &Self| Some((it.sequence?, Span { from: it.from, until: it.until }));
+            let clips = Vec::from_iter(known.clone().filter_map(numbered));
+            let clip = Span { from: start, until };
+            let all = Span { from: whole.time("StartTime"), until: whole.time("StopTime") };
+            let number = numbering::number(clip, all, &clips);
+            let (first, last) = numbering::ends(number, clip, all);
+            let stated = known.filter_map(|it| it.details.first_sequence);
+            details.first_sequence = first.map(|it| stated.fold(it, u64::min));
+            details.last_sequence = last;
+            number
+        });
         let place = details.position.as_ref().map(Position::to_string);
         Self {
             recording,
@@ -159,20 +169,6 @@ impl Description {
             ..Descriptor::of_kind(kind)
         }
     }
-}
-
-/// Clips have no numbers. Each gets the one after that of the clip before it, and a gap in time
-/// leaves one number out.
-fn sequence_of(container: &Container, start: Option<Timestamp>) -> u64 {
-    let known = container.deliveries.values().map(|it| &it.description);
-    let earlier = known.filter(|it| start.is_none() || it.from < start);
-    let previous = earlier.filter_map(|it| Some((it.sequence?, it.until))).max();
-    let (number, end) = previous.unwrap_or((0, container.metadata.time("StartTime")));
-    number + 1 + u64::from(end.zip(start).is_some_and(|(end, start)| has_gap(end, start)))
-}
-
-fn has_gap(end: Timestamp, next: Timestamp) -> bool {
-    next.as_millis() - end.as_millis() > SEAM_MILLIS_MAX
 }
 
 fn note(container: &Container, arrival: &Arrival<'_>) -> String {

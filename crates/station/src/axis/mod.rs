@@ -11,6 +11,8 @@ mod delivery;
 mod description;
 mod listener;
 mod metadata;
+mod numbering;
+mod proofs;
 mod refusal;
 mod swift;
 mod tokens;
@@ -28,6 +30,7 @@ use self::{
     delivery::Incoming,
     description::{Arrival, Description},
     metadata::{Metadata, OF_CONTAINER, OF_OBJECT},
+    proofs::LateProofs,
     tokens::Tokens,
 };
 use crate::{Station, StationError};
@@ -39,6 +42,8 @@ struct Destination {
     tokens: Tokens,
     containers: Containers,
     incoming: Incoming,
+    late_proofs: LateProofs,
+    has_categories: bool,
 }
 
 /// Writes the connection file and serves controllers. Returns only if it cannot start.
@@ -50,16 +55,28 @@ pub(crate) async fn serve(station: Arc<Station>, config: AxisConfig) -> Result<(
     let listener = listener.map_err(|source| StationError::Listen { address, source })?;
     let containers = Containers::open(directory.join("containers"))?;
     let incoming = Incoming::open(directory.join("incoming"))?;
-    let Credentials { key, tls } = connection_file::write(&directory, &config)?;
+    let Credentials { key, tls, has_categories } = connection_file::write(&directory, &config)?;
     if tls.is_none() {
         tracing::warn!(
             "axis.url begins with http://, so the footage and the key are not encrypted"
         );
     }
+    if has_categories && config.categories.is_empty() {
+        tracing::warn!(
+            "axis.categories is empty, but controllers were told to take their categories from here, so officers can choose none; list the categories"
+        );
+    }
     let file = directory.join(connection_file::NAME);
     tracing::info!(%address, connection_file = %file.display(), "serving Axis systems");
-    let destination =
-        Destination { station, config, tokens: Tokens::new(&key), containers, incoming };
+    let destination = Destination {
+        station,
+        config,
+        tokens: Tokens::new(&key),
+        containers,
+        incoming,
+        late_proofs: LateProofs::default(),
+        has_categories,
+    };
     match listener::serve(listener, tls, Arc::new(destination)).await {}
 }
 

@@ -21,7 +21,7 @@ use super::{
     refusal::Refusal,
     tokens::LIFETIME_SECONDS,
 };
-use crate::now;
+use crate::{StationError, now};
 
 pub(super) const SIGN_IN_PATH: &str = "/auth/v1.0";
 const STORAGE_PATH: &str = "/v1/custos";
@@ -92,7 +92,11 @@ impl Destination {
         match (&head.method, name) {
             (&Method::PUT | &Method::POST, "") => self.change_container(container, head).await,
             (&Method::GET | &Method::HEAD, "") => {
-                Ok(listing(&self.containers.get(container).await?, query))
+                let mut container = self.containers.get(container).await?;
+                for lost in self.lost(&container, None).await? {
+                    container.objects.remove(&lost);
+                }
+                Ok(listing(&container, query))
             }
             (&Method::PUT, _) => self.put_object(container, name, &head.headers, body).await,
             (&Method::POST, _) => self.post_object(container, name, &head.headers).await,
@@ -118,7 +122,7 @@ impl Destination {
         match name {
             // A capability must never be withdrawn.
             "Capabilities.json" => Some(json!({
-                "Read": {"ReadCategories": true},
+                "Read": {"ReadCategories": self.has_categories},
                 "Store": {
                     "StoreUserIDKey": true,
                     "StoreBookmarks": true,
@@ -140,11 +144,21 @@ impl Destination {
             (Err(Refusal::NotFound), true) => StatusCode::CREATED,
             (Err(refusal), _) => return Err(refusal),
         };
-        let is_complete = self.containers.update(name, |it| {
+        let is_complete =
+            |it: &Metadata| it.get("Status").is_some_and(|it| it.eq_ignore_ascii_case("Complete"));
+        let updated = self.containers.update(name, |it| {
             it.metadata = it.metadata.clone().merged(&head.headers, OF_CONTAINER)?;
-            Ok(it.metadata.get("Status").is_some_and(|it| it.eq_ignore_ascii_case("Complete")))
+            Ok(is_complete(&it.metadata))
         });
-        if is_complete.await? {
+        let has_ended = updated.await?;
+        // Other requests must succeed, so that a lost object can be sent again.
+        if is_complete(&Metadata::default().merged(&head.headers, OF_CONTAINER)?)
+            && let Some(lost) = self.lost(&self.containers.get(name).await?, None).await?.pop()
+        {
+            let reason = format!("the cluster no longer has {lost}; send it again");
+            return Err(StationError::WrongReceipt(reason).into());
+        }
+        if has_ended {
             self.complete(name).await?;
         }
         Ok(status.into_response())
@@ -187,8 +201,10 @@ impl Destination {
     }
 
     async fn head_object(&self, container: &str, name: &str) -> Answer {
+        let mut container = self.containers.get(container).await?;
+        let is_stored = self.lost(&container, Some(name)).await?.is_empty();
         let object =
-            self.containers.get(container).await?.objects.remove(name).ok_or(Refusal::NotFound)?;
+            container.objects.remove(name).filter(|_| is_stored).ok_or(Refusal::NotFound)?;
         let headers = [
             ("content-length", object.size.to_string()),
             ("content-type", CONTENT_TYPE.to_owned()),

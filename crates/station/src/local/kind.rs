@@ -2,7 +2,7 @@
 
 use std::{
     fs::File,
-    io::{Read, Seek, SeekFrom},
+    io::{self, Read, Seek, SeekFrom},
     path::Path,
 };
 
@@ -25,12 +25,8 @@ pub fn of_file(path: &Path) -> EvidenceKind {
 fn of_content(path: &Path) -> Option<EvidenceKind> {
     // Opening a FIFO would block.
     let size = path.metadata().ok().filter(|it| it.is_file())?.len();
-    let mut file = File::open(path).ok()?;
-    let mut read_block = |number: u64| {
-        file.seek(SeekFrom::Start(number.checked_mul(BLOCK_BYTES as u64)?)).ok()?;
-        let mut block = Vec::with_capacity(BLOCK_BYTES);
-        (&file).take(BLOCK_BYTES as u64).read_to_end(&mut block).ok().map(|_| block)
-    };
+    let file = File::open(path).ok()?;
+    let mut read_block = |number| block_of(&file, number).ok();
     let head = read_block(0)?;
     let is_tiff = head.starts_with(b"II*\0") || head.starts_with(b"MM\0*");
     // The raw formats of cameras are TIFF as well, so only the name tells them from a scan.
@@ -41,4 +37,21 @@ fn of_content(path: &Path) -> Option<EvidenceKind> {
         return Some(EvidenceKind::Document);
     }
     custos_media::kind_of(size, &mut read_block)
+}
+
+/// Whether the content is video or audio, or the rest of a recording that was cut off.
+pub(crate) fn is_recording(file: &File) -> io::Result<bool> {
+    let size = file.metadata()?.len();
+    block_of(file, 0)?;
+    let mut read_block = |number| block_of(file, number).ok();
+    Ok(match custos_media::kind_of(size, &mut read_block) {
+        Some(kind) => kind.is_audio_visual(),
+        None => custos_media::inspect(size, &Default::default(), &mut read_block).is_some(),
+    })
+}
+
+pub(crate) fn block_of(mut file: &File, number: u64) -> io::Result<Vec<u8>> {
+    file.seek(SeekFrom::Start(number.saturating_mul(BLOCK_BYTES as u64)))?;
+    let mut block = Vec::with_capacity(BLOCK_BYTES);
+    file.take(BLOCK_BYTES as u64).read_to_end(&mut block).map(|_| block)
 }

@@ -1,6 +1,6 @@
 //! Converts the names of files to text.
 
-use std::{os::unix::ffi::OsStrExt, path::Path};
+use std::path::{self, Path};
 
 use custos_core::{limits, text};
 
@@ -27,6 +27,6 @@ pub fn readable_name(name: &[u8]) -> String {
 
 /// Decodes each part of a path by itself, because a card can be mounted below a name in UTF-8.
 pub fn readable_path(path: &Path) -> String {
-    let names = path.as_os_str().as_bytes().split(|byte| *byte == b'/');
+    let names = path.as_os_str().as_encoded_bytes().split(|it| path::is_separator(char::from(*it)));
     names.map(readable_name).collect::<Vec<_>>().join("/")
 }

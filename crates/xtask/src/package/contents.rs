@@ -54,5 +54,10 @@ pub(super) fn write(workspace: &Workspace, binaries: &Path, prefix: &Path) -> Re
         process::run(copy.arg("-R").args(sources).arg(directory).current_dir(&workspace.root))?;
     }
     write_file(&share.join("doc/custos/copyright"), fs::read(workspace.root.join("LICENSE"))?)?;
-    licences::write(workspace, &share.join("custos"))
+    licences::write(
+        workspace,
+        "-p custos-server -p custos-cli",
+        "host-tuple",
+        &share.join("custos"),
+    )
 }

@@ -38,13 +38,20 @@ impl Release<'_> {
     pub(super) fn write(&self) -> Result<[String; 3]> {
         self.set_modes()?;
         // The archive is the last, because it changes the units.
-        Ok([self.deb()?, self.rpm()?, self.archive()?])
+        Ok([self.deb(&format!("libc6 (>= {GLIBC})"))?, self.rpm()?, self.archive()?])
     }
 
-    fn deb(&self) -> Result<String> {
+    /// Writes a `.deb` that depends on the libraries of this system, and returns its name.
+    pub(super) fn write_local(&self) -> Result<String> {
+        self.set_modes()?;
+        let glibc = self.run("getconf", &["GNU_LIBC_VERSION"])?;
+        self.deb(&format!("libc6 (>= {}), libstdc++6", glibc.trim_start_matches("glibc").trim()))
+    }
+
+    fn deb(&self, libraries: &str) -> Result<String> {
         let control = format!(
-            "Depends: libc6 (>= {GLIBC}), libgcc-s1 | libgcc1, ca-certificates, ffmpeg, passwd, tzdata
-Suggests: custos-engines
+            "Depends: {libraries}, libgcc-s1 | libgcc1, ca-certificates, ffmpeg, passwd, tzdata
+Suggests: custos-engines, exfat-fuse
 Description: {SUMMARY}
  {DESCRIPTION}
 "
@@ -67,7 +74,7 @@ Description: {SUMMARY}
 License: Apache-2.0
 Requires: glibc >= {GLIBC}, libgcc_s.so.1()(64bit), ca-certificates, /usr/sbin/useradd, tzdata
 Recommends: /usr/bin/ffmpeg
-Suggests: custos-engines
+Suggests: custos-engines, fuse-exfat
 %description
 {DESCRIPTION}
 %post

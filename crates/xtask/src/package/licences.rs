@@ -21,11 +21,18 @@ const NAMES: [&str; 5] = ["LICENSE", "LICENCE", "UNLICENSE", "NOTICE", "COPYRIGH
 /// Levels of folders that are searched, to reach the C libraries that a crate includes.
 const DEPTH: usize = 3;
 
-pub(super) fn write(workspace: &Workspace, directory: &Path) -> Result<()> {
+/// `packages` has the options of cargo that select the programs.
+pub(crate) fn write(
+    workspace: &Workspace,
+    packages: &str,
+    target: &str,
+    directory: &Path,
+) -> Result<()> {
     let cargo = |words: &str| process::stdout_of(build::cargo(workspace).args(words.split(' ')));
     let linked =
-        cargo("tree --locked -p custos-server -p custos-cli --edges=normal --prefix=none")?;
-    let metadata = cargo("metadata --locked --format-version=1 --filter-platform=host-tuple")?;
+        cargo(&format!("tree --locked {packages} --target={target} --edges=normal --prefix=none"))?;
+    let metadata =
+        cargo(&format!("metadata --locked --format-version=1 --filter-platform={target}"))?;
     let metadata: Value = serde_json::from_str(&metadata)?;
     let (mut list, mut users) = (FIRST_ROWS.to_owned(), BTreeMap::<String, Vec<String>>::new());
     for package in metadata["packages"].as_array().context("cargo lists no packages")? {
@@ -40,6 +47,14 @@ pub(super) fn write(workspace: &Workspace, directory: &Path) -> Result<()> {
                 users.entry(text).or_default().push(label.clone());
             }
         }
+    }
+    // Each library in the verifier has a comment with its row and its licence.
+    let verifier = fs::read_to_string(workspace.root.join("docs/verifiers/verify.html"))?;
+    let comments = verifier.split("/*! ").skip(1);
+    for (row, text) in comments.filter_map(|it| it.split_once("\n*/")?.0.split_once('\n')) {
+        let fields: Vec<_> = row.split(' ').collect();
+        writeln!(list, "{}", fields.join("\t"))?;
+        users.entry(text.to_owned()).or_default().push(fields[..2].join(" v"));
     }
     let mut notices = String::new();
     for (text, mut names) in users {

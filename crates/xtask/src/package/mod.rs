@@ -3,7 +3,7 @@
 mod contents;
 pub(crate) mod engines;
 mod formats;
-mod licences;
+pub(crate) mod licences;
 mod manual;
 mod programs;
 
@@ -21,18 +21,28 @@ use crate::{console, process, setup};
 const PROGRAMS: [&str; 2] = ["custosd", "custos"];
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
+#[derive(Clone, Copy)]
+enum Kind {
+    /// The programs, for all supported systems.
+    Portable,
+    /// A `.deb` of programs that need the libraries of this system, to try a build quickly.
+    Local,
+    Engines,
+}
+
 /// Builds the programs and writes the packages.
 ///
 /// # Errors
 /// An argument is invalid, a tool is missing or fails, or a program needs too new a system.
 pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
-    let (mut output, mut binaries, mut is_engines) = (None, None, false);
+    let (mut output, mut binaries, mut kind) = (None, None, Kind::Portable);
     let (mut profile, mut revision) = ("release".into(), 1);
     for pair in arguments.chunks(2) {
         match (pair[0].to_str(), pair.get(1)) {
             (Some("--profile"), Some(value)) => profile = value.to_string_lossy(),
             (Some("--output"), Some(value)) => output = Some(path::absolute(value)?),
-            (Some("--kind"), Some(value)) if value == "engines" => is_engines = true,
+            (Some("--kind"), Some(value)) if value == "engines" => kind = Kind::Engines,
+            (Some("--kind"), Some(value)) if value == "local" => kind = Kind::Local,
             (Some("--binaries"), Some(value)) => binaries = Some(PathBuf::from(value)),
             (Some("--revision"), Some(value)) => {
                 let number = value.to_str().and_then(|it| it.parse().ok());
@@ -40,21 +50,32 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
                     number.with_context(|| format!("--revision is {value:?}; must be a number"))?;
             }
             _ => bail!(
-                "`package` takes --kind engines, --profile NAME, --output DIR, --revision N and --binaries DIR"
+                "`package` takes --kind engines|local, --profile NAME, --output DIR, --revision N and --binaries DIR"
             ),
         }
     }
-    let folder = if is_engines { "packages/engines" } else { "packages" };
+    let folder = match kind {
+        Kind::Portable => "packages",
+        Kind::Local => "packages/local",
+        Kind::Engines => "packages/engines",
+    };
     let output = output.unwrap_or_else(|| workspace.target().join(folder));
     fs::create_dir_all(&output).with_context(|| format!("cannot create {}", output.display()))?;
     setup::for_packaging()?;
     let staging = output.join(format!("{}.tmp", std::process::id()));
     let release = Release { staging: &staging, revision };
-    let names = if is_engines {
-        engines::pack(workspace, &release)
-    } else {
-        let binaries = binaries.map_or_else(|| programs::compile(workspace, &profile), Ok)?;
-        pack(workspace, &binaries, &release)
+    let names = match kind {
+        Kind::Portable => {
+            let binaries = binaries.map_or_else(|| programs::compile(workspace, &profile), Ok)?;
+            pack(workspace, &binaries, &release).map(Vec::from)
+        }
+        Kind::Local => {
+            let binaries = binaries.context("--kind local needs --binaries DIR")?;
+            contents::write(workspace, &binaries, &release.prefix())
+                .and_then(|()| release.write_local())
+                .map(|name| vec![name])
+        }
+        Kind::Engines => engines::pack(workspace, &release).map(Vec::from),
     };
     let written = names.and_then(|names| publish(&release, names, &output));
     // It does not exist if it could not be created.
@@ -72,7 +93,7 @@ fn pack(workspace: &Workspace, binaries: &Path, release: &Release) -> Result<[St
 }
 
 /// Moves the packages out of the staging directory, and lists their checksums.
-fn publish(release: &Release, names: [String; 3], output: &Path) -> Result<()> {
+fn publish(release: &Release, names: Vec<String>, output: &Path) -> Result<()> {
     let sums =
         process::stdout_of(Command::new("sha256sum").args(&names).current_dir(release.staging))?;
     for name in names {

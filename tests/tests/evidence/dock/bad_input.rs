@@ -165,11 +165,10 @@ fn the_rest_of_a_recording_is_stored_once_at_a_station_in_another_place() {
 #[test]
 fn footage_that_keeps_a_temporary_name_is_reported() {
     let dock = Dock::new("dock-temporary");
-    for name in ["clip.mp4.TMP", "settings.tmp"] {
-        dock.write(&format!("dock/bay/{name}"), &video(name));
-    }
+    dock.write("dock/bay/clip.mp4.TMP", &video("one"));
+    dock.write("dock/bay/settings.tmp", b"volume=3");
     let run = dock.once(&format!("delete = true\n{CAMERAS}"));
-    run.expect_message(&["clip.mp4.TMP: was never finished"]);
+    run.expect_exit(6).expect_message(&["clip.mp4.TMP: was never finished"]);
     assert!(!run.stderr.contains("settings"), "{run:?}");
     dock.expect_problem("file-growing");
     assert_eq!((dock.files("dock").len(), dock.sealed().len()), (2, 0));

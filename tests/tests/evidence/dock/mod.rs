@@ -5,19 +5,28 @@ mod cable;
 mod disks;
 mod filing;
 mod killed;
+mod mishaps;
+mod names;
+mod program;
+mod proof;
 mod shifts;
+mod times;
+mod windows;
+mod wine;
 mod wrong_receipts;
 
 use std::{
-    fs,
+    env,
+    fs::{self, File},
+    io::Write,
     net::SocketAddr,
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, UNIX_EPOCH},
 };
 
 use custos_tests::{
-    Cli, CliChild, CliRun, ClientConfig, DevCluster, Scratch, free_address, http_get, text,
-    wait_until,
+    Cli, CliChild, CliRun, ClientConfig, DevCluster, Scratch, free_address, http_get, swap_dirs,
+    text, wait_until,
 };
 use serde_json::Value;
 
@@ -33,6 +42,8 @@ const CLIP: &[u8] = include_bytes!("../../../../crates/media/tests/files/clip.mp
 struct Dock {
     developer: Cli,
     station: Cli,
+    /// With a prefix of Wine, the agent is the Windows program.
+    wine: Option<PathBuf>,
     cable: Cable,
     status: SocketAddr,
     cluster: DevCluster,
@@ -49,7 +60,8 @@ impl Dock {
         scratch.folder("dock");
         let (cable, station) = (Cable::to(cluster.daemon.listen()), developer.clone());
         let status = free_address();
-        let mut dock = Self { developer, station, cable, status, cluster, scratch };
+        let wine = env::var_os(wine::PREFIX_ENV).map(PathBuf::from);
+        let mut dock = Self { developer, station, wine, cable, status, cluster, scratch };
         dock.become_station("dock-1");
         dock
     }
@@ -72,12 +84,19 @@ impl Dock {
         self.scratch.text_file("station.toml", &(text + settings)).display().to_string()
     }
 
+    fn agent(&self, words: &[&str]) -> CliChild {
+        match &self.wine {
+            Some(prefix) => wine::agent(prefix, &self.station).spawn(words),
+            None => self.station.spawn(["station"].iter().chain(words)),
+        }
+    }
+
     fn start(&self, settings: &str) -> CliChild {
-        self.station.spawn(["station", "run", &self.configure(settings)])
+        self.agent(&["run", &self.configure(settings)])
     }
 
     fn once(&self, settings: &str) -> CliRun {
-        self.station.run(["station", "run", "--once", "--json", &self.configure(settings)])
+        self.agent(&["run", "--once", "--json", &self.configure(settings)]).wait()
     }
 
     /// Writes a file, and returns its hash.
@@ -103,6 +122,16 @@ impl Dock {
 
     fn sealed(&self) -> Vec<String> {
         sorted(self.evidence().iter().map(|it| text(it, "blake3").to_owned()))
+    }
+
+    /// Restarts the server without three of its six disks, or with them again.
+    fn swap_disks(&mut self) {
+        self.cluster.daemon.kill9();
+        for number in 0..3 {
+            let shelf = self.scratch.folder(&format!("shelf-{number}"));
+            swap_dirs(&self.cluster.disk_dir(number), &shelf);
+        }
+        self.cluster.daemon.restart();
     }
 
     fn wait_for_status(&self, what: &str, holds: impl Fn(&Value) -> bool) {
@@ -138,6 +167,16 @@ fn segment(number: usize) -> String {
 fn video(filling: impl AsRef<[u8]>) -> Vec<u8> {
     let size = u32::try_from(filling.as_ref().len() + 8).expect("small");
     [CLIP, &size.to_be_bytes(), b"free", filling.as_ref()].concat()
+}
+
+/// Returns a preallocated video. Its mark lies where no sample of the agent looks.
+fn padded(mark: u64) -> Vec<u8> {
+    video([&[0; 20_000][..], &mark.to_be_bytes(), &[0; 140_000]].concat())
+}
+
+/// Writes over an open file as a camera without a clock does.
+fn overwrite(mut file: &File, bytes: &[u8]) {
+    file.write_all(bytes).and_then(|()| file.set_modified(UNIX_EPOCH)).expect("written");
 }
 
 fn hash(bytes: &[u8]) -> String {

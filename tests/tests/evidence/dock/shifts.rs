@@ -41,7 +41,10 @@ fn r5_a_camera_is_described_sealed_and_wiped_only_if_the_configuration_says_so()
         json!([described["recorder"], described["officers"], described["captured_at"]]),
         json!(["A000042", ["110421"], "2026-03-01T10:00:08.000Z"])
     );
-    assert_eq!([&details["first_sequence"], &details["last_sequence"]], [1, 4]);
+    assert_eq!(
+        json!([details["first_sequence"], described["sequence"], details["last_sequence"]]),
+        json!([null, 4, null])
+    );
     let report = dock.developer.run(["recording", "check", text(described, "recording"), "--json"]);
     assert!(report.json().to_string().contains("missing-number"), "{report:?}");
 
@@ -128,4 +131,7 @@ fn a_second_gateway_reads_the_content_back() {
     let receipt = fs::read_to_string(&files_below(&scratch.path().join("state/receipts"))[0]);
     let entries = receipt.expect("read").matches("\nentry ").count();
     assert_eq!(entries, 2, "the seal and the read-back");
+    let (developer, purpose) = (cluster.cli(0), "check before the original is deleted");
+    let log = json!(developer.run_json_lines(&["log", "show", &developer.list_ids()[0]]));
+    assert!(log.to_string().contains(purpose), "the second gateway reads only some chunks: {log}");
 }

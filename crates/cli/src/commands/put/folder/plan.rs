@@ -5,12 +5,13 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_core::text;
+use custos_core::{Timestamp, text};
 use custos_exchange::{
     Times,
     archive::{self, Checksums, Entry, FileNames, Mapping},
     import::FILE_BYTES_MAX,
 };
+use custos_station::local::leftovers::is_leftover;
 use jiff::tz::TimeZone;
 use tokio::task::spawn_blocking;
 
@@ -26,16 +27,6 @@ use crate::{
     input_file,
     output::Console,
 };
-
-/// What operating systems leave on a disk, in lower case. Hidden files count, too.
-const SYSTEM_NAMES: [&str; 6] = [
-    "thumbs.db",
-    "desktop.ini",
-    "$recycle.bin",
-    "system volume information",
-    "lost+found",
-    "@eadir",
-];
 
 /// A file of the folder, a line of the table, or both.
 pub(super) struct Item {
@@ -114,7 +105,8 @@ fn read_table(args: &PutArgs, path: &Path, console: &Console) -> Result<Vec<Entr
     let zone = args.time_zone.clone().unwrap_or_else(TimeZone::system);
     let times = Times { zone, format: args.time_format.clone() };
     let bytes = input_file::read_bytes(path, FILE_BYTES_MAX, "; divide the table and the folder")?;
-    let inventory = archive::read(&bytes, args.sheet.as_deref(), &mapping, &times);
+    let now = Timestamp::from_millis(jiff::Timestamp::now().as_millisecond());
+    let inventory = archive::read(&bytes, args.sheet.as_deref(), &mapping, &times, now);
     let inventory = inventory.map_err(|error| input_file::invalid(path, error.to_string()))?;
     inventory.warnings.iter().for_each(|it| console.warn(&format!("{}: {it}", path.display())));
     let has_times = inventory.entries.iter().any(|it| it.fields.contains_key("captured_at"));
@@ -186,13 +178,15 @@ struct Planner {
 impl Planner {
     /// `unlisted` is the reason if a file needs a line.
     fn without_line(&self, file: &Found, unlisted: Option<&str>) -> Item {
-        let is_of_system = |it: &str| it.starts_with('.') || SYSTEM_NAMES.contains(&it);
         let is_receipt =
             file.name.ends_with(".receipt") && file.path.parent() == self.receipts.as_deref();
         let plan = if self.own.contains(&file.path) || is_receipt {
             Err(Verdict::new(Outcome::Skipped, "is read or written by this command"))
-        } else if file.name.to_lowercase().split('/').any(is_of_system) {
-            Err(Verdict::new(Outcome::Skipped, "is hidden, or belongs to the operating system"))
+        } else if file.name.split('/').any(is_leftover) {
+            Err(Verdict::new(
+                Outcome::Skipped,
+                "is hidden or temporary, or belongs to the operating system",
+            ))
         } else if let Some((outcome, reason)) = &file.obstacle {
             Err(Verdict::new(*outcome, reason))
         } else if let Some(reason) = unlisted {

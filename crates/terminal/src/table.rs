@@ -1,6 +1,5 @@
+use custos_core::text::printable;
 use unicode_width::UnicodeWidthStr;
-
-use crate::printable;
 
 /// Spaces between two columns.
 const GAP: &str = "  ";
@@ -13,27 +12,27 @@ enum Align {
 
 /// A cell, with the heading of its column.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Cell {
+pub struct Cell {
     heading: String,
     align: Align,
     text: String,
 }
 
 /// A row of a table. All rows have the same columns.
-pub(crate) type Row = Vec<Cell>;
+pub type Row = Vec<Cell>;
 
 /// Returns a cell of a left-aligned column.
-pub(crate) fn left(heading: impl Into<String>, value: impl ToString) -> Cell {
+pub fn left(heading: impl Into<String>, value: impl ToString) -> Cell {
     Cell { heading: heading.into(), align: Align::Left, text: printable::line(&value.to_string()) }
 }
 
 /// Returns a cell of a right-aligned column, for numbers.
-pub(crate) fn right(heading: impl Into<String>, value: impl ToString) -> Cell {
+pub fn right(heading: impl Into<String>, value: impl ToString) -> Cell {
     Cell { align: Align::Right, ..left(heading, value) }
 }
 
 /// Shows absent values as a dash.
-pub(crate) trait OrDash {
+pub trait OrDash {
     fn or_dash(&self) -> String;
 }
 
@@ -51,14 +50,14 @@ impl OrDash for String {
 
 /// A table that is printed page by page. Columns never become narrower than on the previous page.
 #[derive(Debug, Default)]
-pub(crate) struct Table {
+pub struct Table {
     /// In terminal cells, because an ideograph takes two. Empty before the first page.
     widths: Vec<usize>,
 }
 
 impl Table {
     /// Returns the lines of a page. The first page starts with the headings.
-    pub(crate) fn page(&mut self, rows: Vec<Row>) -> Vec<String> {
+    pub fn page(&mut self, rows: Vec<Row>) -> Vec<String> {
         let Some(first) = rows.first() else { return Vec::new() };
         let heading = |cell: &Cell| Cell { text: cell.heading.to_owned(), ..cell.clone() };
         let headings = self.widths.is_empty().then(|| first.iter().map(heading).collect());
@@ -86,15 +85,15 @@ impl Table {
 }
 
 /// Returns the lines of a table that has one page.
-pub(crate) fn lines(rows: Vec<Row>) -> Vec<String> {
+pub fn lines(rows: Vec<Row>) -> Vec<String> {
     Table::default().page(rows)
 }
 
 /// Names and values.
-pub(crate) type Fields = Vec<(&'static str, String)>;
+pub type Fields = Vec<(&'static str, String)>;
 
 /// Returns lines of names and aligned values. Values can have several lines.
-pub(crate) fn fields(fields: &[(&str, String)]) -> Vec<String> {
+pub fn fields(fields: &[(&str, String)]) -> Vec<String> {
     let width = fields.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     let mut lines = Vec::new();
     for (name, value) in fields {
@@ -107,7 +106,7 @@ pub(crate) fn fields(fields: &[(&str, String)]) -> Vec<String> {
 }
 
 /// Joins texts; a dash if there are none.
-pub(crate) fn joined(items: impl IntoIterator<Item: ToString>, separator: &str) -> String {
+pub fn joined(items: impl IntoIterator<Item: ToString>, separator: &str) -> String {
     let texts: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     texts.join(separator).or_dash()
 }
