@@ -15,7 +15,15 @@ ROOT = Path(__file__).resolve().parents[2]
 LONG = "CUSTOS_TEST_LONG" in os.environ
 LIMIT_SECONDS = 900 if LONG else 400
 STARTED = time.monotonic()
-OPERATIONS = ("docs/operating/operations.md", "docs/operating/backup-and-restore.md", "docs/operating/upgrade.md")
+OPERATIONS = (
+    "docs/operating/machines.md",
+    "docs/operating/kubernetes.md",
+    "docs/operating/operations.md",
+    "docs/operating/disks.md",
+    "docs/operating/monitoring.md",
+    "docs/operating/backup-and-restore.md",
+    "docs/operating/upgrade.md",
+)
 
 
 def say(text):

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const RULES: &str = include_str!("../../../deploy/kubernetes/components/monitoring/alerts.yaml");
 const DASHBOARD: &str =
     include_str!("../../../deploy/kubernetes/components/monitoring/dashboard.json");
-const GUIDE: &str = include_str!("../../../docs/operating/operations.md");
+const GUIDE: &str = include_str!("../../../docs/operating/monitoring.md");
 const RECOVERY: &str = "cluster/ledger/recovery";
 const LIMIT: Duration = Duration::from_secs(120);
 

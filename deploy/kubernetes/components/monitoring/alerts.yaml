@@ -1,4 +1,4 @@
-# docs/operating/operations.md says what to do for each alert. The part below `spec:` is a rule file of Prometheus.
+# docs/operating/monitoring.md says what to do for each alert. The part below `spec:` is a rule file of Prometheus.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata: {name: custos}
