@@ -20,7 +20,12 @@ fn sources(page: &str, heading: &str) -> Vec<BTreeSet<String>> {
     let pages_of = |item: &str| {
         let links = markdown::links(item);
         assert!(!links.is_empty(), "{page} names no page for: {item}");
-        links.iter().filter_map(|(_, link)| resolve(page, link)).collect()
+        links.iter().filter_map(|(_, link)| resolve(page, link)).map(in_english).collect()
     };
     list.replace("\n ", " ").lines().map(pages_of).collect()
+}
+
+/// A translation counts as the page that it translates.
+fn in_english(path: String) -> String {
+    path.replace("zh-CN/rules", "reference/rules").replace("zh-CN/", "guides/")
 }

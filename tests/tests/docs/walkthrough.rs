@@ -40,7 +40,7 @@ fn the_tutorial_shows_what_its_commands_print() {
 
 #[test]
 fn the_guide_for_custodians_shows_what_its_commands_print() {
-    follow(&["guides/custodian.md"], None);
+    follow(&["guides/command-line.md"], None);
 }
 
 #[test]
@@ -51,9 +51,9 @@ fn the_guide_for_stations_shows_what_its_commands_print() {
 #[test]
 fn the_guides_for_administrators_and_integrators_show_what_their_commands_print() {
     let Some(python) = tool_dir("CUSTOS_PYTHON_DIR") else {
-        return follow(&["guides/administrator.md"], None);
+        return follow(&["guides/server-by-hand.md"], None);
     };
-    follow(&["guides/administrator.md", "guides/integrator.md"], Some(python));
+    follow(&["guides/server-by-hand.md", "guides/integrator.md"], Some(python));
 }
 
 #[test]
