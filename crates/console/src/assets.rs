@@ -43,6 +43,7 @@ const ASSETS: &[(&str, &str)] = &assets![
     "custody.css",
     "downloads.js",
     "note_choices.js",
+    "help.css",
     "holds.js",
     "picture.js",
     "viewer.js",

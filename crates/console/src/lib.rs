@@ -1,4 +1,4 @@
-//! The console for browsers, and playback over HTTP (`docs/guides/console.md`, ADR 22).
+//! The console for browsers, and playback over HTTP (`docs/reference/console.md`, ADR 22).
 //!
 //! Owns URLs, cookies, HTML, and the scripts in `assets/`. Must not know sockets and TLS, and
 //! decides nothing about access: each request asks the ledger through the gateway.
@@ -157,6 +157,9 @@ impl Console {
             .route("/links/{secret}/{resource}", get(links::serve))
             .route("/assets/{version}/{name}", get(assets::serve))
             .route("/worker.js", get(assets::worker))
+            .route("/help", get(pages::help::start))
+            .route("/help/{name}", get(pages::help::show))
+            .route("/help/pictures/{name}", get(pages::help::serve_picture))
             .route("/trust", get(pages::trust::show))
             .route("/trust/custos-ca.crt", get(pages::trust::download))
             .route("/stations/authority", get(joining::authority))

@@ -21,6 +21,7 @@ pub(crate) mod findings;
 pub(crate) mod first_steps;
 pub(crate) mod grant;
 pub(crate) mod grants;
+pub(crate) mod help;
 pub(crate) mod holds;
 pub(crate) mod home;
 mod import;
