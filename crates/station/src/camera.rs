@@ -159,7 +159,7 @@ impl Session {
                 return self.undock();
             }
             self.show(self.state());
-            if until == Until::Idle && !self.scan.expects_more {
+            if until == Until::Idle && !self.expects_more() {
                 return;
             }
             sleep(self.next_scan.saturating_duration_since(Instant::now())).await;
@@ -328,7 +328,17 @@ impl Session {
 
     /// Whether another attempt can achieve something now.
     pub(crate) fn has_work(&self) -> bool {
-        self.deferred.iter().any(|(_, outcome)| self.is_due(*outcome))
+        (self.is_settling() && self.next_scan <= Instant::now())
+            || self.deferred.iter().any(|(_, outcome)| self.is_due(*outcome))
+    }
+
+    fn is_settling(&self) -> bool {
+        self.scan.settling_files > 0 || self.expects_more()
+    }
+
+    /// Whether a single run should wait for files that are not complete yet.
+    pub(crate) fn expects_more(&self) -> bool {
+        self.scan.expects_more
     }
 
     /// Drops the deferred jobs whose files were replaced or removed, as when a card is swapped.
@@ -377,10 +387,7 @@ impl Session {
         };
         let states = self.deferred.iter().map(of_job);
         let states = states
-            .chain(
-                (self.scan.settling_files > 0 || self.scan.expects_more)
-                    .then_some(CameraState::Working),
-            )
+            .chain(self.is_settling().then_some(CameraState::Working))
             .chain(self.scan.left_out.iter().map(of_left_out))
             .chain((!self.scan.unreadable.is_empty()).then_some(CameraState::Failed));
         states.max().unwrap_or(CameraState::Finished)

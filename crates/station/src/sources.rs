@@ -19,6 +19,7 @@ use crate::{
     disks, joined,
     local::names::{readable_path, valid_name},
     profile::Profiles,
+    treatment::Hidden,
 };
 
 pub(crate) const POLL: Duration = Duration::from_millis(500);
@@ -111,7 +112,12 @@ fn cameras_in(station: &Station, folder: &Path, profiles: &Profiles) -> Vec<Path
     let mut list = || -> io::Result<()> {
         for entry in fs::read_dir(folder)? {
             let (path, kind) = entry.and_then(|it| Ok((it.path(), it.file_type()?)))?;
-            match profiles.is_ignored(&readable_path(&path)) {
+            let name = readable_path(&path);
+            let is_footage = |it: Hidden| it.is_footage(&path, profiles).unwrap_or(false);
+            let is_hidden_footage = kind.is_file()
+                && !profiles.is_excluded(&name)
+                && Hidden::of(folder, &path).is_some_and(is_footage);
+            match profiles.is_ignored(&name) && !is_hidden_footage {
                 true => {}
                 false if kind.is_dir() => cameras.push(path),
                 false => stray = Some(name_of(&path)),

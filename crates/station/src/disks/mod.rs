@@ -206,7 +206,7 @@ pub(crate) async fn serve(station: Arc<Station>, number: usize, path: PathBuf, u
                 }
             }
         }
-        if until == Until::Idle {
+        if until == Until::Idle && (retry_at.is_some() || !session.expects_more()) {
             return;
         }
         sleep(POLL).await;

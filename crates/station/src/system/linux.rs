@@ -13,7 +13,7 @@ use std::{
 };
 
 use rustix::{
-    fs::{Access, AtFlags, CWD, RenameFlags, accessat, fstatfs, renameat_with, statvfs},
+    fs::{Access, AtFlags, CWD, RenameFlags, accessat, fstatfs, major, renameat_with, statvfs},
     io::Errno,
 };
 
@@ -27,13 +27,16 @@ const DOOMED: &str = ".custos-deleting.";
 /// NFS, three kinds of SMB, 9p, Ceph and the shared folders of VirtualBox.
 const SHARED_FILE_SYSTEMS: [u32; 7] =
     [0x6969, 0x517b, 0xff53_4d42, 0xfe53_4d42, 0x0102_1997, 0x00c3_6400, 0x786f_4256];
+/// Without a block device, such as in sshfs or virtiofs, its files can have writers elsewhere too.
+const FUSE: u32 = 0x6573_5546;
 
 impl Held {
     /// Returns `None` if a program has the file open for writing.
     pub(crate) fn open(path: &Path) -> io::Result<Option<Self>> {
         let file = File::open(path)?;
-        if SHARED_FILE_SYSTEMS.contains(&(fstatfs(&file)?.f_type as u32)) {
-            let doubt = "they are on the share of another machine";
+        let (kind, device) = (fstatfs(&file)?.f_type as u32, file.metadata()?.dev());
+        if SHARED_FILE_SYSTEMS.contains(&kind) || (kind == FUSE && major(device) == 0) {
+            let doubt = "they are on the share of another machine or program";
             return Ok(Some(Self { file, doubt: Some(doubt.to_owned()) }));
         }
         // A writer that breaks the lease would send SIGIO, which ends a process. SIGURG is ignored.

@@ -17,10 +17,11 @@ fn footage_is_reported_whatever_its_name_or_folder_is() {
         dock.write(&format!("dock/bay/{name}"), &video(name));
     }
     dock.write("dock/bay/DCIM/._REC0002.MP4.tmp", b"\0\x05\x16\x07\0\x02\0\0Mac OS X");
+    dock.write("dock/.stray.mp4", &video("stray"));
     let run = dock.once(&format!("delete = true\n{}", CAMERAS.replace("0s", "1s")));
-    run.expect_exit(6).expect_message(&hidden);
+    run.expect_exit(6).expect_message(&hidden).expect_message(&["stray.mp4 is not uploaded"]);
     assert!(!run.stderr.contains("._") && !run.stderr.contains("safe to remove"), "{run:?}");
-    assert_eq!(dock.files("dock").len(), 7);
+    assert_eq!(dock.files("dock").len(), 8);
     dock.expect_problem("footage-hidden");
 
     let check =
