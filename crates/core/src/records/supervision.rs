@@ -1,4 +1,4 @@
-//! Random checks, reviews and their findings (rules R16, R17); see `docs/guides/supervision.md`.
+//! Random checks, reviews and their findings (rules R16, R17); see `docs/reference/supervision.md`.
 
 use serde::{Deserialize, Serialize};
 

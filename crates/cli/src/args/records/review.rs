@@ -16,7 +16,7 @@ Examples:
   custos sample show S1
 
 A sample is drawn from the video and audio that was sealed in the period. Nobody can choose
-or foresee the result, and anybody can recompute it: see docs/guides/supervision.md. Reviewers find
+or foresee the result, and anybody can recompute it: see docs/reference/supervision.md. Reviewers find
 it in the console under Reviews.
 
 JSON of `draw` and `ls`, one line per sample. Of `show`, one object: sample, items
@@ -123,7 +123,7 @@ pub(crate) enum FindingCommand {
         /// The case whose file has the fault
         #[arg(long)]
         case: Option<String>,
-        /// The violated rule, such as R5; docs/guides/supervision.md lists them
+        /// The violated rule, such as R5; docs/reference/supervision.md lists them
         #[arg(long)]
         rule: Rule,
         /// What is wrong
