@@ -38,9 +38,9 @@ fn the_agent_and_put_seal_nothing_that_a_file_server_leaves_and_an_empty_file_wa
         dock.write(&format!("dock/{name}"), &video(name));
     }
     dock.write("dock/~$report.docx", b"owner");
-    dock.developer
-        .run(["put", &dock.path("dock").to_string_lossy()])
-        .expect_message(&["temporary"]);
+    let put = dock.developer.run(["put", &dock.path("dock").to_string_lossy()]);
+    let report = String::from_utf8_lossy(&put.expect_exit(0).stdout);
+    assert_eq!(report.matches("is hidden or temporary").count(), 5, "{report}");
     assert!(dock.sealed().is_empty());
 
     dock.write("dock/late.mp4", b"");
