@@ -21,12 +21,18 @@ fn r5_a_camera_is_described_sealed_and_wiped_only_if_the_configuration_says_so()
     }
     dock.write("dock/bay/.Trashes/old.mp4", b"ignored");
     dock.write("outside/private.mp4", b"behind a link");
-    std::os::unix::fs::symlink(dock.path("outside"), dock.path("dock/bay/link")).expect("linked");
+    let mut left = vec![".Trashes/old.mp4", "settings.ini"];
+    // Wine lists a link of Linux without the tag by which Windows marks a link.
+    if dock.wine.is_none() {
+        std::os::unix::fs::symlink(dock.path("outside"), dock.path("dock/bay/link"))
+            .expect("linked");
+        left.insert(1, "link/private.mp4");
+    }
 
     for sealed in [6, 0] {
         let kept = dock.once(&format!("jobs = 1\n{CAMERAS}"));
         assert_eq!(kept.expect_exit(0).json(), json!({"sealed": sealed, "deleted": 0}));
-        assert_eq!(dock.files("dock").len(), 8);
+        assert_eq!(dock.files("dock").len(), 5 + left.len());
     }
     let evidence = dock.evidence();
     let show = |name: &str| {
@@ -50,8 +56,8 @@ fn r5_a_camera_is_described_sealed_and_wiped_only_if_the_configuration_says_so()
 
     let wiped = dock.once(&format!("delete = true\n{CAMERAS}"));
     assert_eq!(wiped.expect_exit(0).json(), json!({"sealed": 0, "deleted": 5}));
-    let left = [".Trashes/old.mp4", "link/private.mp4", "settings.ini"];
-    assert_eq!(dock.files("dock"), left.map(|it| dock.path("dock/bay").join(it)));
+    let left = Vec::from_iter(left.into_iter().map(|it| dock.path("dock/bay").join(it)));
+    assert_eq!(dock.files("dock"), left);
     assert_eq!(dock.sealed(), sorted(hashes));
     let log = json!(dock.developer.run_json_lines(&["log", "show", text(&last, "evidence_id")]));
     assert!(log.to_string().contains("check before the original is deleted"), "{log}");
