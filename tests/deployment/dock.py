@@ -279,6 +279,18 @@ def a_locked_card_is_uploaded_and_reported(dock):
 
 
 @scenario()
+def hidden_footage_is_uploaded_and_a_trash_is_reported(dock):
+    dock.configure()
+    hidden = {it: video() for it in ("DCIM/.pending-1798000000-VID.mp4", "LOST.DIR/48213", "DCIM/REC0001.TMP")}
+    trash = {".Trashes/501/REC0003.MP4": video()}
+    card = Card("exfat", hidden | trash)
+    dock.serve(card, "failed")
+    assert "footage-hidden" in dock.problems() and card.files() == trash, dock.problems()
+    expect_stored(hidden)
+    card.expect_clean()
+
+
+@scenario()
 def a_damaged_card_gets_the_error_of_its_own_file_system(dock):
     dock.configure()
     card = Card("vfat", recording())

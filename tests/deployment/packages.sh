@@ -126,6 +126,10 @@ in_qemu() {
     if [ -z "${CUSTOS_PACKAGE_DIR:-}" ]; then
         "$XTASK" package --kind local --binaries "$CUSTOS_BIN_DIR" --output packages
     fi
+    isolated dock_cameras
+}
+
+dock_cameras() {
     python3 -B "${script%/*}/dock.py" "${CUSTOS_PACKAGE_DIR:-packages}"/*.deb
 }
 

@@ -101,7 +101,7 @@ fn the_archive_uploads_and_plays_without_avx2() {
 #[ignore = "only with --long, because it boots a virtual machine"]
 fn the_shipped_units_serve_usb_cards_in_qemu() {
     if tool_dir("CUSTOS_GUEST_DIR").is_some() {
-        run("isolated in_qemu", None);
+        run("in_qemu", None);
     }
 }
 
