@@ -378,6 +378,7 @@ def a_server_in_the_guest_seals_a_camera_and_is_backed_up(dock):
 
     guest.run("useradd --system custos-backup; install -d -o custos-backup /etc/custos-backup /srv/backup/custos")
     guest.run("custos ca issue backup --dir custos-keep --role backup --endpoint https://dock:7400")
+    guest.run(f"{setup} key add custos-keep/backup.pem")
     guest.run("install -o custos-backup custos-keep/ca.pem custos-keep/backup.* /etc/custos-backup")
     guest.run("systemctl start custos-backup")
 
