@@ -132,7 +132,8 @@ class WebServices(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if self.path == "/ping":
             emit({"to": "monitor"})
-        self.answer(202 if self.path == "/ping" else 404, "")
+        replies = {"/ping": (202, ""), "/deleted": (200, "OK (not found)"), "/paused": (200, {"ok": False})}
+        self.answer(*replies.get(self.path, (404, "")))
 
     def answer(self, status, reply):
         self.send_response(status)

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use serde_json::Value;
 use tokio::{sync::watch, time::sleep};
 use tracing::warn;
 
@@ -33,9 +34,20 @@ pub(super) async fn run(
     }
 }
 
+/// Monitors can answer a call for a deleted check with status 200.
+fn refusal(body: &[u8]) -> Option<&'static str> {
+    let json: Value = serde_json::from_slice(body).unwrap_or_default();
+    let known = ["OK (not found)", "OK (rate limited)"];
+    let words = known.into_iter().find(|it| body.starts_with(it.as_bytes()));
+    words.or((json["ok"] == false).then_some("`ok` is false"))
+}
+
 pub(super) async fn call(url: &str, language: Language) -> Result<(), String> {
     let cause = match web_client().get_response(url).await {
-        Ok(response) if (200..300).contains(&response.status) => return Ok(()),
+        Ok(response) if (200..300).contains(&response.status) => {
+            let Some(words) = refusal(&response.body) else { return Ok(()) };
+            format!("status {}, but the monitor has not counted it: {words}", response.status)
+        }
         Ok(response) => format!("status {}", response.status),
         Err(error) => error.reason,
     };

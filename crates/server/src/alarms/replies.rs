@@ -40,10 +40,12 @@ pub(super) fn check(webhook: Webhook<'_>, response: &WebResponse) -> Result<(), 
     let (text, json) = (text.trim(), text.parse::<Value>().unwrap_or_default());
     let code = ["errcode", "code", "StatusCode"].iter().find_map(|key| json[*key].as_i64());
     let is_confirmed = match format {
-        // A robot behind another address says that the type of the message is missing.
-        Json => webhook.stated_format.is_some() || !code.is_some_and(means_wrong_format),
+        // There can be a robot behind another address.
+        Json => webhook.stated_format.is_some() || !code.is_some_and(is_refusal_of_robot),
         DingTalk | WeCom | Feishu => code == Some(0),
         Slack => text == "ok" || json["ok"] == true || json["success"] == true,
+        // A page comes from a firewall, or asks to sign in.
+        Teams if text.to_ascii_lowercase().contains("<html") => false,
         Teams => matches!(text, "" | "1") || status == 202 || webhook.may_be_own_workflow(),
     };
     if is_confirmed && (200..300).contains(&status) {
@@ -59,6 +61,10 @@ pub(super) fn check(webhook: Webhook<'_>, response: &WebResponse) -> Result<(), 
     Err(Failure { cause, advice: advice(format, status, code, text) })
 }
 
+fn is_refusal_of_robot(code: i64) -> bool {
+    [DingTalk, WeCom, Feishu].into_iter().any(|it| advice(it, 200, Some(code), "").is_some())
+}
+
 fn means_wrong_format(code: i64) -> bool {
     matches!(code, 19_002 | 40_008 | 40_035 | 300_001 | 400_105)
 }
@@ -70,6 +76,7 @@ fn advice(format: WebhookFormat, status: u16, code: Option<i64>, text: &str) -> 
             Some(ADDRESS)
         }
         (DingTalk, 130_101 | 410_100) | (WeCom, 45_009) | (Feishu, 11_232) => Some(RATE),
+        (Json, code) if is_refusal_of_robot(code) => Some(FORMAT),
         (_, code) if means_wrong_format(code) => Some(FORMAT),
         _ if status == 429 || text.contains("HTTP error 429") => Some(RATE),
         _ => matches!(status, 401 | 403 | 404 | 410).then_some(ADDRESS),

@@ -66,15 +66,17 @@ fn a_refusal_is_an_error_with_advice_whatever_its_status() {
         (CONNECTOR, "busy", "", ["429", "too many"]),
         ("/workflows/old-secret", TRIGGER, "", ["status 400", "suspended"]),
         ("/forwarded?key=", "plain", "", ["40008", "webhook_format"]),
+        ("/forwarded?key=", "old-secret", "", ["93000", "webhook_format"]),
+        ("/firewall/workflows/old-secret", TRIGGER, "", ["no confirmation", "blocked"]),
         ("/firewall/robot/send?access_token=", "old-secret", "", ["no confirmation", "blocked"]),
     ] {
         let run = send_test(&scratch, &format!("[alarms]\nwebhook = '{web}{path}{rest}'\n{more}"));
         assert!(!run.expect_exit(6).expect_message(&words).stderr.contains("old-secret"));
     }
-    let run = send_test(&scratch, &format!("alarms.heartbeat = '{web}/old-secret'"));
-    assert!(
-        !run.expect_exit(6).expect_message(&["heartbeat", "404"]).stderr.contains("old-secret")
-    );
+    for (path, words) in [("old-secret", "404"), ("deleted", "not found"), ("paused", "false")] {
+        let run = send_test(&scratch, &format!("alarms.heartbeat = '{web}/{path}'"));
+        assert!(!run.expect_exit(6).expect_message(&["heartbeat", words]).stderr.contains(path));
+    }
     assert_eq!(receivers.lines().len(), 1);
 }
 
