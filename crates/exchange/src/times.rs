@@ -69,8 +69,13 @@ impl Times {
         let [first, last] = [from, until].map(|it| self.local(it).map(|it| it.date()));
         let millis = until.as_millis() - from.as_millis();
         (first != last && millis > NIGHT_MILLIS_MAX).then(|| {
-format!("{} is read as a time on the next day, so the period lasts {}; correct it, or add its date", quoted(end), Length(millis))
-})
+            format!(
+                "{} is read as a time on the next day, so the period lasts {}; correct it, or add \
+                 its date",
+                quoted(end),
+                Length(millis)
+            )
+        })
     }
 
     /// Warns of a time without an offset that the zone has twice, or not at all.

@@ -161,7 +161,10 @@ async fn work_once(station: &Arc<Station>) -> Result<(), StationError> {
     let (board, waiting) = (station.board.snapshot(), health::compose(station).waiting_files);
     let faults =
         [problem::UNREADABLE, problem::MOUNT_FAILED, problem::CARD_READ_ONLY, problem::NOT_DELETED];
+    let shared = station.clone();
+    let has_strays = crate::blocking(move || sources::has_stray_footage(&shared)).await;
     if waiting == 0
+        && !has_strays
         && board.cameras.iter().all(|it| it.state == CameraState::Finished)
         && !board.problems.iter().any(|it| faults.contains(&it.kind.as_str()))
     {

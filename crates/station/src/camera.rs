@@ -265,7 +265,11 @@ impl Session {
                 .left_out
                 .iter()
                 .map(|(path, it)| fault(it.problem(), &**path, it.reason(scan.left_out.len())));
-            overdue.chain(left_out).chain(unreadable).collect()
+            let links = scan.links.iter().map(|path| {
+                let detail = "is a link, so nothing behind it is uploaded";
+                fault(problem::NOT_UNDERSTOOD, &**path, detail.to_owned())
+            });
+            overdue.chain(left_out).chain(unreadable).chain(links).collect()
         };
         let (board, new) = (&self.station.board, faults(new));
         for (kind, subject) in faults(&self.scan).into_keys().filter(|it| !new.contains_key(it)) {

@@ -56,7 +56,7 @@ pub fn check(folder: &Path, config: &Config, profile: Option<&str>) -> Result<Ch
     let (mut check, mut files) = (Check::default(), Vec::new());
     let visit = |path: std::path::PathBuf, met| {
         let read = match met {
-            Met::Ignored => return check.ignored.push(relative(&path)),
+            Met::Link | Met::Ignored => return check.ignored.push(relative(&path)),
             Met::File => Found::read(&path),
             Met::Unreadable(error) => Err(error),
         };

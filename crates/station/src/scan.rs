@@ -105,7 +105,9 @@ fn sample(file: &File, size: u64) -> io::Result<[u8; 16]> {
 /// What a walk has met at a path.
 pub(crate) enum Met {
     File,
-    /// Also links and devices, which are never followed.
+    /// It is never followed.
+    Link,
+    /// Also devices.
     Ignored,
     Unreadable(io::Error),
 }
@@ -124,6 +126,7 @@ pub(crate) fn walk(
                 match is_ignored(&path) {
                     false if kind.is_dir() => folders.push(path),
                     false if kind.is_file() => visit(path, Met::File),
+                    false if kind.is_symlink() => visit(path, Met::Link),
                     _ => visit(path, Met::Ignored),
                 }
             }
@@ -153,6 +156,7 @@ pub(crate) struct Scan {
     pub(crate) overdue: Vec<(Arc<Path>, String)>,
     pub(crate) left_out: Vec<(Arc<Path>, LeftOut)>,
     pub(crate) unreadable: Vec<(PathBuf, io::Error)>,
+    pub(crate) links: Vec<PathBuf>,
 }
 
 #[derive(Debug)]
@@ -198,11 +202,11 @@ impl Scanner {
 
     pub(crate) fn scan(&mut self) -> io::Result<Scan> {
         let now = Instant::now();
-        let mut scan = Scan { unreadable: self.list()?, ..Scan::default() };
+        let mut scan = self.list()?;
         let has_vanished = |(_, it): &(PathBuf, io::Error)| it.kind() == io::ErrorKind::NotFound;
         // After a loose contact, the camera is back with the files that the first list has missed.
         if scan.unreadable.iter().any(has_vanished) {
-            scan.unreadable = self.list()?;
+            scan = self.list()?;
             scan.unreadable.retain(|it| !has_vanished(it));
         }
         let incomplete = self.incomplete(now, &mut scan);
@@ -240,8 +244,8 @@ impl Scanner {
         }
     }
 
-    /// Brings the lists of files up to date. Returns what cannot be read.
-    fn list(&mut self) -> io::Result<Vec<(PathBuf, io::Error)>> {
+    /// Brings the lists of files up to date. Returns the links, and what cannot be read.
+    fn list(&mut self) -> io::Result<Scan> {
         let Self { camera, watched, taken, finished, left_out, hasher } = self;
         let (mut earlier, were_finished) = (mem::take(watched), mem::take(finished));
         earlier.extend(left_out.drain());
@@ -286,19 +290,20 @@ impl Scanner {
                 || camera.profiles.is_excluded(&readable_path(it))
                 || matches!(camera.attachment, Attachment::Inbox) && has_copies(&name_of(it))
         };
-        let mut unreadable = Vec::new();
+        let mut scan = Scan::default();
         walk(root, is_skipped, |path, met| {
             let error = match met {
                 Met::File => watch(&path).err(),
-                Met::Ignored => None,
+                Met::Link if Hidden::of(root, &path).is_none() => return scan.links.push(path),
+                Met::Link | Met::Ignored => None,
                 Met::Unreadable(error) => Some(error)
                     .filter(|it| !treatment::is_private(it) || Hidden::of(root, &path).is_none()),
             };
-            unreadable.extend(error.map(|it| (path, it)));
+            scan.unreadable.extend(error.map(|it| (path, it)));
         })?;
         // A part of a camera would be joined to other recordings than the whole.
         root.metadata()?;
-        Ok(unreadable)
+        Ok(scan)
     }
 
     /// Returns the files that had changed lately when the scan began, or are open for writing.

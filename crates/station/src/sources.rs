@@ -17,7 +17,10 @@ use crate::{
     camera::{Attachment, Camera, Session},
     config::FolderConfig,
     disks, joined,
-    local::names::{readable_path, valid_name},
+    local::{
+        kind,
+        names::{readable_path, valid_name},
+    },
     profile::Profiles,
     treatment::Hidden,
 };
@@ -106,10 +109,17 @@ pub(crate) fn name_of(path: &Path) -> String {
     valid_name(&readable_path(path.file_name().map_or(path, Path::new)))
 }
 
-/// Returns the folders in a folder, and reports the files beside them.
-fn cameras_in(station: &Station, folder: &Path, profiles: &Profiles) -> Vec<PathBuf> {
-    let (mut cameras, mut stray) = (Vec::new(), None);
-    let mut list = || -> io::Result<()> {
+/// What a folder with `cameras = true` contains.
+#[derive(Default)]
+struct Bays {
+    cameras: Vec<PathBuf>,
+    /// The files beside them.
+    strays: Vec<PathBuf>,
+}
+
+impl Bays {
+    fn list(folder: &Path, profiles: &Profiles) -> io::Result<Self> {
+        let mut bays = Self::default();
         for entry in fs::read_dir(folder)? {
             let (path, kind) = entry.and_then(|it| Ok((it.path(), it.file_type()?)))?;
             let name = readable_path(&path);
@@ -119,20 +129,39 @@ fn cameras_in(station: &Station, folder: &Path, profiles: &Profiles) -> Vec<Path
                 && Hidden::of(folder, &path).is_some_and(is_footage);
             match profiles.is_ignored(&name) && !is_hidden_footage {
                 true => {}
-                false if kind.is_dir() => cameras.push(path),
-                false => stray = Some(name_of(&path)),
+                false if kind.is_dir() => bays.cameras.push(path),
+                false => bays.strays.push(path),
             }
         }
-        Ok(())
-    };
-    let subject = readable_path(folder);
-    match (list(), stray) {
-        (Err(error), _) => station.board.report(problem::UNREADABLE, &subject, error),
-        (_, Some(name)) => {
-            let detail = format!("{name} is not uploaded, because it is not in a camera's folder");
+        bays.strays.sort();
+        Ok(bays)
+    }
+}
+
+/// Returns the folders in a folder, and reports the files beside them.
+fn cameras_in(station: &Station, folder: &Path, profiles: &Profiles) -> Vec<PathBuf> {
+    let (subject, bays) = (readable_path(folder), Bays::list(folder, profiles));
+    match bays.as_ref().map(|it| it.strays.as_slice()) {
+        Err(error) => station.board.report(problem::UNREADABLE, &subject, error),
+        Ok([]) => station.resolved(&subject),
+        Ok([first, others @ ..]) => {
+            let name = name_of(first);
+            let more = match others.len() {
+                0 => String::new(),
+                count => format!("; the same applies to {count} more"),
+            };
+            let detail =
+                format!("{name} is not uploaded, because it is not in a camera's folder{more}");
             station.board.report(problem::NOT_UNDERSTOOD, &subject, detail);
         }
-        _ => station.resolved(&subject),
     }
-    cameras
+    bays.unwrap_or_default().cameras
+}
+
+/// Whether recordings lie beside the folders of cameras. Blocks.
+pub(crate) fn has_stray_footage(station: &Station) -> bool {
+    station.config.folders.iter().filter(|it| it.cameras).any(|folder| {
+        let bays = Bays::list(&folder.path, &station.profiles(folder.profile.as_deref()));
+        bays.unwrap_or_default().strays.iter().any(|it| kind::of_file(it).is_audio_visual())
+    })
 }

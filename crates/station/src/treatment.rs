@@ -20,6 +20,8 @@ use crate::{
 
 /// Senders create a file long before they fill it. After this time, an empty file is taken as it is.
 const EMPTY_WAIT_MS: i64 = 86_400_000;
+/// A recovered file of this size counts as footage in any format, because makers have their own.
+const RECOVERED_BYTES_MIN: u64 = 1 << 20;
 
 /// Why a file is reported instead of uploaded. It holds no other file back.
 #[derive(Debug, Clone, Copy)]
@@ -108,7 +110,9 @@ impl Hidden {
         if self == Self::Unfinished && final_name(&name).is_some_and(fits) {
             return Ok(true);
         }
+        let is_recovered = name.split('/').any(|it| it.eq_ignore_ascii_case(RECOVERED));
         match File::open(path) {
+            Ok(file) if is_recovered && file.metadata()?.len() >= RECOVERED_BYTES_MIN => Ok(true),
             Ok(file) => kind::is_recording(&file),
             Err(error) if is_private(&error) => Ok(fits(&name)),
             Err(error) => Err(error),

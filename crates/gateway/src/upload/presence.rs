@@ -9,7 +9,8 @@ use super::listing::Listing;
 use crate::{Gateway, GatewayError, misplaced_shards::CONCURRENT_DISKS_MAX};
 
 impl Gateway {
-    /// Returns the receipt of earlier evidence, if the disks list enough shards of each chunk.
+    /// Returns the receipt of earlier evidence, if the disks list enough shards of each chunk, and can
+    /// read those of the first, the middle and the last one.
     pub(super) async fn repeat_receipt(
         &self,
         record: &EvidenceRecord,
@@ -47,9 +48,16 @@ impl Gateway {
         let mut listing =
             Listing::new(self.store(disk), (record.placement_group, record.evidence_id));
         let mut shards = Vec::new();
-        for number in 0..record.manifest_root().chunks {
-            let listed = listing.take_chunk(ChunkIndex(number)).await;
-            shards.extend(listed.iter().map(|it| (ChunkIndex(number), it.entry.key.slot)));
+        let chunks = record.manifest_root().chunks;
+        for number in 0..chunks {
+            // A listing comes from an index, which outlives the files of a disk.
+            let is_sample = [0, chunks / 2, chunks - 1].contains(&number);
+            for listed in listing.take_chunk(ChunkIndex(number)).await {
+                let key = listed.entry.key;
+                if !is_sample || self.store(disk).read(&key).await.is_ok() {
+                    shards.push((key.chunk, key.slot));
+                }
+            }
         }
         shards.retain(|(_, slot)| usize::from(slot.0) < record.profile.total());
         shards

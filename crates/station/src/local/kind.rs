@@ -41,8 +41,12 @@ fn of_content(path: &Path) -> Option<EvidenceKind> {
 
 /// Whether the content is video or audio, or the rest of a recording that was cut off.
 pub(crate) fn is_recording(file: &File) -> io::Result<bool> {
-    let size = file.metadata()?.len();
-    block_of(file, 0)?;
+    // RealMedia, Wave64 and AC-3. They are too short to decide the kind of evidence.
+    const LIKELY_STARTS: [&[u8]; 3] = [b".RMF", b"riff\x2e\x91", b"\x0b\x77"];
+    let (size, head) = (file.metadata()?.len(), block_of(file, 0)?);
+    if LIKELY_STARTS.iter().any(|it| head.starts_with(it)) {
+        return Ok(true);
+    }
     let mut read_block = |number| block_of(file, number).ok();
     Ok(match custos_media::kind_of(size, &mut read_block) {
         Some(kind) => kind.is_audio_visual(),

@@ -17,16 +17,28 @@ fn footage_is_reported_whatever_its_name_or_folder_is() {
         dock.write(&format!("dock/bay/{name}"), &video(name));
     }
     dock.write("dock/bay/DCIM/._REC0002.MP4.tmp", b"\0\x05\x16\x07\0\x02\0\0Mac OS X");
-    dock.write("dock/.stray.mp4", &video("stray"));
+    dock.write("dock/bay/LOST.DIR/1", &vec![7; 1 << 20]);
+    dock.write("dock/bay/LOST.DIR/2", b".RMF\0\0\0\x12");
     let run = dock.once(&format!("delete = true\n{}", CAMERAS.replace("0s", "1s")));
-    run.expect_exit(6).expect_message(&hidden).expect_message(&["stray.mp4 is not uploaded"]);
+    run.expect_exit(6).expect_message(&hidden).expect_message(&["DIR/1: ", "DIR/2: "]);
     assert!(!run.stderr.contains("._") && !run.stderr.contains("safe to remove"), "{run:?}");
-    assert_eq!(dock.files("dock").len(), 8);
+    assert_eq!(dock.files("dock").len(), 9);
     dock.expect_problem("footage-hidden");
 
     let check =
         dock.developer.run_json(&["station", "check", &dock.path("dock/bay").to_string_lossy()]);
-    assert_eq!(check["warnings"].as_array().map(Vec::len), Some(hidden.len()), "{check}");
+    assert_eq!(check["warnings"].as_array().map(Vec::len), Some(hidden.len() + 2), "{check}");
+}
+
+#[test]
+fn footage_beside_the_folders_of_cameras_is_counted_and_leaves_a_run_unfinished() {
+    let dock = Dock::new("dock-strays");
+    dock.write("dock/notes.txt", b"bay 3 is broken");
+    dock.once(CAMERAS).expect_exit(0).expect_message(&["notes.txt is not uploaded"]);
+    for name in ["dock/.a.mp4", "dock/b.mp4"] {
+        dock.write(name, &video(name));
+    }
+    dock.once(CAMERAS).expect_exit(6).expect_message(&["a.mp4 is not uploaded", "2 more"]);
 }
 
 #[test]

@@ -97,6 +97,19 @@ fn a_kept_file_is_not_passed_over_when_the_disks_have_lost_it() {
 }
 
 #[test]
+#[ignore = "only with --long, because the agent waits for the disks"]
+fn a_kept_file_is_uploaded_again_when_its_shards_are_listed_but_damaged() {
+    let dock = Dock::new("dock-rotten");
+    let sealed = dock.write(&format!("dock/bay/{}", segment(1)), &video(vec![7; 2 << 20]));
+    dock.once(CAMERAS).expect_exit(0);
+    let mut random = SeededRandom::draw();
+    (0..6).for_each(|it| flip_bits(&dock.cluster.disk_dir(it), &mut random));
+    dock.once(CAMERAS).expect_message(&["evidence-lost"]);
+    let newest = dock.developer.list_ids().pop().expect("listed");
+    assert_eq!(hash(&dock.developer.run(["get", &newest]).stdout), sealed);
+}
+
+#[test]
 fn a_kept_file_is_uploaded_again_if_the_ledger_lacks_it_and_waits_if_nobody_answers() {
     let (first, second) = (Dock::new("dock-forgotten"), Dock::new("dock-restored"));
     let hash = first.write(&format!("dock/bay/{}", segment(1)), &video("one"));

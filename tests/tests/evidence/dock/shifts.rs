@@ -33,6 +33,7 @@ fn r5_a_camera_is_described_sealed_and_wiped_only_if_the_configuration_says_so()
         let kept = dock.once(&format!("jobs = 1\n{CAMERAS}"));
         assert_eq!(kept.expect_exit(0).json(), json!({"sealed": sealed, "deleted": 0}));
         assert_eq!(dock.files("dock").len(), 5 + left.len());
+        assert_eq!(kept.stderr.contains("bay/link: is a link"), dock.wine.is_none(), "{kept:?}");
     }
     let evidence = dock.evidence();
     let show = |name: &str| {
