@@ -93,8 +93,9 @@ def verdict(invalid_code, *command):
 
 
 def compare(expected, page, *arguments):
+    command = ["verify"] if Path(arguments[0]).is_dir() else ["receipt", "verify"]
     verdicts = {
-        "custos": verdict(5, CUSTOS, "verify", *arguments),
+        "custos": verdict(5, CUSTOS, *command, *arguments),
         "verify.py": verdict(1, sys.executable, ROOT / "docs/verifiers/verify.py", *arguments),
         "verify.html": page,
     }
