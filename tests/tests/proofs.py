@@ -133,9 +133,14 @@ class Authority(http.server.BaseHTTPRequestHandler):
         pass
 
 
+# OpenSSL rejects a request while another one rewrites the file with the serial number.
+STAMPING = threading.Lock()
+
+
 def stamp(query, certificate):
     reply = "openssl", "ts", "-reply", "-config", "tsa.cnf", "-queryfile", query, "-signer", certificate, "-inkey", "signer.key"
-    return subprocess.run(reply, capture_output=True, check=True).stdout
+    with STAMPING:
+        return subprocess.run(reply, capture_output=True, check=True).stdout
 
 
 def create_authority():
