@@ -332,8 +332,17 @@ impl Session {
 
     /// Whether another attempt can achieve something now.
     pub(crate) fn has_work(&self) -> bool {
-        (self.is_settling() && self.next_scan <= Instant::now())
-            || self.deferred.iter().any(|(_, outcome)| self.is_due(*outcome))
+        self.deferred.iter().any(|(_, outcome)| self.is_due(*outcome))
+    }
+
+    /// Scans a drive that other programs can write to, if that is due. Returns whether there is news.
+    pub(crate) async fn look_again(&mut self) -> bool {
+        if self.camera.is_private() || Instant::now() < self.next_scan {
+            return false;
+        }
+        let before = self.state();
+        self.scan().await;
+        self.state() != before || !self.queue.is_empty()
     }
 
     fn is_settling(&self) -> bool {

@@ -169,7 +169,11 @@ pub(crate) async fn serve(station: Arc<Station>, number: usize, path: PathBuf, u
     let mut session = Session::new(station.clone(), camera.clone());
     let (mut retry_at, mut is_known) = (Some(Instant::now()), config.profile.is_some());
     while session.is_docked().await {
-        if retry_at.map_or_else(|| session.has_work(), |it| it <= Instant::now()) {
+        let is_due = match retry_at {
+            Some(time) => time <= Instant::now(),
+            None => session.has_work() || session.look_again().await,
+        };
+        if is_due {
             session.show(CameraState::Working);
             let visit = async {
                 if !is_known {

@@ -23,6 +23,7 @@ use windows_sys::Win32::{
 };
 
 use super::{Held, Space};
+use crate::scan::Stamp;
 
 impl Held {
     /// Returns `None` if a program has the file open for writing.
@@ -41,14 +42,24 @@ impl Held {
 
     /// Deletes the file, also if it is read-only, as cameras mark their important recordings.
     pub(crate) fn delete(self, path: &Path) -> io::Result<bool> {
-        let permissions = self.file.metadata()?.permissions();
+        let metadata = self.file.metadata()?;
+        let permissions = metadata.permissions();
         if permissions.readonly() {
             let mut writable = permissions.clone();
             #[allow(clippy::permissions_set_readonly_false, reason = "it grants no right here")]
             writable.set_readonly(false);
             fs::set_permissions(path, writable)?;
         }
-        let Err(error) = delete_on_close(&self.file) else { return Ok(true) };
+        let Err(error) = delete_on_close(&self.file) else {
+            drop(self);
+            // The deletion happens when the handle is closed, which reports no failure.
+            return match File::open(path).and_then(|it| it.metadata()) {
+                Ok(left) if Stamp::of(&left) == Stamp::of(&metadata) => {
+                    Err(io::Error::other("a file is still there after its deletion"))
+                }
+                _ => Ok(true),
+            };
+        };
         if permissions.readonly() {
             fs::set_permissions(path, permissions)?;
         }
