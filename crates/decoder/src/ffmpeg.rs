@@ -65,7 +65,7 @@ impl Ffmpeg {
         let about = match sandbox.run(Program::new(&ffmpeg).arg("-codecs"), &Control::interactive())
         {
             Err(error) if error.reason.is_permanent() => {
-                return Err(unusable("does not run; it must be ffmpeg itself, not a script"));
+                return Err(unusable("does not run; it is broken, or only a script around ffmpeg"));
             }
             about => about?,
         };
@@ -219,10 +219,8 @@ impl Recording {
         let threads = control.threads().to_string();
         let input = format!("-nostdin -filter_threads 1 -threads {threads} {input}");
         let program = self.program(&self.tool.ffmpeg, &input).args(output.split_whitespace());
-        self.tool
-            .sandbox
-            .stream(program.args(["-threads", &threads, "pipe:1"]), control, stdout)
-            .map(drop)
+        let program = program.args(["-threads", &threads, "pipe:1"]);
+        self.tool.build.check_end(&self.tool.sandbox.stream(program, control, stdout)?.stderr)
     }
 
     /// As [`Self::run`], for a small output.

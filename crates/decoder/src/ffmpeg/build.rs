@@ -46,6 +46,18 @@ impl Build {
         if self.has_x264 { Ok(()) } else { self.lacks("encoder", "libx264") }
     }
 
+    /// ffmpeg reports success also where it has stopped at a part of the file that it cannot read, as
+    /// version 9 does where an Ogg file changes its sample rate.
+    pub(super) fn check_end(&self, messages: &str) -> Result<()> {
+        if messages.contains("Error during demuxing: Not yet implemented") {
+            let version = &self.version;
+            return Err(Reason::ToolFault.because(format!(
+                "{version} cannot read this file to its end; another version may"
+            )));
+        }
+        Ok(())
+    }
+
     fn lacks(&self, part: &str, name: &str) -> Result<()> {
         let version = &self.version;
         Err(Reason::ToolFault

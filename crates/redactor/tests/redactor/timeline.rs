@@ -425,7 +425,10 @@ fn joined_files_are_whole_or_refused() {
             .map(|it| it.probe().duration.as_secs_f64().round())
             .map_err(|it| it.reason)
     };
-    assert_eq!(join([16_000, 44_100].map(|it| format!("sine=r={it}:d=2 -f ogg"))), Ok(4.0));
+    let ogg = join([16_000, 44_100].map(|it| format!("sine=r={it}:d=2 -f ogg")));
+    // ffmpeg 9 cannot read the second part.
+    let may_refuse = env::var("CUSTOS_TEST_FFMPEG").is_ok_and(|it| it.contains("newest"));
+    assert!(ogg == Ok(4.0) || (may_refuse && ogg == Err(Reason::ToolFault)), "{ogg:?}");
     let streams =
         [256, 512].map(|it| format!("testsrc2=64x48:d=1 -mpegts_start_pid {it} -f mpegts"));
     assert_eq!(join(streams), Err(Reason::Unmappable));
