@@ -366,7 +366,7 @@ def the_unit_works_with_the_lists_of_an_old_systemd(dock):
 @scenario()
 def a_server_in_the_guest_seals_a_camera_and_is_backed_up(dock):
     guest, setup = dock.guest, "CUSTOS_CONNECT_FOR=120s custos --config /etc/custos/admin/setup.toml --json"
-    guest.run("systemctl stop custos-station; rm -r /etc/custos-station /var/lib/custos-station")
+    guest.run("systemctl stop custos-station; rm -rf /etc/custos-station /var/lib/custos-station")
     guest.run(f"custosd init --yes --host dock; systemctl is-active custosd; {setup} unit add city --title City")
     dock.join(json.loads(guest.run(f"{setup} station invite dock --unit city 2>/dev/null"))["command"])
     dock.configure()

@@ -7,6 +7,7 @@ import {
 } from '../harness.mjs';
 import { openChromium, verify } from './driver.mjs';
 
+process.env.CUSTOS_MEDIA = 'on';
 await startServer();
 // Qt has no decoder for H.264.
 const [page] = await Promise.all([openChromium(87), registerAgency(), ffmpeg(words('-f lavfi -i testsrc2=s=320x240:r=10:d=6,hue=s=0 -c:v libvpx -b:v 500k video.webm'))]);
@@ -29,6 +30,8 @@ await step('people sign in, and open each of their screens', async () => {
   for (const person of ['wang.fei', 'li.na']) {
     await page.goto((await custos(person, 'login')).url);
     await page.waitFor('#home');
+    // Otherwise the next `goto` would take the end of this load for its own.
+    await until('the page is loaded', () => page.evaluate(() => document.readyState === 'complete'));
     const screens = await page.evaluate(() => [...document.querySelectorAll('#tabs a')].map((it) => it.href));
     assert(screens.length > 5);
     for (const url of screens) {
@@ -65,7 +68,10 @@ await step('a video plays and gets a note', async () => {
   await page.savePicture('player');
 });
 
-await step('the editor of masks opens', async () => {
+// For a video, the editor would play a copy in H.264.
+await step('the editor of masks opens a photo', async () => {
+  await ffmpeg(words('-i video.webm -frames:v 1 photo.png'));
+  await page.goto(`${origin}/evidence/${await upload('photo.png', IN_CASE)}`);
   await page.click('#start-redaction');
   for (const name of ['name', 'purpose']) await page.fill(`#redact [name=${name}]`, 'Court');
   await page.click('#redact .primary');
