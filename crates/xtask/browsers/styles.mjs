@@ -37,8 +37,11 @@ function featuresOf(node, { rule, block, declaration }) {
       return inFlex.length > 0 ? inFlex : [`${property}.${node.name}`];
     }
     case 'PseudoClassSelector':
-    case 'PseudoElementSelector':
-      return [`css.selectors.${node.name}${node.name === 'not' && node.children.first.children.size > 1 ? '.selector_list' : ''}`];
+    case 'PseudoElementSelector': {
+      // A browser without lists in `:not` takes only one simple selector there.
+      const negated = node.name === 'not' && node.children.first.children;
+      return [`css.selectors.${node.name}${negated && (negated.size > 1 || negated.first.children.size > 1) ? '.selector_list' : ''}`];
+    }
     default: return [];
   }
 }

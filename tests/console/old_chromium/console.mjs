@@ -24,6 +24,7 @@ async function expectVerifiedVideo() {
   await page.waitFor('.screen .is-verified');
   await seek(page, 3.05);
   await expectFrame(page, frames, 30);
+  assert(!await page.isShown('.waits'), 'no notice covers the picture');
 }
 
 await step('people sign in, and open each of their screens', async () => {
