@@ -38,7 +38,7 @@ pub(crate) enum Failure {
 }
 
 #[derive(Template)]
-#[template(path = "failure.html")]
+#[template(path = "shared/failure.html")]
 struct FailurePage<'a> {
     page: Page,
     code: &'a str,
@@ -49,7 +49,7 @@ struct FailurePage<'a> {
 
 /// A rejected value of a form that is sent as a query. The form shows it with `{{ problem|safe }}`.
 #[derive(Template, Default)]
-#[template(path = "problem.html")]
+#[template(path = "shared/problem.html")]
 pub(crate) struct Problem {
     message: &'static str,
     field: String,

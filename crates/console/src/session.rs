@@ -174,7 +174,7 @@ pub(crate) async fn require(
 }
 
 #[derive(Template)]
-#[template(path = "sign_in.html")]
+#[template(path = "account/sign_in.html")]
 struct SignInPage {
     page: Page,
     /// A link must not replace this person's session unnoticed.

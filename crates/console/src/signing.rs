@@ -319,7 +319,7 @@ pub(crate) fn confirmation(page: &Page, records: &[Record]) -> String {
 }
 
 #[derive(Template)]
-#[template(path = "sign_outside.html")]
+#[template(path = "approvals/sign_outside.html")]
 struct SignOutside {
     page: Page,
 }

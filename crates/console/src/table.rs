@@ -9,7 +9,7 @@ use crate::page::Page;
 
 /// A template shows it with `{{ table|safe }}`. All texts in it are escaped.
 #[derive(Template)]
-#[template(path = "table.html")]
+#[template(path = "shared/table.html")]
 pub(crate) struct Table {
     page: Page,
     headings: Vec<&'static str>,

@@ -59,13 +59,13 @@ pub(crate) fn signed_in_routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "invitation.html")]
+#[template(path = "account/invitation.html")]
 struct InvitationPage {
     page: Page,
 }
 
 #[derive(Template)]
-#[template(path = "account.html")]
+#[template(path = "account/account.html")]
 struct AccountPage {
     page: Page,
     account: Option<AccountStatus>,

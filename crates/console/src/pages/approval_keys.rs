@@ -22,7 +22,7 @@ use crate::{
 };
 
 #[derive(Template)]
-#[template(path = "approval_keys.html")]
+#[template(path = "approvals/approval_keys.html")]
 struct KeysScreen {
     page: Page,
     viewer: String,

@@ -52,7 +52,7 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "approvals.html")]
+#[template(path = "approvals/approvals.html")]
 struct ApprovalsScreen {
     page: Page,
     /// If it is unconfirmed, and the viewer may confirm it.

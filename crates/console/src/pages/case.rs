@@ -36,7 +36,7 @@ const FILE_RULES: [Rule; 9] = [
 ];
 
 #[derive(Template)]
-#[template(path = "case.html")]
+#[template(path = "cases/case.html")]
 struct CaseScreen {
     page: Page,
     case: Case,

@@ -37,7 +37,7 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "cases.html")]
+#[template(path = "cases/cases.html")]
 struct CasesScreen {
     page: Page,
     query: Form,

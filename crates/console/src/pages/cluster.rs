@@ -19,7 +19,7 @@ use crate::{
 const SCALE_MIN: u64 = 1 << 20;
 
 #[derive(Template)]
-#[template(path = "cluster.html")]
+#[template(path = "cluster/cluster.html")]
 struct ClusterScreen {
     page: Page,
     status: ClusterStatus,

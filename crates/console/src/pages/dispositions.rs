@@ -37,14 +37,14 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "dispositions.html")]
+#[template(path = "retention/dispositions.html")]
 struct ListScreen {
     page: Page,
     table: Table,
 }
 
 #[derive(Template)]
-#[template(path = "disposition.html")]
+#[template(path = "retention/disposition.html")]
 struct DispositionScreen {
     page: Page,
     it: Disposition,
@@ -57,7 +57,7 @@ struct DispositionScreen {
 }
 
 #[derive(Template)]
-#[template(path = "certificate.html")]
+#[template(path = "retention/certificate.html")]
 struct Certificate<'a> {
     page: Page,
     it: &'a Disposition,

@@ -31,7 +31,7 @@ const ENTRIES_MAX: usize = 200;
 const CONCURRENT_MAX: usize = 6;
 
 #[derive(Template)]
-#[template(path = "evidence.html")]
+#[template(path = "evidence/evidence.html")]
 struct EvidenceScreen {
     page: Page,
     item: Item,

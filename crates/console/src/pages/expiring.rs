@@ -34,7 +34,7 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "expiring.html")]
+#[template(path = "retention/expiring.html")]
 struct ExpiringScreen {
     page: Page,
     expired: Vec<Item>,

@@ -15,7 +15,7 @@ use crate::{
 const ENTRIES_MAX: usize = 200;
 
 #[derive(Template)]
-#[template(path = "finding.html")]
+#[template(path = "supervision/finding.html")]
 struct FindingScreen {
     page: Page,
     finding: ReviewFinding,

@@ -31,7 +31,7 @@ use crate::{
 const ROWS_MAX: usize = 12;
 
 #[derive(Template)]
-#[template(path = "first_steps.html")]
+#[template(path = "start/first_steps.html")]
 struct FirstSteps {
     page: Page,
     questions: [Question; 3],

@@ -37,7 +37,7 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "grant.html")]
+#[template(path = "grants/grant.html")]
 struct GrantScreen {
     page: Page,
     /// As in the path: `G1+G2`.

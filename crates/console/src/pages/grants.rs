@@ -37,7 +37,7 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "grants.html")]
+#[template(path = "grants/grants.html")]
 struct GrantsScreen {
     page: Page,
     to_decide: Vec<GrantRow>,

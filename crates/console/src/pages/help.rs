@@ -189,7 +189,7 @@ fn anchor(heading: &str) -> String {
 }
 
 #[derive(Template)]
-#[template(path = "help.html")]
+#[template(path = "start/help.html")]
 struct HelpScreen {
     page: Page,
     heading: &'static str,

@@ -30,7 +30,7 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "holds.html")]
+#[template(path = "retention/holds.html")]
 struct HoldsScreen {
     page: Page,
     rows: Vec<HoldRow>,

@@ -109,7 +109,7 @@ fn own(page: &Page) -> Vec<Row> {
 }
 
 #[derive(Template)]
-#[template(path = "home.html")]
+#[template(path = "start/home.html")]
 struct HomeScreen {
     page: Page,
     unit: Option<String>,

@@ -68,7 +68,7 @@ impl Contents {
 }
 
 #[derive(Template)]
-#[template(path = "note_choices.html")]
+#[template(path = "grants/note_choices.html")]
 struct NoteChoices {
     page: Page,
     preview: Option<PackagePreview>,

@@ -32,7 +32,7 @@ use crate::{
 };
 
 #[derive(Template)]
-#[template(path = "people.html")]
+#[template(path = "directory/people.html")]
 struct PeopleScreen {
     page: Page,
     units: Units,

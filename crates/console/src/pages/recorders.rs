@@ -21,7 +21,7 @@ use crate::{
 };
 
 #[derive(Template)]
-#[template(path = "recorders.html")]
+#[template(path = "directory/recorders.html")]
 struct RecordersScreen {
     page: Page,
     query: Form,

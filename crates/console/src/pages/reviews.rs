@@ -80,7 +80,7 @@ impl Progress {
 }
 
 #[derive(Template)]
-#[template(path = "reviews.html")]
+#[template(path = "supervision/reviews.html")]
 struct ReviewsScreen {
     page: Page,
     permissions: Permissions,
@@ -139,7 +139,7 @@ fn below(mut all: Vec<OrgUnit>, top: Option<String>) -> Vec<OrgUnit> {
 }
 
 #[derive(Template)]
-#[template(path = "sample.html")]
+#[template(path = "supervision/sample.html")]
 struct SampleScreen {
     page: Page,
     calendar: Calendar,
@@ -189,7 +189,7 @@ pub(crate) async fn next(Path(id): Path<String>, visit: Visit) -> Result<Respons
 }
 
 #[derive(Template)]
-#[template(path = "review.html")]
+#[template(path = "supervision/review.html")]
 struct ReviewScreen {
     page: Page,
     item: Item,

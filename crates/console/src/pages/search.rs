@@ -38,7 +38,7 @@ const RARE_FILTERS: [&str; 10] = [
 ];
 
 #[derive(Template)]
-#[template(path = "search.html")]
+#[template(path = "evidence/search.html")]
 struct SearchScreen {
     page: Page,
     query: Form,

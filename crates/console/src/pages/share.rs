@@ -22,7 +22,7 @@ use crate::{
 };
 
 #[derive(Template)]
-#[template(path = "share_code.html")]
+#[template(path = "grants/share_code.html")]
 struct CodeScreen {
     page: Page,
     agency: String,
@@ -32,7 +32,7 @@ struct CodeScreen {
 }
 
 #[derive(Template)]
-#[template(path = "share.html")]
+#[template(path = "grants/share.html")]
 struct ShareScreen {
     page: Page,
     screens: Vec<Screen>,

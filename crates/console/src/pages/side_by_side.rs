@@ -19,7 +19,7 @@ use crate::{
 const SCREENS_MAX: usize = 4;
 
 #[derive(Template)]
-#[template(path = "side_by_side.html")]
+#[template(path = "evidence/side_by_side.html")]
 struct SideBySideScreen {
     page: Page,
     title: String,

@@ -13,7 +13,7 @@ const PAGE_ITEMS: usize = 10;
 const SHOWN_MOMENTS: usize = 3;
 
 #[derive(Template)]
-#[template(path = "spoken.html")]
+#[template(path = "evidence/spoken.html")]
 pub(super) struct Spoken {
     page: Page,
     results: Vec<(Item, Vec<Moment>)>,

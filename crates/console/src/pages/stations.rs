@@ -28,7 +28,7 @@ use crate::{
 const RULES_MAX: usize = 50;
 
 #[derive(Template)]
-#[template(path = "stations.html")]
+#[template(path = "filing/stations.html")]
 struct StationsScreen {
     page: Page,
     stations: Stations,

@@ -320,7 +320,7 @@ struct Bar {
 
 /// It shows what was typed, also if that selects nothing.
 #[derive(Template)]
-#[template(path = "statistics_form.html")]
+#[template(path = "supervision/statistics_form.html")]
 struct SelectionForm<'a> {
     page: Page,
     query: &'a Form,
@@ -355,14 +355,14 @@ impl<'a> SelectionForm<'a> {
 }
 
 #[derive(Template)]
-#[template(path = "statistics_rejected.html")]
+#[template(path = "supervision/statistics_rejected.html")]
 struct RejectedScreen<'a> {
     page: Page,
     form: SelectionForm<'a>,
 }
 
 #[derive(Template)]
-#[template(path = "statistics.html")]
+#[template(path = "supervision/statistics.html")]
 struct StatisticsScreen<'a> {
     page: Page,
     form: SelectionForm<'a>,
@@ -465,7 +465,7 @@ pub(super) async fn units(visit: &Visit) -> Result<Vec<OrgUnit>, Failure> {
 }
 
 #[derive(Template)]
-#[template(path = "assessment.html")]
+#[template(path = "supervision/assessment.html")]
 struct AssessmentScreen {
     page: Page,
     selection: Selection,
@@ -532,7 +532,7 @@ pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
 }
 
 #[derive(Template)]
-#[template(path = "counted.html")]
+#[template(path = "supervision/counted.html")]
 struct RecordsScreen {
     page: Page,
     selection: Selection,

@@ -49,7 +49,7 @@ const LISTS: [(RecordList, [&str; 4]); 8] = [
 ];
 
 #[derive(Template)]
-#[template(path = "tasks.html")]
+#[template(path = "start/tasks.html")]
 struct TasksScreen {
     page: Page,
     /// Limits a list that is shown alone.

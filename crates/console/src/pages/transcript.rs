@@ -36,7 +36,7 @@ pub(crate) fn routes() -> Router<Console> {
 }
 
 #[derive(Template)]
-#[template(path = "transcript_lines.html")]
+#[template(path = "evidence/transcript_lines.html")]
 struct Panel {
     page: Page,
     id: EvidenceId,

@@ -20,7 +20,7 @@ use crate::{
 };
 
 #[derive(Template)]
-#[template(path = "trust.html")]
+#[template(path = "account/trust.html")]
 struct TrustScreen {
     page: Page,
     /// There are two while an authority is replaced, and none if another has signed for the console.

@@ -27,7 +27,7 @@ use crate::{
 const ODD_ZONES: [i32; 11] = [-570, -210, 210, 270, 330, 345, 390, 525, 570, 630, 765];
 
 #[derive(Template)]
-#[template(path = "units.html")]
+#[template(path = "directory/units.html")]
 struct UnitsScreen {
     page: Page,
     units: Units,

@@ -16,7 +16,7 @@ use crate::{
 };
 
 #[derive(Template)]
-#[template(path = "upload.html")]
+#[template(path = "evidence/upload.html")]
 struct UploadScreen {
     page: Page,
     query: Form,

@@ -105,7 +105,7 @@ struct Row {
 }
 
 #[derive(Template)]
-#[template(path = "import_preview.html")]
+#[template(path = "import/import_preview.html")]
 struct Preview<'a> {
     page: &'a Page,
     kind: Kind,
@@ -191,7 +191,7 @@ fn too_large() -> Failure {
 }
 
 #[derive(Template)]
-#[template(path = "import.html")]
+#[template(path = "import/import.html")]
 struct ImportScreen {
     page: Page,
     kind: Kind,

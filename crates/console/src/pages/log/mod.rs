@@ -31,7 +31,7 @@ const LOOKUPS_AT_ONCE: usize = 16;
 const READS_MAX: usize = 5;
 
 #[derive(Template)]
-#[template(path = "log.html")]
+#[template(path = "log/log.html")]
 struct LogScreen {
     page: Page,
     query: Form,

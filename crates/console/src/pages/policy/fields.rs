@@ -23,7 +23,7 @@ const LEADING: [&str; 7] =
     ["issuer", "id", "name", "case_type", "stage", "retention_days", "stages"];
 
 #[derive(Template)]
-#[template(path = "policy_field.html")]
+#[template(path = "policy/policy_field.html")]
 pub(super) struct Field<'a> {
     page: &'a Page,
     path: String,

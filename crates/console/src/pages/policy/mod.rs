@@ -46,7 +46,7 @@ const PARTS: [(&str, &str, &str); 8] = [
 ];
 
 #[derive(Template)]
-#[template(path = "policy.html")]
+#[template(path = "policy/policy.html")]
 struct PolicyScreen {
     page: Page,
     revision: Revision,

@@ -24,7 +24,7 @@ use crate::{
 };
 
 #[derive(Template)]
-#[template(path = "redaction_editor.html")]
+#[template(path = "redaction/editor.html")]
 struct EditorScreen {
     page: Page,
     details: RedactionDetails,

@@ -28,7 +28,7 @@ use crate::{
 const LAST_FRAME_MS: u64 = 40;
 
 #[derive(Template)]
-#[template(path = "redaction_release.html")]
+#[template(path = "redaction/release.html")]
 struct ReleaseScreen {
     page: Page,
     details: RedactionDetails,

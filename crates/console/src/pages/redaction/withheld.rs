@@ -12,7 +12,7 @@ use crate::{Console, failure::Failure, page::Page, pages::item::Screen};
 
 /// A template shows it with `{{ withheld|safe }}`.
 #[derive(Template)]
-#[template(path = "redaction_withheld.html")]
+#[template(path = "redaction/withheld.html")]
 pub(in crate::pages) struct Withheld {
     page: Page,
     /// The times of the original, if the copy has only a part of it.
