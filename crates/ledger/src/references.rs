@@ -18,8 +18,10 @@ use crate::{
     maintenance::PROTOCOL_2,
     stored::{
         cluster,
-        record_index::{self, SecondaryIndex},
-        revisions,
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
     },
 };
 

@@ -27,9 +27,12 @@ use crate::{
     maintenance::PROTOCOL_2,
     query::{PAGE_BYTES_MAX, page_items},
     stored::{
-        accounts::{self, Account, Credentials, Handle, Password},
-        clock::{self, Clock},
-        cluster, signatures,
+        access::{
+            accounts::{self, Account, Credentials, Handle, Password},
+            signatures,
+        },
+        cluster,
+        retention::clock::{self, Clock},
     },
     tokens::{self, TokenKind, public_key_info},
 };

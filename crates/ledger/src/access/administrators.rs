@@ -15,9 +15,12 @@ use crate::{
     maintenance::PROTOCOL_3,
     retention::policy,
     stored::{
-        cluster, people,
-        record_index::{self, SecondaryIndex},
-        revisions,
+        access::people,
+        cluster,
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
     },
 };
 

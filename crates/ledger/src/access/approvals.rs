@@ -26,10 +26,10 @@ use crate::{
     repair::RepairCommand,
     retention::settings,
     stored::{
-        clock::Clock,
+        access::signatures,
         cluster,
-        evidence::{self, EvidenceLifecycle},
-        signatures, uploads,
+        evidence::{self, EvidenceLifecycle, uploads},
+        retention::clock::Clock,
     },
     tokens::{CreateLink, TokenCommand},
 };

@@ -22,7 +22,7 @@ use crate::{
     cluster::maintenance_handlers,
     maintenance::PROTOCOL_2,
     proto,
-    stored::{clock::Clock, cluster, proposals, revisions},
+    stored::{access::proposals, cluster, records::revisions, retention::clock::Clock},
 };
 
 handlers! {

@@ -9,7 +9,11 @@ use super::{invitations, token_handlers};
 use crate::{
     Kv, KvRead,
     apply::context::find_grant,
-    stored::{clock::plus_ms, clock_tracking::Tracking, revisions, tokens},
+    stored::{
+        access::tokens,
+        records::revisions,
+        retention::{clock::plus_ms, clock_tracking::Tracking},
+    },
     tokens::{SESSION_SECONDS_MAX, Token, TokenKind},
 };
 
@@ -39,7 +43,7 @@ pub(crate) fn move_tokens_forward(kv: &mut impl Kv, tracking: &mut Tracking, ste
 /// Takes the tokens along on a step back, except those that end with a grant that stays. The grants
 /// must be moved first. Invitations go along too.
 pub(crate) fn move_tokens_back(kv: &mut impl Kv, step_ms: i64) {
-    crate::stored::join_codes::move_all(kv, step_ms);
+    crate::stored::filing::join_codes::move_all(kv, step_ms);
     invitations::move_ends(kv, step_ms);
     for token in tokens::all(kv) {
         if !ends_with_grant(kv, &token) {
@@ -50,7 +54,7 @@ pub(crate) fn move_tokens_back(kv: &mut impl Kv, step_ms: i64) {
 
 /// Deletes the tokens that are not valid at a time.
 pub(crate) fn end_tokens(kv: &mut impl Kv, time: Timestamp) {
-    crate::stored::join_codes::delete_if(kv, |it| it.expires_at <= time);
+    crate::stored::filing::join_codes::delete_if(kv, |it| it.expires_at <= time);
     for token in tokens::all(kv).iter().filter(|it| token_handlers::has_expired(it, time)) {
         tokens::delete(kv, token.id);
     }

@@ -18,7 +18,7 @@ use crate::{
     KvRead,
     evidence::queries::{sealed, summary_of},
     retention::dispositions::ITEMS_MAX,
-    stored::revisions,
+    stored::records::revisions,
 };
 
 /// The member of a statement that has the hash of the facts.

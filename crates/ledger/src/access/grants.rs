@@ -28,7 +28,7 @@ use crate::{
     },
     redaction::release,
     references,
-    stored::{clock::Clock, revisions},
+    stored::{records::revisions, retention::clock::Clock},
 };
 
 handlers! {

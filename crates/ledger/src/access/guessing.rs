@@ -8,8 +8,8 @@ use crate::{
     Kv, KvRead,
     apply::{checks::reject, context::CommandContext},
     stored::{
-        accounts::{self, Failures, Handle},
-        rejections,
+        access::accounts::{self, Failures, Handle},
+        apply::rejections,
     },
     tokens::{Account, id_of},
 };

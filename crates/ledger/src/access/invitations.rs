@@ -36,9 +36,10 @@ use crate::{
     kv::Overlay,
     proto,
     stored::{
-        accounts::{self, Account, Credentials, Handle, Invitation},
-        clock::{self, Clock},
-        cluster, revisions,
+        access::accounts::{self, Account, Credentials, Handle, Invitation},
+        cluster,
+        records::revisions,
+        retention::clock::{self, Clock},
     },
 };
 

@@ -28,11 +28,16 @@ use crate::{
     custody,
     retention::dispositions,
     stored::{
-        clock::{self, Clock},
+        access::{
+            signatures,
+            tokens::{self, TokenClass},
+        },
         cluster,
-        record_index::{self, SecondaryIndex},
-        revisions, signatures,
-        tokens::{self, TokenClass},
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
+        retention::clock::{self, Clock},
     },
 };
 

@@ -32,7 +32,7 @@ use crate::{
     stored::{
         derived::original_of,
         evidence::{self, EvidenceLifecycle},
-        revisions,
+        records::revisions,
     },
     supervision::{findings, reviews, samples},
     tokens::GetPermissions,

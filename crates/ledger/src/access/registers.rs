@@ -22,7 +22,7 @@ use crate::{
     references,
     stored::{
         cluster,
-        record_index::{self, SecondaryIndex},
+        records::record_index::{self, SecondaryIndex},
     },
 };
 
@@ -198,7 +198,7 @@ fn update_station(
     let record = Record::Station(station.clone());
     let outcome = context.save(kv, parameters, record)?;
     if !station.active {
-        crate::stored::join_codes::delete_if(kv, |it| it.station == station.id);
+        crate::stored::filing::join_codes::delete_if(kv, |it| it.station == station.id);
         keys::revoke_all(kv, context, &station.id, |role| role == Role::Station);
     }
     Ok(outcome)

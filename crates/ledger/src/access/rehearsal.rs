@@ -21,7 +21,7 @@ use crate::{
         dispatch,
     },
     kv::Overlay,
-    stored::{clock::Clock, proposals},
+    stored::{access::proposals, retention::clock::Clock},
 };
 
 /// A proposal that builds on more pending changes is checked only at its approval.

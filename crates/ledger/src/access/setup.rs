@@ -22,11 +22,13 @@ use crate::{
     },
     maintenance::PROTOCOL_3,
     stored::{
-        accounts,
-        clock::Clock,
-        cluster, people,
-        record_index::{self, SecondaryIndex},
-        revisions,
+        access::{accounts, people},
+        cluster,
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
+        retention::clock::Clock,
     },
 };
 

@@ -15,7 +15,7 @@ use crate::{
     cluster::operation::enter_change,
     retention::policy,
     sign_on::{Claims, KEYS_MAX, Provider, ProviderKey, SignOnState, is_secure, rejected},
-    stored::{cluster, maintenance},
+    stored::cluster::{self, maintenance},
     tokens::{EndSignOn, SignOn},
 };
 

@@ -14,7 +14,10 @@ use crate::{
     Command, Envelope, Kv, KvRead,
     apply::{checks::reject, context::CommandContext},
     maintenance::MaintenanceCommand,
-    stored::{clock::Clock, cluster, cluster_map, ledger_member, maintenance, settings},
+    stored::{
+        cluster::{self, cluster_map, ledger_member, maintenance},
+        retention::{clock::Clock, settings},
+    },
 };
 
 const SETTING: Setting = Setting::ConsoleApprovals;

@@ -19,8 +19,8 @@ use crate::{
     evidence::views,
     standing::judging,
     stored::{
-        clock::{self, Clock},
-        tokens::{self, TokenClass},
+        access::tokens::{self, TokenClass},
+        retention::clock::{self, Clock},
     },
     tokens::{
         Admission, CreateLink, GetToken, LINK_SECONDS_DEFAULT, LINK_SECONDS_MAX, Link, LinkTarget,

@@ -14,9 +14,11 @@ use crate::{
     apply::context::{effective_classification, find_case, metadata_of},
     references::Comparison,
     stored::{
-        evidence::{self, EvidenceLifecycle},
-        listing::{self, Listing},
-        revisions,
+        evidence::{
+            self, EvidenceLifecycle,
+            listing::{self, Listing},
+        },
+        records::revisions,
     },
 };
 

@@ -22,10 +22,10 @@ use crate::{
     references,
     retention::policy,
     stored::{
-        clock::{Clock, plus_ms},
         cluster,
         evidence::{self, EvidenceLifecycle},
-        revisions,
+        records::revisions,
+        retention::clock::{Clock, plus_ms},
     },
 };
 

@@ -18,7 +18,7 @@ use super::{
 use crate::{
     Kv, KvRead, Outcome,
     access::{changes, permissions::Permission},
-    stored::{clock::Clock, cluster},
+    stored::{cluster, retention::clock::Clock},
 };
 
 /// Executes one kind of command.
@@ -40,7 +40,7 @@ macro_rules! handlers {
                 &self,
                 kv: &mut impl $crate::Kv,
                 context: &$crate::apply::dispatch::RecordsContext<'_>,
-                _clock: &mut $crate::stored::clock::Clock,
+                _clock: &mut $crate::stored::retention::clock::Clock,
             ) -> Result<$crate::Outcome, custos_core::Rejection> {
                 $(let $clock = _clock;)?
                 $function(kv, context, $($clock,)? self)

@@ -35,7 +35,10 @@ use crate::{
     },
     retention::clock,
     stored::{
-        clock as stored_clock, clock::Clock, cluster::origin, derived::original_of, rejections,
+        apply::rejections,
+        cluster::origin,
+        derived::original_of,
+        retention::{clock as stored_clock, clock::Clock},
     },
     supervision::findings,
 };

@@ -22,9 +22,9 @@ use crate::{
     evidence::views,
     proto, retention,
     stored::{
-        clock::Clock,
-        request_memory::{self, RememberedResult},
-        uploads,
+        apply::request_memory::{self, RememberedResult},
+        evidence::uploads,
+        retention::clock::Clock,
     },
 };
 

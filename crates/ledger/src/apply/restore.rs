@@ -11,8 +11,8 @@ use custos_core::{
 use crate::{
     Command, KvRead,
     stored::{
-        clock::Clock,
         evidence::{self, EvidenceLifecycle},
+        retention::clock::Clock,
     },
     tokens::TokenCommand,
 };

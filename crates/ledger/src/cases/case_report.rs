@@ -19,8 +19,8 @@ use crate::{
     retention::settings,
     stored::{
         cluster,
-        listing::{self, Listing},
-        revisions,
+        evidence::listing::{self, Listing},
+        records::revisions,
     },
 };
 

@@ -16,8 +16,8 @@ use crate::{
     apply::context::{metadata_of, sealed},
     custody,
     stored::{
-        listing::{self, Listing},
-        revisions,
+        evidence::listing::{self, Listing},
+        records::revisions,
     },
 };
 

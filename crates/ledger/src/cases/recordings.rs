@@ -15,7 +15,7 @@ use crate::{
     apply::context::{known_case, sealed},
     catalogue::{CheckedSegments, Item, Reader, Recording},
     maintenance::PROTOCOL_2,
-    stored::{cluster, details},
+    stored::{cluster, evidence::details},
 };
 
 /// Most recordings of a response.

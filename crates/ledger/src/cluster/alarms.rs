@@ -12,7 +12,7 @@ use crate::{
     access::administrators,
     apply::checks::{check_count, check_line, reject},
     filing::stations,
-    stored::endorser_faults,
+    stored::custody::endorser_faults,
 };
 
 /// Longest text of an [`EndorserFault`].

@@ -10,7 +10,7 @@ use crate::{
     DAMAGE_ITEMS_MAX, DAMAGE_TEXT_BYTES_MAX, DamageRecord, Envelope, Kv, Outcome,
     apply::checks::{check_line, reject},
     custody::{self, NewEntry},
-    stored::damage,
+    stored::cluster::damage,
 };
 
 /// Records a damaged shard. Repeating the report changes nothing.

@@ -14,7 +14,7 @@ use crate::{
     DISKS_MAX, DISKS_PER_COMMAND_MAX, DISKS_PER_NODE_MAX, DiskClaim, Envelope, Kv, KvRead, Outcome,
     apply::checks::reject,
     repair::Readmission,
-    stored::{cluster, cluster_map, damage, group_items},
+    stored::cluster::{self, cluster_map, damage, group_items},
 };
 
 /// Includes removed disks, because those that a node replaces are removed automatically.

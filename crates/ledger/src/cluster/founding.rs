@@ -12,7 +12,10 @@ use crate::{
     apply::checks::{check_line, reject},
     custody::{self, NewEntry, Subject},
     retention::policy,
-    stored::{cluster, cluster_map, revisions},
+    stored::{
+        cluster::{self, cluster_map},
+        records::revisions,
+    },
 };
 
 /// Initializes the cluster with its custody log and its policy. Repeating the command changes

@@ -14,7 +14,7 @@ use crate::{
     apply::{checks::reject, context::CommandContext},
     custody::publish,
     retention::dispositions,
-    stored::{clock::Clock, ledger_member},
+    stored::{cluster::ledger_member, retention::clock::Clock},
 };
 
 /// Admits a ledger node with a new ID, or updates the member with this token. Repeating the command

@@ -22,7 +22,11 @@ use crate::{
         CERTIFICATE_TEXT_BYTES_MAX, MaintenanceCommand, MaintenanceStatus, UsedCertificate,
     },
     retention::policy,
-    stored::{clock, cluster, data_key::KekState, ledger_member, maintenance},
+    stored::{
+        cluster::{self, ledger_member, maintenance},
+        evidence::data_key::KekState,
+        retention::clock,
+    },
 };
 
 handlers! {

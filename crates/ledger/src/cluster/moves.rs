@@ -20,9 +20,8 @@ use crate::{
     holdings::Coverage,
     repair::{CancelMoves, REPAIR_ITEMS_MAX, ReportCopied, ReportSlot, SlotCondition},
     stored::{
-        cluster_map, damage,
+        cluster::{cluster_map, damage, group_items},
         evidence::{self, EvidenceLifecycle},
-        group_items,
     },
 };
 

@@ -9,7 +9,7 @@ use crate::{
     ABORT_REASON_BYTES_MAX, Envelope, Kv, KvRead, Outcome,
     apply::checks::{check_line, reject},
     custody::{self, NewEntry},
-    stored::cluster_map,
+    stored::cluster::cluster_map,
 };
 
 /// Longest name of a node or disk, and longest label: 64 bytes.

@@ -10,7 +10,7 @@ use custos_core::{
 use super::operation::{check_count, check_operator, enter_change};
 use crate::{
     Envelope, Kv, NewPlacementGroup, Outcome, PLACEMENT_GROUPS_MAX,
-    PLACEMENT_GROUPS_PER_COMMAND_MAX, apply::checks::reject, stored::cluster_map,
+    PLACEMENT_GROUPS_PER_COMMAND_MAX, apply::checks::reject, stored::cluster::cluster_map,
 };
 
 /// Adds placement groups. Repeating the command changes nothing, as long as none of them has

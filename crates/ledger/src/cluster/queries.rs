@@ -7,7 +7,7 @@ use crate::{
     DamagePage, GroupItem, GroupPage, KvRead, ListDamage, ListGroupItems,
     evidence::queries::shard_policy,
     query::page_items,
-    stored::{damage, group_items},
+    stored::cluster::{damage, group_items},
 };
 
 pub(crate) fn list_group(kv: &impl KvRead, page: &ListGroupItems) -> Result<GroupPage, Rejection> {

@@ -8,7 +8,7 @@ use super::operation::{NAME_BYTES_MAX, check_endpoint, check_name, check_operato
 use crate::{
     Envelope, Kv, KvRead, NODES_MAX, Outcome,
     apply::checks::{check_line, reject},
-    stored::cluster_map,
+    stored::cluster::cluster_map,
 };
 
 /// Adds a node to the cluster map, or updates it. Repeating the command changes nothing.

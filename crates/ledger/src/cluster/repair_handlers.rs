@@ -19,7 +19,7 @@ use crate::{
         BYTES_PER_SECOND_MIN, DELAY_SECONDS_MAX, DrainDisks, REPAIR_ITEMS_MAX, RemoveNode,
         RepairCommand, ReportAbsence, SetMaintenance, UpdateSettings,
     },
-    stored::{cluster_map, damage},
+    stored::cluster::{cluster_map, damage},
 };
 
 /// How a command has changed the cluster map.

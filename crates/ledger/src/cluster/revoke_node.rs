@@ -12,7 +12,10 @@ use super::{
 use crate::{
     Envelope, Kv, Outcome, REVOKED_NODES_MAX,
     apply::checks::reject,
-    stored::{clock::Clock, cluster_map, ledger_member},
+    stored::{
+        cluster::{cluster_map, ledger_member},
+        retention::clock::Clock,
+    },
 };
 
 /// Revokes the certificates of a node that were issued before, for example because it was stolen. A

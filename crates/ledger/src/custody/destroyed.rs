@@ -12,8 +12,9 @@ use crate::{
     custody,
     maintenance::PROTOCOL_2,
     stored::{
-        cluster, custody_log, inventories,
-        listing::{self, Listing},
+        cluster,
+        custody::{custody_log, inventories},
+        evidence::listing::{self, Listing},
     },
 };
 

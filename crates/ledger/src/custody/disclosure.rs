@@ -22,7 +22,7 @@ use crate::{
     },
     custody,
     maintenance::PROTOCOL_3,
-    stored::{cluster, custody_log, revisions},
+    stored::{cluster, custody::custody_log, records::revisions},
 };
 
 handlers! {

@@ -15,7 +15,7 @@ use crate::{
     proofs::{DisposedItem, DisposedItems, GetDisposedItems},
     retention::{queries::destruction_record, retention_status},
     stored::{
-        custody_log,
+        custody::custody_log,
         evidence::{self, EvidenceLifecycle},
     },
 };

@@ -15,7 +15,7 @@ use crate::{
     custody,
     references::Comparison,
     retention::retention_status,
-    stored::{
+    stored::custody::{
         custody_log,
         reach::{self, Scope},
     },

@@ -25,10 +25,13 @@ use crate::{
     evidence::views,
     maintenance::PROTOCOL_2,
     stored::{
-        clock, cluster, custody_log,
-        evidence::{self, EvidenceLifecycle},
-        inventories,
-        listing::{self, Listing},
+        cluster,
+        custody::{custody_log, inventories},
+        evidence::{
+            self, EvidenceLifecycle,
+            listing::{self, Listing},
+        },
+        retention::clock,
     },
 };
 

@@ -7,10 +7,12 @@ use super::{CustodyLeaf, NewEntry, Subject, entry::PrivatePart};
 use crate::{
     ConsistencyProof, Kv, KvRead, merkle,
     stored::{
-        clock::{self, Clock},
         cluster,
-        custody_log::{self, Tree},
-        reach::{self, Scope},
+        custody::{
+            custody_log::{self, Tree},
+            reach::{self, Scope},
+        },
+        retention::clock::{self, Clock},
     },
 };
 

@@ -15,7 +15,7 @@ use crate::{
     KvRead,
     access::reading::Reader,
     apply::context::{find_grant, known, sealed},
-    stored::{listing::Listing, revisions},
+    stored::{evidence::listing::Listing, records::revisions},
 };
 
 /// Requests a [`PackagePreview`]. Needs protocol 3.

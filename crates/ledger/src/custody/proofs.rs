@@ -15,8 +15,8 @@ pub use crate::evidence::read_back::has_failed_read_back;
 use crate::{
     KvRead, LedgerQuery, Query, QueryResponse,
     stored::{
-        custody_log::{self, Tree},
-        signatures::{self, Newest},
+        access::signatures::{self, Newest},
+        custody::custody_log::{self, Tree},
     },
 };
 

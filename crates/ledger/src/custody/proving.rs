@@ -31,9 +31,9 @@ use crate::{
     },
     query::PAGE_BYTES_MAX,
     stored::{
-        custody_log::{self, Tree},
+        access::signatures::{self, Newest},
+        custody::custody_log::{self, Tree},
         evidence::{self, EvidenceLifecycle},
-        signatures::{self, Newest},
     },
 };
 

@@ -15,8 +15,9 @@ use crate::{
     cluster::operation::check_operator,
     proofs::{Endorsement, LogState, Publication, checkpoint_at},
     stored::{
-        cluster, custody_log,
-        signatures::{self, Newest},
+        access::signatures::{self, Newest},
+        cluster,
+        custody::custody_log,
     },
 };
 

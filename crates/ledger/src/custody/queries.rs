@@ -8,7 +8,7 @@ use crate::{
     apply::checks::reject,
     custody,
     query::{PAGE_BYTES_MAX, page_items},
-    stored::custody_log,
+    stored::custody::custody_log,
 };
 
 /// Rejects a list that would reveal a record which the reader may not read.

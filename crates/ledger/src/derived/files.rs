@@ -34,10 +34,10 @@ use crate::{
     maintenance::PROTOCOL_3,
     redaction,
     stored::{
-        cluster, data_key,
+        cluster::{self, group_items},
         derived::{self as stored, DerivedState, DerivedUpload, original_of},
-        evidence::{self, DestroyedEvidence, EvidenceLifecycle},
-        group_items, redactions, uploads,
+        evidence::{self, DestroyedEvidence, EvidenceLifecycle, data_key, uploads},
+        redactions,
     },
 };
 

@@ -30,7 +30,7 @@ use crate::{
     holdings::Holding,
     maintenance::PROTOCOL_2,
     redaction,
-    stored::{clock, cluster, derived as stored},
+    stored::{cluster, derived as stored, retention::clock},
 };
 
 /// A job fails after this many attempts.

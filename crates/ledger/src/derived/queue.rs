@@ -21,7 +21,7 @@ use crate::{
     evidence::views,
     redaction::older,
     stored::{
-        custody_log,
+        custody::custody_log,
         derived::{DerivedState, Lane, LaneItem, Queue, StoredJob, counts},
         redactions,
     },

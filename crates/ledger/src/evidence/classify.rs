@@ -13,7 +13,7 @@ use crate::{
     apply::{checks::reject, context::CommandContext},
     custody,
     retention::settings,
-    stored::revisions,
+    stored::records::revisions,
 };
 
 /// The fields of a record that hold its classification.

@@ -24,9 +24,11 @@ use crate::{
     query::{records::Candidate, tasks},
     retention::settings,
     stored::{
-        medium_failures::{self, MediumFailure},
-        record_index::{self, SecondaryIndex},
-        revisions,
+        evidence::medium_failures::{self, MediumFailure},
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
     },
 };
 

@@ -15,7 +15,7 @@ use crate::{
         context::original,
         dispatch::{RecordsContext, handlers},
     },
-    stored::details as stored,
+    stored::evidence::details as stored,
 };
 
 handlers! {

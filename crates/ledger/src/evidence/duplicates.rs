@@ -19,10 +19,11 @@ use crate::{
     maintenance::PROTOCOL_2,
     references::is_registered,
     stored::{
-        cluster, cluster_map,
-        duplicates::{self as index, Description, Indexed},
-        group_items,
-        listing::{self, Listing},
+        cluster::{self, cluster_map, group_items},
+        evidence::{
+            duplicates::{self as index, Description, Indexed},
+            listing::{self, Listing},
+        },
     },
 };
 

@@ -19,7 +19,7 @@ use crate::{
         dispatch::{RecordsContext, handlers},
     },
     custody,
-    stored::inspections as stored,
+    stored::evidence::inspections as stored,
 };
 
 handlers! {

@@ -28,8 +28,8 @@ use crate::{
     filing,
     retention::{policy, retention_status},
     stored::{
-        listing::{self, Listing},
-        record_index, revisions,
+        evidence::listing::{self, Listing},
+        records::{record_index, revisions},
     },
 };
 

@@ -11,7 +11,7 @@ use crate::{
     apply::checks::reject,
     holdings::{Coverage, HOLDINGS_MAX, Holding, HoldingRequest, Verifier, copied_statement},
     repair::ReportCopied,
-    stored::cluster_map,
+    stored::cluster::cluster_map,
 };
 
 /// Checks that each chunk has enough signed shards. Holdings without a valid signature are ignored,

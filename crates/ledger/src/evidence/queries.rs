@@ -14,10 +14,12 @@ use crate::{
         records::{self, READ_MAX},
     },
     stored::{
-        clock,
-        evidence::{self, EvidenceLifecycle},
-        group_items,
-        listing::{self, Listing},
+        cluster::group_items,
+        evidence::{
+            self, EvidenceLifecycle,
+            listing::{self, Listing},
+        },
+        retention::clock,
     },
 };
 

@@ -21,8 +21,8 @@ use crate::{
     maintenance::CHARGE_BYTES,
     retention::policy,
     stored::{
-        evidence::{self, EvidenceLifecycle},
-        maintenance, uploads,
+        cluster::maintenance,
+        evidence::{self, EvidenceLifecycle, uploads},
     },
 };
 

@@ -12,7 +12,7 @@ use crate::{
     cluster::operation::check_name,
     custody::{self, NewEntry},
     proofs::ConfirmReadBack,
-    stored::{custody_log, signatures},
+    stored::{access::signatures, custody::custody_log},
 };
 
 /// Upload and read-back must be among so many first entries about the evidence.

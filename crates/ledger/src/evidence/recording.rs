@@ -14,7 +14,7 @@ use custos_core::{
 use crate::{
     KvRead,
     catalogue::{Item, agency_of, limits_at},
-    stored::listing::{self, Listing},
+    stored::evidence::listing::{self, Listing},
 };
 
 /// The findings of each checked segment, with what is known about the ends of its recording.

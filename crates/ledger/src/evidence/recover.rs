@@ -22,10 +22,10 @@ use crate::{
     derived::files,
     holdings::Coverage,
     stored::{
-        clock::Clock,
-        data_key,
-        evidence::{self, EvidenceLifecycle},
-        group_items, signatures, uploads,
+        access::signatures,
+        cluster::group_items,
+        evidence::{self, EvidenceLifecycle, data_key, uploads},
+        retention::clock::Clock,
     },
 };
 

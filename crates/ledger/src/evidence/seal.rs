@@ -31,12 +31,15 @@ use crate::{
     maintenance::CHARGE_BYTES,
     retention::{policy, retention_status},
     stored::{
-        clock::Clock,
-        custody_log, duplicates as content_index,
-        evidence::{self, EvidenceLifecycle},
-        filing::FilingState,
-        listing::{self, Listing},
-        record_index, recorder_seen, revisions, uploads,
+        custody::custody_log,
+        evidence::{
+            self, EvidenceLifecycle, duplicates as content_index,
+            listing::{self, Listing},
+            uploads,
+        },
+        filing::{FilingState, recorder_seen},
+        records::{record_index, revisions},
+        retention::clock::Clock,
     },
     supervision::samples,
 };
@@ -119,8 +122,8 @@ fn merge(
     details: &DescriptorDetails,
     original: &EvidenceRecord,
 ) {
-    let is_newly_marked =
-        details.important && !crate::stored::details::load(kv, original.evidence_id).important;
+    let is_newly_marked = details.important
+        && !crate::stored::evidence::details::load(kv, original.evidence_id).important;
     if is_newly_marked {
         crate::stored::filing::update(kv, original.evidence_id, |it| {
             it.filing.hold_undecided = true
@@ -181,7 +184,7 @@ pub(crate) fn complete(
     enter(kv, envelope, clock.time, &record, sampling, (recorder_key, holder), stored);
     inspections::save_first(kv, &policy, &record, stored.properties);
     if !stored.details.is_empty() {
-        crate::stored::details::save(kv, evidence_id, vec![stored.details.clone()]);
+        crate::stored::evidence::details::save(kv, evidence_id, vec![stored.details.clone()]);
     }
     listing::add(kv, Listing::All, evidence_id);
     if let Some(case) = &record.descriptor.case {

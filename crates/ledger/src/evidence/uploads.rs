@@ -26,10 +26,10 @@ use crate::{
     custody::{self, NewEntry},
     retention::{policy, retention_status},
     stored::{
-        clock::Clock,
-        cluster_map, data_key,
-        evidence::{self, AbortedUpload, EvidenceLifecycle},
-        group_items, signatures, uploads,
+        access::signatures,
+        cluster::{cluster_map, group_items},
+        evidence::{self, AbortedUpload, EvidenceLifecycle, data_key, uploads},
+        retention::clock::Clock,
     },
 };
 

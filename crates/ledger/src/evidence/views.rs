@@ -37,9 +37,10 @@ use crate::{
     retention::settings,
     standing::judging,
     stored::{
-        cluster, custody_log, data_key,
-        evidence::{self, EvidenceLifecycle},
-        revisions,
+        cluster,
+        custody::custody_log,
+        evidence::{self, EvidenceLifecycle, data_key},
+        records::revisions,
     },
     tokens::LinkTarget,
 };

@@ -17,7 +17,7 @@ use crate::{
     },
     references::registered,
     retention::policy,
-    stored::zones,
+    stored::evidence::zones,
 };
 
 handlers! {

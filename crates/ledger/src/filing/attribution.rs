@@ -18,7 +18,7 @@ use crate::{
     stored::{
         cluster,
         filing::{self, FilingState, Span},
-        revisions,
+        records::revisions,
     },
 };
 

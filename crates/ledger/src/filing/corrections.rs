@@ -26,7 +26,8 @@ use crate::{
     inspections,
     maintenance::PROTOCOL_3,
     stored::{
-        cluster, custody_log,
+        cluster,
+        custody::custody_log,
         filing::{self, FilingState},
     },
     supervision::findings::is_among,

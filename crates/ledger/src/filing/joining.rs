@@ -23,8 +23,8 @@ use crate::{
     proto::{self, internal},
     references,
     stored::{
-        clock::{self, Clock},
-        join_codes::{self, JoinCode},
+        filing::join_codes::{self, JoinCode},
+        retention::clock::{self, Clock},
     },
 };
 

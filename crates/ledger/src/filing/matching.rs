@@ -18,10 +18,10 @@ use crate::{
     evidence::queries::sealed,
     retention::policy,
     stored::{
-        custody_log,
+        custody::custody_log,
+        evidence::listing::{self, Listing},
         filing::{self, FilingState, Span},
-        listing::{self, Listing},
-        record_index, revisions,
+        records::{record_index, revisions},
     },
 };
 

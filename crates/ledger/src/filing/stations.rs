@@ -29,8 +29,8 @@ use crate::{
     references,
     retention::policy,
     stored::{
-        revisions,
-        stations::{self, StationHealth},
+        filing::stations::{self, StationHealth},
+        records::revisions,
     },
 };
 
@@ -176,7 +176,7 @@ fn judge(
 
 /// The gateway's estimate can lag behind the last command.
 fn latest(kv: &impl KvRead, estimate: Timestamp) -> Timestamp {
-    crate::stored::clock::load(kv).map_or(estimate, |it| it.time.max(estimate))
+    crate::stored::retention::clock::load(kv).map_or(estimate, |it| it.time.max(estimate))
 }
 
 pub(super) fn list(

@@ -29,7 +29,7 @@ use crate::{
     convert::field,
     custody::{self, queries::check_entries},
     proto::{self, internal},
-    stored::{custody_log, revisions},
+    stored::{custody::custody_log, records::revisions},
 };
 
 /// A summary has four bytes for each entry, and stops growing at 1 GiB.

@@ -27,9 +27,12 @@ use crate::{
     inspections,
     retention::{clock_steps, policy, retention_status},
     stored::{
-        clock, details,
-        record_index::{self, SecondaryIndex},
-        revisions,
+        evidence::details,
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
+        retention::clock,
     },
     supervision::reviews,
 };

@@ -22,9 +22,9 @@ use crate::{
     custody,
     evidence::queries::sealed,
     stored::{
-        custody_log,
-        listing::{self, Listing},
-        revisions,
+        custody::custody_log,
+        evidence::listing::{self, Listing},
+        records::revisions,
     },
 };
 

@@ -22,7 +22,7 @@ use crate::{
         checks::{check_count, check_len, reject},
         context::is_within,
     },
-    stored::revisions,
+    stored::records::revisions,
 };
 
 /// Most records of the directory that are read for a query.

@@ -39,15 +39,18 @@ use crate::{
         queries::{check_entries, list_entries},
     },
     derived,
-    evidence::queries::{list_evidence, sealed, shard_policy, summary_of},
-    evidence::{copies, details, inspections, zones},
+    evidence::{
+        copies, details, inspections,
+        queries::{list_evidence, sealed, shard_policy, summary_of},
+        zones,
+    },
     references,
     retention::settings,
     standing,
     stored::{
-        clock, clock_errors, cluster, cluster_map,
+        cluster::{self, cluster_map, group_items, ledger_member},
         evidence::{self, EvidenceLifecycle},
-        group_items, ledger_member,
+        retention::{clock, clock_errors},
     },
 };
 

@@ -14,7 +14,7 @@ use crate::{
     Command, Envelope, KvRead, Outcome,
     apply::{checks::check_count, context::CommandContext, dispatch, restore},
     kv::Overlay,
-    stored::clock,
+    stored::retention::clock,
 };
 
 /// Most commands of a preview.

@@ -31,10 +31,13 @@ use crate::{
         retention_status,
     },
     stored::{
-        clock,
-        listing::{self, Listing},
-        record_index::{self, SecondaryIndex},
-        recorder_seen, revisions,
+        evidence::listing::{self, Listing},
+        filing::recorder_seen,
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
+        retention::clock,
     },
 };
 

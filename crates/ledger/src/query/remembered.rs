@@ -4,7 +4,7 @@ use std::{cell::RefCell, collections::BTreeMap};
 
 use custos_core::records::RecordKind;
 
-use crate::{KvRead, stored::revisions};
+use crate::{KvRead, stored::records::revisions};
 
 /// Most values that one query keeps.
 const VALUES_MAX: usize = 256;

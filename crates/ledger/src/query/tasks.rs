@@ -27,7 +27,7 @@ use crate::{
     },
     evidence::copies,
     filing,
-    stored::revisions,
+    stored::records::revisions,
 };
 
 /// Candidates that are examined at a time.

@@ -26,10 +26,10 @@ use crate::{
     },
     standing::judging::deciding_unit,
     stored::{
-        custody_log,
+        custody::custody_log,
         derived::DerivedState,
+        records::revisions,
         redactions::{self, List},
-        revisions,
     },
 };
 

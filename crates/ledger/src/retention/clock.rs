@@ -13,7 +13,7 @@ use crate::{
         dispatch::{RecordsContext, handlers},
     },
     cluster::{maintenance::PROTOCOL_2, operation},
-    stored::{clock::Clock, cluster, custody_log},
+    stored::{cluster, custody::custody_log, retention::clock::Clock},
 };
 
 handlers! {

@@ -14,12 +14,15 @@ use crate::{
     cluster::operation,
     custody::{self, NewEntry},
     stored::{
-        clock::{self, Clock, between_ms, plus_ms},
-        clock_errors::{self, ClockError},
-        clock_tracking::{Step, TOLERANCE_MS, Tracking, Verdict},
-        cluster,
-        confirmed_steps::{self, ConfirmedStep},
-        custody_log, maintenance, revisions,
+        cluster::{self, maintenance},
+        custody::custody_log,
+        records::revisions,
+        retention::{
+            clock::{self, Clock, between_ms, plus_ms},
+            clock_errors::{self, ClockError},
+            clock_tracking::{Step, TOLERANCE_MS, Tracking, Verdict},
+            confirmed_steps::{self, ConfirmedStep},
+        },
     },
 };
 

@@ -26,13 +26,16 @@ use crate::{
     derived::files,
     maintenance::PROTOCOL_2,
     stored::{
-        cluster, data_key,
+        cluster::{self, group_items},
         derived::DerivedState,
-        evidence::{self, DestroyedEvidence, EvidenceLifecycle},
-        group_items,
-        listing::{self, Listing},
-        record_index::{self, SecondaryIndex},
-        revisions,
+        evidence::{
+            self, DestroyedEvidence, EvidenceLifecycle, data_key,
+            listing::{self, Listing},
+        },
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
     },
 };
 
@@ -327,12 +330,12 @@ fn complete_destruction(
 fn delete_records(kv: &mut impl Kv, record: &EvidenceRecord, metadata: &EvidenceMetadata) {
     let id = record.evidence_id;
     data_key::delete(kv, id);
-    crate::stored::inspections::delete(kv, id);
+    crate::stored::evidence::inspections::delete(kv, id);
     crate::stored::filing::delete(kv, id);
-    crate::stored::details::delete(kv, id);
+    crate::stored::evidence::details::delete(kv, id);
     group_items::remove_sealed(kv, record);
     listing::remove(kv, Listing::All, id);
-    crate::stored::duplicates::remove(kv, record);
+    crate::stored::evidence::duplicates::remove(kv, record);
     if let Some(case) = metadata.case.as_ref().or(record.descriptor.case.as_ref()) {
         listing::remove(kv, Listing::Case(case), id);
     }

@@ -24,7 +24,7 @@ use crate::{
     },
     evidence::metadata::check_not_being_destroyed,
     filing, references,
-    stored::{
+    stored::records::{
         record_index::{self, SecondaryIndex},
         revisions,
     },

@@ -23,7 +23,7 @@ use crate::{
     },
     evidence::quotas,
     maintenance::PROTOCOL_2,
-    stored::{cluster, revisions},
+    stored::{cluster, records::revisions},
     supervision::findings::CORRECTION_DAYS_MAX,
 };
 

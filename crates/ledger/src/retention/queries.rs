@@ -14,9 +14,9 @@ use crate::{
         context::{metadata_of, sealed},
     },
     stored::{
-        clock::Clock,
-        custody_log,
+        custody::custody_log,
         evidence::{self, EvidenceLifecycle},
+        retention::clock::Clock,
     },
 };
 

@@ -17,7 +17,7 @@ use crate::{
     apply::context::{agency_of, is_within, metadata_history_of},
     filing::{attributed, former_officers},
     references::Comparison,
-    stored::{
+    stored::records::{
         record_index::{self, SecondaryIndex},
         revisions,
     },

@@ -15,7 +15,7 @@ use crate::{
     },
     cluster::versions::setting_protocol,
     maintenance::PROTOCOL_2,
-    stored::{cluster, settings},
+    stored::{cluster, retention::settings},
 };
 
 handlers! {

@@ -1,4 +1,5 @@
-//! The state of the ledger: one file for each kind of record, with its keys and values.
+//! The state of the ledger: a folder for each topic, and in it one file for each kind of record,
+//! with its keys and values.
 //!
 //! A key starts with one byte that identifies the kind and the layout of the record. Numbers are
 //! big-endian, so that keys sort like the numbers. Keys of an evidence item or upload continue with
@@ -8,47 +9,17 @@
 //! Only this crate writes these values, and the store verifies their checksums. Reading a value
 //! that does not decode therefore panics, which stops the replica before it applies anything wrong.
 
-pub(crate) mod accounts;
-pub(crate) mod clock;
-pub(crate) mod clock_errors;
-pub(crate) mod clock_tracking;
+pub(crate) mod access;
+pub(crate) mod apply;
 pub(crate) mod cluster;
-pub(crate) mod cluster_map;
-pub(crate) mod confirmed_steps;
-pub(crate) mod custody_log;
-pub(crate) mod damage;
-pub(crate) mod data_key;
+pub(crate) mod custody;
 pub(crate) mod derived;
-pub(crate) mod details;
-pub(crate) mod duplicates;
-pub(crate) mod endorser_faults;
 pub(crate) mod evidence;
 pub(crate) mod filing;
-pub(crate) mod group_items;
-pub(crate) mod inspections;
-pub(crate) mod inventories;
-pub(crate) mod join_codes;
-pub(crate) mod ledger_member;
-pub(crate) mod listing;
-pub(crate) mod maintenance;
-pub(crate) mod medium_failures;
-pub(crate) mod people;
-pub(crate) mod proposals;
-pub(crate) mod reach;
-pub(crate) mod record_index;
-pub(crate) mod recorder_seen;
+pub(crate) mod records;
 pub(crate) mod redactions;
-pub(crate) mod rejections;
-pub(crate) mod request_memory;
-pub(crate) mod revisions;
-pub(crate) mod settings;
-pub(crate) mod signatures;
-mod spellings;
-pub(crate) mod stations;
+pub(crate) mod retention;
 pub(crate) mod successor;
-pub(crate) mod tokens;
-pub(crate) mod uploads;
-pub(crate) mod zones;
 
 use std::any::type_name;
 

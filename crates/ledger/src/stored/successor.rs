@@ -9,12 +9,17 @@ use custos_core::{
 use data_encoding::HEXLOWER;
 
 use super::{
-    clock, cluster_map, confirmed_steps, custody_log,
-    data_key::{self, KekState},
+    cluster::cluster_map,
+    custody::custody_log,
     decode_stored,
     derived::{keeps_files, original_of},
-    evidence::{self, EvidenceLifecycle},
-    load_number, prefix, record_index, revisions,
+    evidence::{
+        self, EvidenceLifecycle,
+        data_key::{self, KekState},
+    },
+    load_number, prefix,
+    records::{record_index, revisions},
+    retention::{clock, confirmed_steps},
 };
 use crate::{CustodyLeaf, KvRead, apply::context::metadata_of, proto};
 

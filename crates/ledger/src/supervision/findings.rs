@@ -29,8 +29,10 @@ use crate::{
     evidence::metadata::check_position,
     stored::{
         evidence::{self, EvidenceLifecycle},
-        record_index::{self, SecondaryIndex},
-        revisions,
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
     },
 };
 

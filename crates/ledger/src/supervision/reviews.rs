@@ -22,7 +22,7 @@ use crate::{
     custody,
     evidence::metadata::check_not_being_destroyed,
     retention::policy,
-    stored::{custody_log, revisions},
+    stored::{custody::custody_log, records::revisions},
 };
 
 handlers! {

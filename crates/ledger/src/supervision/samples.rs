@@ -25,9 +25,11 @@ use crate::{
     catalogue::officers_of,
     custody,
     stored::{
-        custody_log,
-        record_index::{self, SecondaryIndex},
-        revisions,
+        custody::custody_log,
+        records::{
+            record_index::{self, SecondaryIndex},
+            revisions,
+        },
     },
 };
 

@@ -25,10 +25,10 @@ use crate::{
     kv::Overlay,
     preview::COMMANDS_MAX,
     stored::{
-        clock,
-        listing::{self, Listing},
-        reach::Scope,
-        revisions,
+        custody::reach::Scope,
+        evidence::listing::{self, Listing},
+        records::revisions,
+        retention::clock,
     },
 };
 

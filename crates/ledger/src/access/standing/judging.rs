@@ -23,8 +23,8 @@ use crate::{
     redaction,
     stored::{
         cluster,
-        listing::{self, Listing},
-        revisions,
+        evidence::listing::{self, Listing},
+        records::revisions,
     },
 };
 

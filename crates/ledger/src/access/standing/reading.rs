@@ -19,8 +19,8 @@ use crate::{
     query::records::READ_MAX,
     redaction,
     stored::{
-        reach::{self, Scope},
-        revisions,
+        custody::reach::{self, Scope},
+        records::revisions,
     },
 };
 

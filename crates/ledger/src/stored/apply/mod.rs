@@ -1,0 +1,4 @@
+//! Stores the outcomes of recent requests.
+
+pub(crate) mod rejections;
+pub(crate) mod request_memory;
