@@ -1,7 +1,7 @@
 //! `custos-bench` measures the performance of Custos, and of the machine for comparison.
 //!
 //! Owns the load tester and the sample data of the criterion benches. Loads a cluster through
-//! `custos-client`, the ledger through its gRPC service, and one disk through `ShardStore`. Every
+//! `custos-gateway-client`, the ledger through its gRPC service, and one disk through `ShardStore`. Every
 //! run has limits, see [`args`], and clusters on other machines are rejected unless the user owns
 //! them. Start with [`run`], then `limit` for the machine, `load` for a cluster, `ledger` and `disk`.
 

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use custos_bench::{EndpointRejected, args::Cli};
-use custos_client::ClientError;
 use custos_core::ErrorKind;
+use custos_gateway_client::ClientError;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// As in `custosd`. With the default, the clients would add tens of milliseconds to each other's

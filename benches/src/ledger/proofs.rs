@@ -3,8 +3,8 @@
 use std::{fs, os::unix::fs::symlink, time::Instant};
 
 use anyhow::{Result, ensure};
-use custos_client::{Audit, Client, ClientConfig};
 use custos_core::LogIndex;
+use custos_gateway_client::{Audit, Client, ClientConfig};
 use serde::Serialize;
 
 use super::{free_address::free_addresses, local_ledger::LocalLedger};

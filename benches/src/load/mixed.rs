@@ -1,7 +1,7 @@
 use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context, Result};
-use custos_client::Client;
+use custos_gateway_client::Client;
 use custos_wire::v1::{SearchEvidenceRequest, SearchFilter};
 use tokio::time::{Instant, sleep_until};
 

@@ -4,8 +4,8 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
-use custos_client::{Client, PutOptions, PutReport, random_upload_key};
 use custos_core::{Descriptor, ErasureProfile, EvidenceKind, Stage};
+use custos_gateway_client::{Client, PutOptions, PutReport, random_upload_key};
 
 use crate::drive::{Operation, Worker};
 

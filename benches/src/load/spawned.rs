@@ -6,8 +6,8 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 use custos_authority::{AuthorityError, Directory, Subject};
-use custos_client::{Client, ClientConfig};
 use custos_core::{ErasureProfile, Role, Timestamp};
+use custos_gateway_client::{Client, ClientConfig};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

@@ -5,8 +5,8 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
-use custos_client::{Client, StreamOptions};
 use custos_core::{Blake3Hash, EvidenceId, Receipt};
+use custos_gateway_client::{Client, StreamOptions};
 
 use crate::{
     content::Content,

@@ -1,8 +1,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use custos_client::{Client, ClientConfig};
 use custos_core::ErasureProfile;
+use custos_gateway_client::{Client, ClientConfig};
 use tempfile::TempDir;
 
 use super::{

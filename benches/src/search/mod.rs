@@ -15,12 +15,12 @@ use std::{
 };
 
 use anyhow::{Result, ensure};
-use custos_client::{Client, ClientConfig, ClientError, PutOptions, random_upload_key};
 use custos_core::{
     LogIndex, RejectionCode,
     records::{Classification, ClassifyCase, ClassifyEvidence, UpdatePerson},
     search::{SearchFilter, SearchResult, SortKey},
 };
+use custos_gateway_client::{Client, ClientConfig, ClientError, PutOptions, random_upload_key};
 use custos_wire::{ProtoField, v1::SearchEvidenceRequest};
 use fastrand::Rng;
 use serde::Serialize;

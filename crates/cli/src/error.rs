@@ -4,9 +4,9 @@ use std::{
 };
 
 use custos_backup::BackupError;
-use custos_client::ClientError;
 use custos_core::{ErrorKind, EvidenceId, Rejection, RejectionCode, Rule};
 use custos_exchange::policy_file::PolicyFileError;
+use custos_gateway_client::ClientError;
 use custos_models::ModelError;
 
 use crate::{

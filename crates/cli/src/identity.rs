@@ -130,7 +130,7 @@ fn cannot_make(error: &rcgen::Error) -> CliError {
 
 #[cfg(test)]
 mod tests {
-    use custos_client::ClientConfig;
+    use custos_gateway_client::ClientConfig;
 
     use super::*;
 

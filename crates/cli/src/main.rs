@@ -1,7 +1,7 @@
 //! `custos`, the command line.
 //!
 //! Owns arguments, help, output, progress, output files and exit codes. Must not know connections,
-//! retries, hashing or proofs: `custos-client` has them. The formats of packages, imports and
+//! retries, hashing or proofs: `custos-gateway-client` has them. The formats of packages, imports and
 //! exports are in `custos-exchange`.
 //!
 //! Start at [`args::Cli`] for the arguments and at [`commands::run`] for the commands.

@@ -1,7 +1,6 @@
 //! Gives packages, imports and exports their access to the cluster.
 
 use async_trait::async_trait;
-use custos_client::{Client, ClientError, StreamOptions};
 use custos_core::{
     CustodyEntry, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
     records::{
@@ -15,6 +14,7 @@ use custos_exchange::{
     import,
     package::{self, CaseStatus, ClipDownload, Download},
 };
+use custos_gateway_client::{Client, ClientError, StreamOptions};
 use custos_ledger::{
     preview::{Preview, PreviewImport},
     proofs::{EndorsementProof, Endorsements, FoundRelease, GetRelease, Release},

@@ -1,7 +1,7 @@
 use std::{io, process::ExitCode};
 
-use custos_client::ClientError;
 use custos_core::{ErrorKind, text::printable};
+use custos_gateway_client::ClientError;
 use custos_station::StationError;
 use custos_terminal::{errors, interrupt::Signal, logging};
 

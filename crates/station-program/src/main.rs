@@ -15,8 +15,8 @@ use std::{
 };
 
 use clap::{Parser, Subcommand};
-use custos_client::{CONFIG_ENV, ClientConfig};
 use custos_core::{ErrorKind, text::printable};
+use custos_gateway_client::{CONFIG_ENV, ClientConfig};
 use custos_station::{
     Config, Joined,
     commands::{CheckArgs, JoinArgs, RunArgs},

@@ -8,11 +8,11 @@ use std::{
     time::Duration,
 };
 
-use custos_client::{Client, ClientConfig};
 use custos_core::{station::problem, text};
 use custos_fsutil::{
     DirectoryLock, Readers, portable::create_private_directory, read_small, write_atomically,
 };
+use custos_gateway_client::{Client, ClientConfig};
 use custos_verify::key_set::KeySet;
 use parking_lot::Mutex;
 use serde::Serialize;

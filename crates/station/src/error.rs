@@ -4,8 +4,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_client::ClientError;
 use custos_core::{ErrorKind, EvidenceId, station::problem};
+use custos_gateway_client::ClientError;
 
 /// Why the agent cannot start, or cannot finish a file.
 #[derive(Debug, thiserror::Error)]

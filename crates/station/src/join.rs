@@ -6,11 +6,11 @@ use std::{
 };
 
 use custos_authority::{JoinCode, StationAnswer};
-use custos_client::{Client, ClientConfig};
 use custos_core::ErrorKind;
 use custos_fsutil::{
     Readers, create_directory, portable::create_private_directory, write_atomically,
 };
+use custos_gateway_client::{Client, ClientConfig};
 use rcgen::KeyPair;
 use serde::Serialize;
 use toml::Value;

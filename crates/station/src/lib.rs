@@ -2,7 +2,7 @@
 //! signed receipt proves that it may (ADR 45).
 //!
 //! Owns sources, profiles, the spool, the state directory, the status page and the texts of its
-//! commands. Must not print, or know the servers: it uses the public API through `custos-client`.
+//! commands. Must not print, or know the servers: it uses the public API through `custos-gateway-client`.
 //!
 //! A file takes this way: `sources` finds its camera, `scan` lists it, `recordings` joins it with its
 //! neighbours, `camera` queues the recording, `transfer` decides what happens to each file, `seal`

@@ -4,9 +4,9 @@
 use std::time::{Duration, Instant};
 
 use custos_authority::{StationAddresses, StationAnswer, StationRequest};
-use custos_client::ClientConfig;
 use custos_core::{ErrorKind, station::problem, text::printable};
 use custos_fsutil::{Readers, write_atomically};
+use custos_gateway_client::ClientConfig;
 use custos_transport::WebClient;
 use rcgen::{CertificateParams, KeyPair};
 use tokio::time::{sleep, timeout};

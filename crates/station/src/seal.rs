@@ -7,13 +7,13 @@ use std::{
     time::Duration,
 };
 
-use custos_client::{
-    Client, ClientConfig, ClientError, ContentReader, FileHandling, PutEvent, PutOptions,
-    PutReport, StreamOptions, random_upload_key,
-};
 use custos_core::{
     Blake3Hash, Descriptor, ErrorKind, EvidenceId, Receipt, RejectionCode, UploadKey,
     details::DescriptorDetails, limits::EVIDENCE_BYTES_MAX, station::problem,
+};
+use custos_gateway_client::{
+    Client, ClientConfig, ClientError, ContentReader, FileHandling, PutEvent, PutOptions,
+    PutReport, StreamOptions, random_upload_key,
 };
 use custos_wire::{WireError, v1::MergeScope};
 use tokio::sync::OwnedMutexGuard;

@@ -6,12 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use custos_client::{Client, ClientError};
 use custos_core::{
     media::{UtcOffset, ZoneSource},
     records::{Record, RecordKind},
 };
 use custos_fsutil::{Readers, write_atomically};
+use custos_gateway_client::{Client, ClientError};
 use jiff::tz::{Offset, TimeZone};
 use serde::Deserialize;
 

@@ -10,7 +10,14 @@ use toml::{Table, Value};
 /// Packages of each layer, lowest first, as in `ARCHITECTURE.md`.
 const LAYERS: &[&[&str]] = &[
     &["custos-testkit"],
-    &["custos-core", "custos-fsutil", "custos-kernels", "custos-rocksdb", "custos-verify"],
+    &[
+        "custos-core",
+        "custos-fsutil",
+        "custos-kernels",
+        "custos-rocksdb",
+        "custos-texts",
+        "custos-verify",
+    ],
     &[
         "custos-codec",
         "custos-decoder",
@@ -36,7 +43,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-ledger-node",
         "custos-storage-node",
         "custos-gateway",
-        "custos-client",
+        "custos-gateway-client",
         "custos-backup",
         "custos-worker",
     ],

@@ -5,7 +5,6 @@ use std::{convert::Infallible, fmt::Debug, str::FromStr};
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair as _};
 use axum::http::{HeaderMap, HeaderValue, Method, header};
 use bytes::{Buf, Bytes};
-use custos_client::witness::Witness;
 use custos_core::{
     Calendar, Descriptor, ErasureProfile, EvidenceId, NodeIdentity, Timestamp,
     limits::GRPC_MESSAGE_BYTES_MAX,
@@ -14,6 +13,7 @@ use custos_core::{
     search::{SearchFilter, SortKey},
     statistics::GetStatistics,
 };
+use custos_gateway_client::witness::Witness;
 use custos_ledger::sign_on::{Provider, ProviderKey, SignOnState, nonce};
 use custos_transport::{MessageReader, WithPayload};
 use custos_verify::{approval::Approval, note::VerifierKey, tiles::Tile, time_stamp::Authorities};

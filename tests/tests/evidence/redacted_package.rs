@@ -6,16 +6,14 @@ mod golden;
 
 use std::{fs, path::Path};
 
-use custos_client::{
-    Client, ClientConfig,
-    verify::{
-        bag::{Directory, Files},
-        entry::{Entry, action},
-        note::{Checkpoint, Note},
-    },
-};
+use custos_gateway_client::{Client, ClientConfig};
 use custos_tests::{
     Cli, JOB_LIMIT, SingleServer, TestWitness, copy_dir, number, put_args, text, wait_until,
+};
+use custos_verify::{
+    bag::{Directory, Files},
+    entry::{Entry, action},
+    note::{Checkpoint, Note},
 };
 use custos_wire::v1::GetReleaseRequest;
 use data_encoding::BASE64;

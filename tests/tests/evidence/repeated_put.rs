@@ -10,8 +10,8 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use custos_client::{Client, ClientConfig, PutOptions, PutReport, upload_key_of};
 use custos_core::{Descriptor, EvidenceKind};
+use custos_gateway_client::{Client, ClientConfig, PutOptions, PutReport, upload_key_of};
 use custos_tests::{
     Agency, Cli, CliChild, Content, DevCluster, DevOptions, PutReceipt, Scratch, put_args, text,
     wait_until,

@@ -184,11 +184,12 @@ fn faults_of_stations(prometheus: &Prometheus, cluster: &NodeCluster, scratch: &
     let report = |name: &str, interval_seconds, since: Option<i64>| {
         let path = scratch.path().join(format!("{name}.toml"));
         cluster.client(name, "station", Member::Gateway(0)).write(&path);
-        let config = custos_client::ClientConfig::load(&path).expect("a configuration");
+        let config = custos_gateway_client::ClientConfig::load(&path).expect("a configuration");
         let mut report = custos_core::station::StationReport::default();
         report.interval_seconds = interval_seconds;
         report.oldest_waiting_since = since.map(custos_core::Timestamp::from_millis);
-        let send = async || custos_client::Client::connect(&config)?.report_station(&report).await;
+        let send =
+            async || custos_gateway_client::Client::connect(&config)?.report_station(&report).await;
         wait_until("an accepted report", LIMIT, || runtime.block_on(send()).is_ok());
     };
     report("dock-1", 1, None);

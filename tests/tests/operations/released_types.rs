@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeSet, env, fs, path::Path};
 
-/// `custos-client` and the crates that it re-exports.
+/// `custos-gateway-client` and the crates that it re-exports.
 const CRATES: [&str; 4] = ["client", "core", "verify", "wire"];
 /// The generated modules of `custos-wire`, with the folder and the ending of their files.
 const GENERATED: [(&str, &str, &str); 2] = [

@@ -8,13 +8,13 @@ use std::{
     time::Duration,
 };
 
-use custos_client::verify::{
-    bag::{self, Directory, Files},
-    entry::{Leaf, action},
-};
 use custos_tests::{
     Agency, Cli, DevCluster, DevOptions, Scratch, copy_dir, free_address, put_args, text, tool_dir,
     wait_until,
+};
+use custos_verify::{
+    bag::{self, Directory, Files},
+    entry::{Leaf, action},
 };
 use data_encoding::BASE64;
 use serde_json::{Value, json};

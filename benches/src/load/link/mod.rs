@@ -10,7 +10,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
-use custos_client::ClientConfig;
+use custos_gateway_client::ClientConfig;
 use serde::Serialize;
 use serde_json::Value;
 use tokio::{net::TcpListener, process::Command, task::JoinSet, time::timeout};

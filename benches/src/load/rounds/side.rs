@@ -7,8 +7,8 @@ use std::{
 };
 
 use anyhow::{Result, ensure};
-use custos_client::Client;
 use custos_core::ErasureProfile;
+use custos_gateway_client::Client;
 use tokio::time::sleep;
 
 use super::{Source, comparison::Sample};

@@ -4,8 +4,8 @@ mod summary;
 
 use std::{collections::HashSet, pin::pin};
 
-use custos_client::{Audit, Client, ClientError, StreamOptions, audit::Cosigned};
 use custos_core::{ErrorKind, EvidenceId};
+use custos_gateway_client::{Audit, Client, ClientError, StreamOptions, audit::Cosigned};
 use custos_verify::{Invalid, key_set::KeySet, receipt};
 use custos_wire::v1::ListEvidenceRequest;
 use futures::TryStreamExt;

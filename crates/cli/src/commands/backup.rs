@@ -1,8 +1,8 @@
 use std::num::NonZeroUsize;
 
 use custos_backup::{BackupError, BackupManifest, Intake, ManifestFile, Pruned, Repository};
-use custos_client::{BackupHead, BackupPart, ClientError};
 use custos_core::{Checkpoint, ClusterStatus, ErrorKind, Timestamp, text};
+use custos_gateway_client::{BackupHead, BackupPart, ClientError};
 use data_encoding::HEXLOWER;
 use serde::Serialize;
 use serde_json::json;

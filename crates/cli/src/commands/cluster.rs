@@ -1,6 +1,5 @@
 use std::num::NonZeroU32;
 
-use custos_client::ClientError;
 use custos_core::{
     ClusterStatus, ErasureProfile, FailureDomain,
     continuity::Length,
@@ -9,6 +8,7 @@ use custos_core::{
     records::{ClockState, ClusterMode, ConfirmClock, Record, SigningContext},
     text,
 };
+use custos_gateway_client::ClientError;
 use custos_wire::{
     ProtoField,
     v1::{CreatePlacementGroupsRequest, GetClusterStatusRequest, ListKeysRequest},

@@ -5,9 +5,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_client::ClientError;
 use custos_core::redaction::Plan;
 use custos_exchange::package::archive::Archive;
+use custos_gateway_client::ClientError;
 use custos_redactor::Comparison;
 use custos_verify::{
     Invalid,

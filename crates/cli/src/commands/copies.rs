@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use custos_client::{ClientError, Pages, blake3_of_file};
 use custos_core::{
     ErrorKind, EvidenceId, LogIndex, RejectionCode,
     records::{Attribution, CreateMediaCopy, MediaCopy, Record, RecordMediumFailure, Revision},
     reference::{Reference, ReferenceKind, is_alike},
 };
+use custos_gateway_client::{ClientError, Pages, blake3_of_file};
 use custos_wire::v1::ListMediaCopiesRequest;
 use futures::{StreamExt, TryStreamExt};
 use serde::Serialize;

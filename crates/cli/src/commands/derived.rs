@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use custos_client::ClientError;
 use custos_core::{
     ErrorKind, EvidenceId,
     derived::{Derivatives, DerivedFile, Job, JobCounts, JobState, MediaStatus},
     text,
 };
+use custos_gateway_client::ClientError;
 use custos_wire::{
     ProtoField, WireError,
     v1::{self, GetMediaStatusRequest, ListDerivedFilesRequest, RequestJobRequest},

@@ -3,7 +3,6 @@ use std::{
     collections::BTreeSet,
 };
 
-use custos_client::{Client, ClientError, Pages};
 use custos_core::{
     Timestamp,
     continuity::Finding,
@@ -11,6 +10,7 @@ use custos_core::{
     search::{SearchFilter, SearchResult},
     text,
 };
+use custos_gateway_client::{Client, ClientError, Pages};
 use custos_wire::{ProtoField, v1::SearchEvidenceRequest};
 use futures::{StreamExt, TryStreamExt, stream};
 use jiff::tz::TimeZone;

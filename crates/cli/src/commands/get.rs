@@ -6,8 +6,8 @@ use std::{
     path::Path,
 };
 
-use custos_client::{StreamOptions, VerifiedStream};
 use custos_core::{Descriptor, EvidenceKind, records::GrantScope, text};
+use custos_gateway_client::{StreamOptions, VerifiedStream};
 use serde_json::json;
 use tokio::io::AsyncWriteExt;
 

@@ -1,5 +1,5 @@
-use custos_client::ClientError;
 use custos_core::{Timestamp, records::ByteRange};
+use custos_gateway_client::ClientError;
 use custos_wire::{
     ProtoField, statement,
     v1::{

@@ -1,9 +1,9 @@
 use std::cell::Cell;
 
-use custos_client::SignedCheckpoint;
 use custos_core::{
     Checkpoint, CustodyAction, CustodyEntry, EvidenceSummary, LogIndex, records::DoubtfulTimes,
 };
+use custos_gateway_client::SignedCheckpoint;
 use custos_verify::key_set;
 use custos_wire::v1::ListEntriesRequest;
 use data_encoding::HEXLOWER;

@@ -9,12 +9,12 @@ use std::{
     time::Duration,
 };
 
-use custos_client::{
-    Client, ClientError, FileHandling, PutEvent, PutOptions, PutReport, random_upload_key,
-};
 use custos_core::{
     Descriptor, ErrorKind, LogIndex, Receipt, RejectionCode, limits::EVIDENCE_BYTES_MAX,
     reference::Reference, text,
+};
+use custos_gateway_client::{
+    Client, ClientError, FileHandling, PutEvent, PutOptions, PutReport, random_upload_key,
 };
 use custos_station::local::writers::Writers;
 use custos_wire::v1::MergeScope;

@@ -6,10 +6,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_client::{ClientError, random_upload_key};
 use custos_codec::recovery::{RecoveryKey, Share};
 use custos_core::ErrorKind;
 use custos_fsutil::{Readers, write_atomically};
+use custos_gateway_client::{ClientError, random_upload_key};
 use custos_verify::{Invalid, key_set::recovery_message};
 use custos_wire::v1::{ListLostEvidenceRequest, LostEvidence, RecoverEvidenceRequest};
 use serde_json::json;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use custos_client::ClientError;
 use custos_core::{
     ErrorKind,
     limits::DESCRIPTOR_NAME_BYTES_MAX,
     records::AnyCommand,
     reference::{REFERENCES_MAX, Reference, ReferenceKind, UnknownReference},
 };
+use custos_gateway_client::ClientError;
 use custos_wire::{ProtoField, v1::CheckReferencesRequest};
 
 use super::Session;

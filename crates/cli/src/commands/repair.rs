@@ -1,11 +1,11 @@
 use std::time::{Duration, Instant};
 
-use custos_client::ClientError;
 use custos_core::{
     ClusterStatus,
     repair::{RepairSettings, RepairStatus},
     text,
 };
+use custos_gateway_client::ClientError;
 use custos_wire::{ProtoField, v1::UpdateRepairSettingsRequest};
 use serde_json::json;
 

@@ -1,9 +1,9 @@
 use std::{ops::Range, pin::pin};
 
-use custos_client::{Client, ClientConfig, ClientError, PutReport};
 use custos_core::{
     ErrorKind, EvidenceId, EvidenceSummary, LogIndex, Timestamp, limits, records::Revision,
 };
+use custos_gateway_client::{Client, ClientConfig, ClientError, PutReport};
 use custos_verify::report::Item;
 use custos_wire::{GetRequest, Rpc};
 use futures::{Stream, TryStreamExt};

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use custos_client::ClientError;
 use custos_core::{EvidenceId, Timestamp, search::SearchResult};
+use custos_gateway_client::ClientError;
 use custos_wire::{
     ProtoField,
     v1::{SearchEvidenceRequest, SearchTranscriptsRequest, SpokenMoment},

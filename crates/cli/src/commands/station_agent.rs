@@ -1,6 +1,6 @@
 //! `custos station join`, `run` and `check`.
 
-use custos_client::ClientConfig;
+use custos_gateway_client::ClientConfig;
 use custos_station::{
     Config,
     commands::{CheckArgs, JoinArgs, RunArgs},

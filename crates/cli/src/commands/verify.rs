@@ -2,10 +2,10 @@
 
 use std::{fs::File, io::Read, path::Path};
 
-use custos_client::ClientError;
 use custos_core::records::Key;
 use custos_core::text;
 use custos_exchange::package::{archive::Archive, details};
+use custos_gateway_client::ClientError;
 use custos_verify::{
     Invalid,
     bag::{Directory, Files},

@@ -9,7 +9,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{get, post},
 };
-use custos_client::witness::{NotCosigned, Witness};
+use custos_gateway_client::witness::{NotCosigned, Witness};
 use parking_lot::Mutex;
 use serde_json::json;
 use tokio::{net::TcpListener, sync::mpsc, task::spawn_blocking};

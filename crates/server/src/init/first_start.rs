@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use custos_backup::Repository;
-use custos_client::{Client, ClientConfig, ClientError};
 use custos_core::{
     ErrorKind, Role,
     health::ClusterAlarmKind,
     records::{AddKey, ClusterMode, PolicySettings, Setting, UpdatePolicySettings},
     with_causes,
 };
+use custos_gateway_client::{Client, ClientConfig, ClientError};
 use custos_wire::v1::{GetClusterStatusRequest, GetKeyRequest};
 use tokio::time::{Instant, sleep};
 

@@ -152,7 +152,7 @@ pub(super) fn fingerprint(layout: &Layout) -> Result<String, ServerError> {
 
 pub(super) fn operator_key(layout: &Layout) -> Result<String, ServerError> {
     let pem = certificate(&layout.client(OPERATOR).with_extension("pem"))?;
-    Ok(custos_client::key_id(pem.parse_x509().map_err(invalid)?.public_key().raw))
+    Ok(custos_gateway_client::key_id(pem.parse_x509().map_err(invalid)?.public_key().raw))
 }
 
 fn certificate(path: &Path) -> Result<Pem, ServerError> {

@@ -3,11 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use custos_backup::{BackupManifest, Intake, ManifestFile, Repository};
-use custos_client::{BackupFile, BackupHead};
 use custos_core::{
     Actor, Checkpoint, ErrorKind, Timestamp, health::ClusterAlarmKind::BackupStale, with_causes,
 };
 use custos_gateway::Gateway;
+use custos_gateway_client::{BackupFile, BackupHead};
 use custos_ports::Clock;
 use custos_wire::{ProtoField, v1::backup_ledger_response::Message};
 use futures::TryStreamExt;

@@ -7,8 +7,8 @@ use std::{
     process::Command,
 };
 
-use custos_client::{Client, ClientConfig, PutOptions};
 use custos_core::{Descriptor, EvidenceKind};
+use custos_gateway_client::{Client, ClientConfig, PutOptions};
 use rcgen::{CertificateParams, Issuer, KeyPair, SanType};
 use tonic_health::pb::health_check_response::ServingStatus;
 

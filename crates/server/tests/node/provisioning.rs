@@ -8,8 +8,8 @@ use std::{
 };
 
 use custos_authority::{Directory, Subject};
-use custos_client::{Client, ClientConfig, ClientError};
 use custos_core::{NodeRole, Role, Timestamp};
+use custos_gateway_client::{Client, ClientConfig, ClientError};
 
 use crate::{
     node::{DEADLINE, Node, check_rejected, custosd, free_address},

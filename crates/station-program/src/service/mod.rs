@@ -14,8 +14,8 @@ use std::{
 };
 
 use clap::Subcommand;
-use custos_client::ClientConfig;
 use custos_core::ErrorKind;
+use custos_gateway_client::ClientConfig;
 use custos_station::{Config, StationError, places};
 use serde_json::json;
 use windows_service::{

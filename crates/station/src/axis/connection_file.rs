@@ -3,8 +3,8 @@
 
 use std::{error::Error, path::Path, sync::Arc};
 
-use custos_client::random_upload_key;
 use custos_fsutil::{Readers, read_small, write_atomically};
+use custos_gateway_client::random_upload_key;
 use data_encoding::{BASE64, HEXLOWER};
 use rustls::{
     ServerConfig,

@@ -10,11 +10,11 @@ use std::{
 };
 
 use axum::body::{Body, Bytes};
-use custos_client::random_upload_key;
 use custos_core::{
     EvidenceId, UploadKey,
     limits::{DESCRIPTOR_NOTE_BYTES_MAX, EVIDENCE_BYTES_MAX},
 };
+use custos_gateway_client::random_upload_key;
 use data_encoding::HEXLOWER;
 use futures::StreamExt;
 use md5::{Digest, Md5};

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use custos_client::random_upload_key;
+use custos_gateway_client::random_upload_key;
 
 pub(super) const USER: &str = "axis";
 pub(super) const LIFETIME_SECONDS: u64 = 15 * 60;

@@ -2,13 +2,14 @@
 
 use std::{fs, time::Duration};
 
-use custos_client::{Client, ClientConfig, verify::note::SigningKey};
 use custos_core::{
     Actor, Role,
     records::{Classification, ClassifyEvidence},
 };
+use custos_gateway_client::{Client, ClientConfig};
 use custos_ledger::{Command, Envelope, proofs::ConfirmReadBack};
 use custos_tests::{Content, TestWitness, free_address, number, text, wait_until};
+use custos_verify::note::SigningKey;
 use custos_wire::{
     PublicCommand,
     internal_v1::{SubmitRequest, ledger_service_client::LedgerServiceClient},

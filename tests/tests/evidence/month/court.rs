@@ -2,8 +2,8 @@
 
 use std::{fs, path::Path};
 
-use custos_client::verify::bag::{MANIFEST, TAG_MANIFEST};
 use custos_tests::{Agency, free_address, text};
+use custos_verify::bag::{MANIFEST, TAG_MANIFEST};
 use data_encoding::HEXLOWER;
 use serde_json::json;
 use sha2::{Digest, Sha256};

@@ -6,8 +6,8 @@ use std::{
     process::{Command, Output},
 };
 
-use custos_client::verify::bag::{self, Directory, Files};
 use custos_tests::{Cli, Scratch, copy_dir, text, tool_dir};
+use custos_verify::bag::{self, Directory, Files};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 

@@ -2,13 +2,13 @@
 
 use std::fs;
 
-use custos_client::verify::{
+use custos_core::redaction::{MaskKind, MaskReason};
+use custos_tests::{copy_dir, number, text};
+use custos_verify::{
     bag::Directory,
     key_set::KeySet,
     package::{self, Trusted},
 };
-use custos_core::redaction::{MaskKind, MaskReason};
-use custos_tests::{copy_dir, number, text};
 use serde_json::{Value, json};
 
 use super::court::{Court, in_repository, tool};

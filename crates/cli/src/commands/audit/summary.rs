@@ -1,7 +1,7 @@
 //! What an audit has checked, and what it has not.
 
-use custos_client::audit::{Check, Cosigned, Destruction};
 use custos_core::{EvidenceId, text::grouped};
+use custos_gateway_client::audit::{Check, Cosigned, Destruction};
 use custos_verify::note::Checkpoint;
 use serde_json::{Value, json};
 

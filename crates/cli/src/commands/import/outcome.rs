@@ -1,8 +1,8 @@
 use std::path::Path;
 
-use custos_client::ClientError;
 use custos_core::{LogIndex, records::RecordKind, text};
 use custos_exchange::import::{Difference, Fault, Outcome, Planned};
+use custos_gateway_client::ClientError;
 use serde::Serialize;
 
 use crate::{

@@ -5,9 +5,9 @@ mod staging;
 
 use std::path::Path;
 
-use custos_client::ClientError;
 use custos_core::records::Record;
 use custos_exchange::package::{self, PackageError, Progress, Request, Source};
+use custos_gateway_client::ClientError;
 
 use self::staging::Staging;
 use super::{Session, verify};

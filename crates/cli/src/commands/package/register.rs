@@ -1,8 +1,8 @@
 //! The commands of the register of packages (rules R12, R20).
 
-use custos_client::ClientError;
 use custos_core::{ErrorKind, search::SearchFilter};
 use custos_exchange::package::register::{self, Register, Registered};
+use custos_gateway_client::ClientError;
 use custos_verify::{
     key_set::{KeySet, Trust},
     package::Trusted,

@@ -6,7 +6,7 @@
 
 use std::cell::RefCell;
 
-use custos_client::Client;
+use custos_gateway_client::Client;
 use custos_transport::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES};
 
 use crate::{commands::Session, error::Result};

@@ -3,8 +3,8 @@
 
 use std::{io::Write, path::Path};
 
-use custos_client::{PutReport, blake3_of_file};
 use custos_core::Receipt;
+use custos_gateway_client::{PutReport, blake3_of_file};
 use custos_verify::{
     Invalid,
     receipt::{HEADER, RECEIPT_BYTES_MAX},

@@ -141,7 +141,7 @@ fn parse_certificate(pem: &[u8]) -> Result<AddKey, &'static str> {
     let (holder, role) = worker
         .or(holder.zip(role))
         .ok_or("is not that of a client: it needs a name (CN) and a role (OU)")?;
-    let key = custos_client::key_id(certificate.public_key().raw);
+    let key = custos_gateway_client::key_id(certificate.public_key().raw);
     Ok(AddKey { key, holder: holder.to_owned(), role })
 }
 

@@ -1,6 +1,5 @@
 use std::collections::BTreeMap;
 
-use custos_client::ClientError;
 use custos_core::{
     EvidenceSummary, Stage,
     details::CaseRecording,
@@ -12,6 +11,7 @@ use custos_core::{
     reference::is_alike,
     text,
 };
+use custos_gateway_client::ClientError;
 use custos_wire::ProtoField;
 use custos_wire::v1::{
     GetCaseReportRequest, GetCaseRequest, ListCasesRequest, ListEvidenceRequest,

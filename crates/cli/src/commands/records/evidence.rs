@@ -1,7 +1,6 @@
 mod attribute;
 mod reinspect;
 
-use custos_client::{ClientError, RecordingReport};
 use custos_core::records::{
     AssignEvidence, ClassifyEvidence, CreateNote, CreateRelation, UpdateEvidence,
     UpdateEvidenceDetails,
@@ -10,6 +9,7 @@ use custos_core::{
     details::{DescriptorDetails, Ends},
     text,
 };
+use custos_gateway_client::{ClientError, RecordingReport};
 use custos_wire::{
     ProtoField,
     v1::{CheckRecordingRequest, ListNotesRequest},

@@ -1,11 +1,11 @@
 //! Shows grants together with what suspends them or makes them void.
 
-use custos_client::{Client, ClientError};
 use custos_core::{
     Timestamp,
     records::{GrantState, Record, Revision},
     reference::{Reference, ReferenceKind},
 };
+use custos_gateway_client::{Client, ClientError};
 use custos_wire::v1::{
     GetGrantObstaclesRequest, GetGrantRequest, GrantObstacle, ListGrantsRequest,
 };

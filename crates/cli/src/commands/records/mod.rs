@@ -17,12 +17,12 @@ mod station_health;
 mod station_invitation;
 mod tasks;
 
-use custos_client::ClientError;
 use custos_core::{
     LogIndex, Timestamp,
     records::{AnyCommand, Record, RecordKind, Revision},
     reference::{Reference, ReferenceKind},
 };
+use custos_gateway_client::ClientError;
 use custos_wire::{GetRequest, ListRequest, PublicCommand, Resource};
 use futures::TryStreamExt;
 use serde_json::json;

@@ -32,7 +32,7 @@ pub(super) async fn run(
         return Err(CliError::Internal { reason: "the server returned an invalid address".into() });
     }
     let code = JoinCode::new(
-        custos_client::random_upload_key().0,
+        custos_gateway_client::random_upload_key().0,
         &String::from_utf8_lossy(&session.config.ca_pem),
     );
     if code.verified_authorities(&address.authorities_pem).is_none() {

@@ -1,6 +1,5 @@
 use std::collections::BTreeSet;
 
-use custos_client::{Client, ClientError, Pages};
 use custos_core::{
     EvidenceSummary, RejectionCode,
     continuity::FindingKind,
@@ -9,6 +8,7 @@ use custos_core::{
     statistics::{Figure, StatisticsFilter},
     tasks::{Task, WorkList},
 };
+use custos_gateway_client::{Client, ClientError, Pages};
 use custos_wire::v1::{
     ArchiveFilter, ListCasesRequest, ListDispositionsRequest, ListEvidenceRequest,
     ListFindingsRequest, ListGrantsRequest, ListHoldsRequest, ListRecordersRequest,

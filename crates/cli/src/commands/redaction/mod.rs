@@ -6,7 +6,6 @@ mod written_mask;
 
 use std::time::Instant;
 
-use custos_client::ClientError;
 use custos_core::{
     EvidenceId,
     derived::{Job, JobState},
@@ -16,6 +15,7 @@ use custos_core::{
         RedactionStep,
     },
 };
+use custos_gateway_client::ClientError;
 use custos_wire::v1::GetGrantRequest;
 use futures::stream;
 use tokio::time::sleep;

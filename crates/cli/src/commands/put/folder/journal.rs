@@ -9,8 +9,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_client::ClientError;
 use custos_core::EvidenceId;
+use custos_gateway_client::ClientError;
 use serde::{Deserialize, Serialize};
 
 use super::plan::Described;

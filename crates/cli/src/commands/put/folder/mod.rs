@@ -14,8 +14,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_client::{Client, ClientError, PutEvent, blake3_of_file};
 use custos_core::{ErrorKind, reference::Reference};
+use custos_gateway_client::{Client, ClientError, PutEvent, blake3_of_file};
 use futures::{StreamExt, stream};
 use tokio::{sync::Semaphore, task::spawn_blocking};
 

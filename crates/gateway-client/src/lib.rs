@@ -1,8 +1,9 @@
-//! The client library: the only crate that programs outside Custos should import.
+//! The client of a gateway, for the programs of Custos. Other programs use `custos-client`, which
+//! gives it types that never change.
 //!
 //! [`Client::call`] calls any method of the public API (`docs/reference/api.md`). The other methods of
 //! [`Client`] add what a caller would otherwise have to write: retries, pages, conversion to the
-//! types of [`core`], resumable uploads and verified streams. Bytes from the server are not
+//! types of [`custos_core`], resumable uploads and verified streams. Bytes from the server are not
 //! trusted: [`VerifiedStream`] returns only content that it has verified against the hash of the
 //! evidence. Start at [`Client::connect`].
 
@@ -41,7 +42,3 @@ pub use signing::key_id;
 pub use source_file::{ContentReader, blake3_of_file};
 pub use stream::{StreamOptions, VerifiedStream};
 pub use upload_keys::{random_upload_key, upload_key_of};
-
-pub use custos_core as core;
-pub use custos_verify as verify;
-pub use custos_wire as wire;
