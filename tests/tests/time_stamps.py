@@ -98,6 +98,33 @@ def algorithms() -> Iterator[Row]:
     yield row("unknown curve, other root", INVALID, unknown, "not from a trusted", trusted=[issuer(key_of="stranger")])
 
 
+def encodings() -> Iterator[Row]:
+    """Yields signatures with the right numbers in a wrong encoding."""
+    def rewritten(change: Callable[[bytes], bytes], *way: str | int) -> Signer:
+        signer = Signer(root, *way)
+        signer.sign = lambda message, sign=signer.sign: change(sign(message))
+        return signer
+
+    def numbers(signature: bytes) -> tuple[bytes, bytes]:
+        pair = signature[3 if signature[1] == 0x81 else 2:]
+        return pair[2:2 + pair[1]], pair[4 + pair[1]:]
+
+    forms: dict[str, Callable[[bytes, bytes], bytes]] = {
+        "DER": lambda r, s: sequence(der(2, r), der(2, s)),
+        "a byte after the pair": lambda r, s: sequence(der(2, r), der(2, s)) + b"\0",
+        "a third number": lambda r, s: sequence(der(2, r), der(2, s), integer(1)),
+        "a zero before r": lambda r, s: sequence(der(2, b"\0", r), der(2, s)),
+        "a zero before s": lambda r, s: sequence(der(2, r), der(2, b"\0", s)),
+        "a long length": lambda r, s: sequence(bytes([2, 0x81, len(r)]) + r, der(2, s)),
+    }
+    for curve in "brainpoolP256r1", "brainpoolP512r1", "P-256":
+        for name, form in forms.items():
+            verdict, reason = (VALID, "") if name == "DER" else (INVALID, "no valid signature")
+            yield row(f"{curve} with {name}", verdict, rewritten(lambda it, form=form: form(*numbers(it)), curve), reason)
+    for name, change in ("before", lambda it: b"\0" + it), ("after", lambda it: it + b"\0"):
+        yield row(f"RSA-PSS with a zero {name} it", INVALID, rewritten(change, "RSA:2048", "sha256", 222), "no valid signature")
+
+
 def certificates() -> Iterator[Row]:
     def having(*extensions: bytes) -> Signer:
         return Signer(root, extensions=extensions)
@@ -212,6 +239,7 @@ for it in table:
     if it.verdict == VALID and "ED25519" not in it.name:  # CMS of OpenSSL 3.0 lacks it.
         check_with_openssl(it)
 table += certificates()
+table += encodings()
 # Only --tsa-ca looks at algorithms and certificates, so the short run tries just some of them without it.
 skipped = [] if os.environ.get("CUSTOS_TEST_LONG") else [number for number in range(len(table)) if number % 10]
 table += tokens()

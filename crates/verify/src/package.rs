@@ -1,4 +1,6 @@
 //! Verifies a package: content, histories, checkpoints, cosignatures and time-stamps.
+//!
+//! The entry point is [`inspect`]. [`examine`] and [`verify`] call it, and return less.
 
 use std::collections::BTreeSet;
 
@@ -43,11 +45,10 @@ pub struct Trusted {
     pub authorities: Option<Authorities>,
 }
 
-/// Verifies a package. Calls `progress` with the number of further bytes that were hashed, and
-/// `visit` with the evidence ID and each entry of its history.
+/// Works as [`examine`] does, with one type of error. New programs should call [`inspect`].
 ///
 /// # Errors
-/// The first fault, or a time-stamp that cannot be checked. [`examine`] tells these apart.
+/// Those of [`examine`]. A time-stamp that cannot be checked counts as invalid.
 pub fn verify(
     files: &dyn Files,
     trusted: &Trusted,
@@ -57,11 +58,10 @@ pub fn verify(
     Ok(examine(files, trusted, progress, visit)?)
 }
 
-/// Works as [`verify`] does.
+/// Returns only the [`Report`] of [`inspect`], which new programs should call instead.
 ///
 /// # Errors
-/// The first fault. [`NotVerified::Undecided`] means that a time-stamp cannot be checked, and that
-/// everything else verifies. A redacted copy is no evidence, so only [`inspect`] accepts its package.
+/// Those of [`inspect`], or the package has a redacted copy, which is no evidence.
 pub fn examine(
     files: &dyn Files,
     trusted: &Trusted,
@@ -73,11 +73,14 @@ pub fn examine(
     Ok(report)
 }
 
-/// Works as [`examine`] does, and also returns what the package proves about a case or a
-/// redacted copy.
+/// Verifies a package of evidence, of a case or of a redacted copy. This is the entry point.
+///
+/// Calls `progress` with the number of further bytes that were hashed, and `visit` with the evidence
+/// ID and each entry of its history.
 ///
 /// # Errors
-/// Those of [`examine`].
+/// The first fault. [`NotVerified::Undecided`] means that a time-stamp cannot be checked, and that
+/// everything else verifies.
 pub fn inspect(
     files: &dyn Files,
     trusted: &Trusted,

@@ -1,16 +1,25 @@
-//! Reads an X.509 certificate (RFC 5280), and checks what it allows.
+//! Checks what an X.509 certificate (RFC 5280) allows. The library x509-parser reads it.
 //!
-//! The libraries for TLS do not fit here: they reject the critical policies and the algorithms that
+//! The verifiers for TLS do not fit here: they reject the critical policies and the algorithms that
 //! certificates of time-stamp authorities have.
 
-use std::{collections::BTreeMap, ops::RangeInclusive};
+use std::collections::BTreeMap;
+
+use x509_parser::{
+    asn1_rs::{self, BitString, FromBer, Oid},
+    nom::Parser,
+    prelude::{
+        KeyIdentifier, SubjectPublicKeyInfo, X509Certificate, X509CertificateParser, X509Extension,
+    },
+};
 
 use super::{
     Checked,
-    der::{BOOLEAN, CONTEXT, Der, Element, INTEGER, OCTETS, SEQUENCE, SHORT_TIME, TIME, malformed},
-    signature, undecided,
+    der::{self, BOOLEAN, CONTEXT, Der, Element, SEQUENCE, dotted, malformed},
+    signature::{self, Scheme},
+    undecided,
 };
-use crate::{Invalid, Result, ensure};
+use crate::{Result, ensure};
 
 const KEY_ID: &str = "2.5.29.14";
 const KEY_USAGE: &str = "2.5.29.15";
@@ -35,78 +44,59 @@ pub(super) struct Certificate<'a> {
     pub(super) whole: &'a [u8],
     pub(super) issuer: &'a [u8],
     pub(super) subject: &'a [u8],
-    pub(super) key: Der<'a>,
-    serial: &'a [u8],
-    /// As `YYYYMMDDHHMMSSZ`, which sorts by time.
-    validity: RangeInclusive<Vec<u8>>,
-    extensions: BTreeMap<String, Extension<'a>>,
-    signed: &'a [u8],
-    algorithm: Der<'a>,
-    signature: &'a [u8],
-}
-
-struct Extension<'a> {
-    is_critical: bool,
-    value: Der<'a>,
+    extensions: BTreeMap<String, X509Extension<'a>>,
+    parsed: X509Certificate<'a>,
 }
 
 impl<'a> Certificate<'a> {
     pub(super) fn parse(whole: &'a [u8]) -> Result<Self> {
-        let mut outer = Der(whole).enter(SEQUENCE)?;
-        let signed = outer.clone().next().ok_or_else(malformed)?.whole;
-        let (mut fields, signature) = (outer.enter(SEQUENCE)?, outer.after(SEQUENCE)?.bits()?);
-        let _version = fields.enter(CONTEXT);
-        let (serial, algorithm) = (fields.enter(INTEGER)?.0, fields.enter(SEQUENCE)?);
-        let (issuer, mut times) = (fields.enter(SEQUENCE)?.0, fields.enter(SEQUENCE)?);
-        let validity = time(&mut times)?..=time(&mut times)?;
-        let (subject, key) = (fields.enter(SEQUENCE)?.0, fields.enter(SEQUENCE)?);
+        // The value of an extension is parsed only if a check needs it.
+        let mut parser = X509CertificateParser::new().with_deep_parse_extensions(false);
+        let (_, parsed) = parser.parse(whole).map_err(|_| malformed())?;
         let mut extensions = BTreeMap::new();
-        if let Some(mut list) = fields.find(|it| it.tag == CONTEXT + 3) {
-            let mut list = list.content.enter(SEQUENCE)?;
-            while !list.0.is_empty() {
-                let mut fields = list.enter(SEQUENCE)?;
-                let oid = fields.oid()?;
-                let is_critical = fields.enter(BOOLEAN).is_ok_and(|it| it.0 != [0]);
-                let extension = Extension { is_critical, value: fields.enter(OCTETS)? };
-                ensure(extensions.insert(oid, extension).is_none(), malformed())?;
-            }
+        for extension in parsed.extensions() {
+            let earlier = extensions.insert(dotted(extension.oid.as_bytes())?, extension.clone());
+            ensure(earlier.is_none(), malformed())?;
         }
-        Ok(Self {
-            whole,
-            issuer,
-            subject,
-            key,
-            serial,
-            validity,
-            extensions,
-            signed,
-            algorithm,
-            signature,
-        })
+        let issuer = Der(parsed.issuer.as_raw()).enter(SEQUENCE)?.0;
+        let subject = Der(parsed.subject.as_raw()).enter(SEQUENCE)?.0;
+        Ok(Self { whole, issuer, subject, extensions, parsed })
+    }
+
+    pub(super) fn key(&self) -> &SubjectPublicKeyInfo<'_> {
+        self.parsed.public_key()
     }
 
     /// Returns whether a `SignerIdentifier` of CMS names this certificate.
     pub(super) fn has_id(&self, id: &Element<'_>) -> bool {
         if id.tag == SEQUENCE {
-            return id.content.clone().map(|it| it.content.0).eq([self.issuer, self.serial]);
+            let own = [self.issuer, self.parsed.raw_serial()];
+            return id.content.clone().map(|it| it.content.0).eq(own);
         }
-        matches!(self.extension(KEY_ID, OCTETS), Ok(Some(own)) if own.0 == id.content.0)
+        self.extensions
+            .get(KEY_ID)
+            .is_some_and(|it| der::parse(it.value) == Ok(KeyIdentifier(id.content.0)))
     }
 
     pub(super) fn check_signed_by(&self, issuer: &Self) -> Checked {
-        signature::verify(&issuer.key, self.algorithm.clone(), None, self.signed, self.signature)
+        let (signed, signature) = (&self.parsed.tbs_certificate, &self.parsed.signature_value);
+        let scheme = Scheme {
+            name: dotted(signed.signature.oid().as_bytes())?,
+            parameters: signed.signature.parameters().map(|it| Der(it.data)),
+        };
+        signature::verify(issuer.key(), scheme, None, signed.as_ref(), signature.as_ref())
     }
 
     pub(super) fn check_time(&self, time_ms: i64) -> Checked {
-        let time = jiff::Timestamp::from_millisecond(time_ms).map_err(Invalid::new)?;
-        let time = time.strftime("%Y%m%d%H%M%SZ").to_string().into_bytes();
+        let validity = self.parsed.validity();
+        let seconds = validity.not_before.timestamp()..=validity.not_after.timestamp();
         let fault = "its certificate had expired or was not valid yet at its time";
-        Ok(ensure(self.validity.contains(&time), fault)?)
+        Ok(ensure(seconds.contains(&time_ms.div_euclid(1000)), fault)?)
     }
 
     pub(super) fn check_critical_extensions(&self) -> Checked {
         let is_known = |oid: &str| CHECKED.contains(&oid) || WITHOUT_EFFECT.contains(&oid);
-        let unknown = self.extensions.iter().find(|(oid, it)| it.is_critical && !is_known(oid));
+        let unknown = self.extensions.iter().find(|(oid, it)| it.critical && !is_known(oid));
         unknown.map_or(Ok(()), |(oid, _)| undecided(format_args!("the critical extension {oid}")))
     }
 
@@ -115,7 +105,7 @@ impl<'a> Certificate<'a> {
         let purposes = self.purposes()?;
         let may = purposes.iter().any(|it| it == TIME_STAMPING) && self.allows(SIGNS_DATA)?;
         ensure(may, "is signed with a certificate for another purpose")?;
-        match purposes.len() == 1 && self.extensions[PURPOSES].is_critical {
+        match purposes.len() == 1 && self.extensions[PURPOSES].critical {
             true => Ok(()),
             false => {
                 undecided("a certificate that is not for time-stamps only, as RFC 3161 requires")
@@ -127,10 +117,10 @@ impl<'a> Certificate<'a> {
     pub(super) fn check_issues(&self, below: &[&Self]) -> Checked {
         const FAULT: &str = "has a certificate whose issuer may not issue it";
         ensure(self.allows(SIGNS_CERTIFICATES)?, FAULT)?;
-        if let Some(mut fields) = self.extension(BASIC_CONSTRAINTS, SEQUENCE)? {
+        if let Some(mut fields) = self.elements(BASIC_CONSTRAINTS)? {
             ensure(fields.enter(BOOLEAN).is_ok_and(|it| it.0 != [0]), FAULT)?;
             let between = below.iter().skip(1).filter(|it| it.subject != it.issuer).count();
-            ensure(fields.small_number().ok().is_none_or(|limit| between <= limit), FAULT)?;
+            ensure(fields.small_number().ok().is_none_or(|limit| between <= limit.into()), FAULT)?;
         } else {
             // Old roots have no basic constraints. `check_is_intermediate` requires them of others.
             ensure(self.subject == self.issuer, FAULT)?;
@@ -149,8 +139,8 @@ impl<'a> Certificate<'a> {
 
     /// Passes if the constraints concern only kinds of names that `issued` does not have.
     fn check_name_constraints(&self, issued: &Self) -> Checked {
-        let Some(lists) = self.extension(NAME_CONSTRAINTS, SEQUENCE)? else { return Ok(()) };
-        let names = issued.extension(OTHER_NAMES, SEQUENCE)?.into_iter().flatten();
+        let Some(lists) = self.elements(NAME_CONSTRAINTS)? else { return Ok(()) };
+        let names = issued.elements(OTHER_NAMES)?.into_iter().flatten();
         let kinds: Vec<_> = names.map(|it| it.tag).chain([DIRECTORY_NAME]).collect();
         let mut subtrees = lists.flat_map(|it| it.content);
         match subtrees.any(|it| it.content.0.first().is_some_and(|tag| kinds.contains(tag))) {
@@ -159,28 +149,21 @@ impl<'a> Certificate<'a> {
         }
     }
 
-    fn extension(&self, oid: &str, tag: u8) -> Result<Option<Der<'a>>> {
-        self.extensions.get(oid).map(|it| it.value.clone().enter(tag)).transpose()
+    /// Returns the elements of an extension. The library's types for constraints leave out what they
+    /// cannot read, which would lift the constraint.
+    fn elements(&self, oid: &str) -> Result<Option<Der<'a>>> {
+        self.extensions.get(oid).map(|it| Der(it.value).enter(SEQUENCE)).transpose()
     }
 
     fn purposes(&self) -> Result<Vec<String>> {
-        let listed = self.extension(PURPOSES, SEQUENCE)?.into_iter().flatten();
-        listed.map(|it| Der(it.whole).oid()).collect()
+        let Some(extension) = self.extensions.get(PURPOSES) else { return Ok(Vec::new()) };
+        let listed: Vec<Oid<'_>> = der::parse::<_, asn1_rs::Error>(extension.value)?;
+        listed.iter().map(|it| dotted(it.as_bytes())).collect()
     }
 
     fn allows(&self, usage: u8) -> Result<bool> {
         let Some(extension) = self.extensions.get(KEY_USAGE) else { return Ok(true) };
-        Ok(extension.value.clone().bits()?.first().is_some_and(|it| it & usage != 0))
+        let (_, bits) = BitString::from_ber(extension.value).map_err(|_| malformed())?;
+        Ok(bits.data.first().is_some_and(|it| it & usage != 0))
     }
-}
-
-fn time(times: &mut Der<'_>) -> Result<Vec<u8>> {
-    let time = match times.enter(SHORT_TIME) {
-        Ok(Der(short @ [b'5'..=b'9', ..])) => [b"19", short].concat(),
-        Ok(Der(short)) => [b"20", short].concat(),
-        Err(_) => times.enter(TIME)?.0.to_vec(),
-    };
-    let digits = time.strip_suffix(b"Z").unwrap_or_default();
-    ensure(digits.len() == 14 && digits.iter().all(u8::is_ascii_digit), malformed())?;
-    Ok(time)
 }

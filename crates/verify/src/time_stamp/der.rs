@@ -1,4 +1,6 @@
-//! Reads the part of DER that time-stamps and certificates need.
+//! Reads the part of DER that time-stamps and constraints need.
+
+use x509_parser::prelude::FromDer;
 
 use crate::{Invalid, Result};
 
@@ -6,10 +8,8 @@ const OID_BYTES_MAX: usize = 64;
 
 pub(super) const BOOLEAN: u8 = 0x01;
 pub(super) const INTEGER: u8 = 0x02;
-pub(super) const BITS: u8 = 0x03;
 pub(super) const OCTETS: u8 = 0x04;
 pub(super) const OID: u8 = 0x06;
-pub(super) const SHORT_TIME: u8 = 0x17;
 pub(super) const TIME: u8 = 0x18;
 pub(super) const SEQUENCE: u8 = 0x30;
 pub(super) const SET: u8 = 0x31;
@@ -18,6 +18,11 @@ pub(super) const CONTEXT: u8 = 0xa0;
 
 pub(super) fn malformed() -> Invalid {
     Invalid::new("is not a time-stamp of RFC 3161")
+}
+
+/// Lets x509-parser read the first element of `bytes`.
+pub(super) fn parse<'a, T: FromDer<'a, E>, E>(bytes: &'a [u8]) -> Result<T> {
+    T::from_der(bytes).map(|(_, value)| value).map_err(|_| malformed())
 }
 
 /// Consecutive elements in DER.
@@ -64,30 +69,29 @@ impl<'a> Der<'a> {
             .find_map(|Element { mut content, .. }| (content.oid().ok()? == oid).then_some(content))
     }
 
-    /// Removes a bit string, and returns its bytes.
-    pub(super) fn bits(&mut self) -> Result<&'a [u8]> {
-        self.enter(BITS)?.0.get(1..).ok_or_else(malformed)
-    }
-
     /// Removes an integer of up to two bytes.
-    pub(super) fn small_number(&mut self) -> Result<usize> {
+    pub(super) fn small_number(&mut self) -> Result<u16> {
         match *self.enter(INTEGER)?.0 {
             [low] => Ok(low.into()),
-            [high, low] => Ok(u16::from_be_bytes([high, low]).into()),
+            [high, low] => Ok(u16::from_be_bytes([high, low])),
             _ => Err(malformed()),
         }
     }
 
-    /// Removes an object identifier, and returns it with dots, as the standards write it.
+    /// Removes an object identifier, and returns it [`dotted`].
     pub(super) fn oid(&mut self) -> Result<String> {
-        let bytes = self.enter(OID)?.0;
-        let mut arcs = bytes.split_inclusive(|it| *it < 0x80).map(|arc| {
-            arc.iter().fold(0_u128, |sum, it| sum.saturating_mul(128) | u128::from(it & 0x7f))
-        });
-        let both = arcs.next().filter(|_| bytes.len() <= OID_BYTES_MAX).ok_or_else(malformed)?;
-        let first = (both / 40).min(2);
-        Ok(arcs.fold(format!("{first}.{}", both - 40 * first), |text, it| format!("{text}.{it}")))
+        dotted(self.enter(OID)?.0)
     }
+}
+
+/// Returns an object identifier with dots, as the standards write it.
+pub(super) fn dotted(bytes: &[u8]) -> Result<String> {
+    let mut arcs = bytes.split_inclusive(|it| *it < 0x80).map(|arc| {
+        arc.iter().fold(0_u128, |sum, it| sum.saturating_mul(128) | u128::from(it & 0x7f))
+    });
+    let both = arcs.next().filter(|_| bytes.len() <= OID_BYTES_MAX).ok_or_else(malformed)?;
+    let first = (both / 40).min(2);
+    Ok(arcs.fold(format!("{first}.{}", both - 40 * first), |text, it| format!("{text}.{it}")))
 }
 
 /// Returns the milliseconds since 1970 of a `GeneralizedTime`, without the fraction of the second.

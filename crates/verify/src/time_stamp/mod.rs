@@ -2,11 +2,10 @@
 //!
 //! This file checks the token, `chain.rs` the certificates, and `signature.rs` each signature.
 
-mod brainpool;
+mod aws_lc;
 mod certificate;
 mod chain;
 mod der;
-mod pss;
 mod signature;
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
@@ -15,6 +14,7 @@ use rustls_pki_types::{CertificateDer, pem::PemObject};
 use self::{
     certificate::Certificate,
     der::{CONTEXT, Der, INTEGER, OCTETS, OID, SEQUENCE, SET, TIME, malformed},
+    signature::Scheme,
 };
 use crate::{Invalid, Result, ensure, merkle::Hash};
 
@@ -151,7 +151,8 @@ impl<'a> TimeStamp<'a> {
         // The attributes are signed with the tag of a set.
         let signed = [&[SET], &signer.clone().next().ok_or_else(malformed)?.whole[1..]].concat();
         let attributes = signer.enter(CONTEXT)?;
-        let (algorithm, signature) = (signer.enter(SEQUENCE)?, signer.enter(OCTETS)?.0);
+        let (mut algorithm, signature) = (signer.enter(SEQUENCE)?, signer.enter(OCTETS)?.0);
+        let scheme = Scheme { name: algorithm.oid()?, parameters: algorithm.enter(SEQUENCE).ok() };
         let content = self.check_content(&attributes, &hash);
 
         let enclosed = self.certificates.clone().take(CERTIFICATES_MAX);
@@ -163,7 +164,7 @@ impl<'a> TimeStamp<'a> {
         };
         all([
             content,
-            signature::verify(&own.key, algorithm, Some(&hash), &signed, signature),
+            signature::verify(own.key(), scheme, Some(&hash), &signed, signature),
             check_names_certificate(&attributes, own),
             own.check_time(self.time_ms),
             own.check_stamps_time(),

@@ -3,25 +3,32 @@
 use std::ops::RangeInclusive;
 
 use aws_lc_rs::{
-    digest::{Algorithm, SHA256, SHA384, SHA512, digest},
+    digest::{Algorithm, SHA256, SHA384, SHA512},
     signature::{self as lc, UnparsedPublicKey, VerificationAlgorithm},
 };
-use num_bigint::BigUint;
+use x509_parser::{asn1_rs::Tag, public_key::RSAPublicKey, x509::SubjectPublicKeyInfo};
 
 use super::{
-    Checked, brainpool,
-    der::{Der, INTEGER, SEQUENCE},
-    pss::Pss,
+    Checked,
+    aws_lc::{self, Pss},
+    der::{self, CONTEXT, Der, SEQUENCE, dotted, malformed},
     undecided,
 };
 use crate::ensure;
 
-const RSA_BITS: RangeInclusive<u64> = 2048..=8192;
-const RSA_EXPONENT_BITS: RangeInclusive<u64> = 2..=33;
+const RSA_BITS: RangeInclusive<usize> = 2048..=8192;
+const RSA_EXPONENT_BITS: RangeInclusive<usize> = 2..=33;
+const SALT_BYTES_DEFAULT: u16 = 20;
 
 const RSA: &str = "1.2.840.113549.1.1.1";
 const RSA_PSS: &str = "1.2.840.113549.1.1.10";
+const MGF1: &str = "1.2.840.113549.1.1.8";
 const EC: &str = "1.2.840.10045.2.1";
+/// The curves of 256, 384 and 512 bits.
+const BRAINPOOL: [&str; 3] =
+    ["1.3.36.3.3.2.8.1.1.7", "1.3.36.3.3.2.8.1.1.11", "1.3.36.3.3.2.8.1.1.13"];
+/// The first byte of a point with both coordinates.
+const UNCOMPRESSED: u8 = 4;
 
 /// A value each for SHA-256, SHA-384 and SHA-512.
 type ByHash<T> = [T; 3];
@@ -53,6 +60,12 @@ const PURE: [(&str, Library); 4] = [
     ("2.16.840.1.101.3.4.3.19", &lc::ML_DSA_87),
 ];
 
+/// The algorithm that a signature names.
+pub(super) struct Scheme<'a> {
+    pub(super) name: String,
+    pub(super) parameters: Option<Der<'a>>,
+}
+
 fn unknown<T>(oid: &str) -> Checked<T> {
     undecided(format_args!("the algorithm {oid}"))
 }
@@ -65,17 +78,16 @@ pub(super) fn hash(oid: &str) -> Checked<&'static Algorithm> {
     Ok(HASHES[position(HASH_OIDS, oid)?])
 }
 
-/// `key` is the content of a `SubjectPublicKeyInfo`. In CMS, `algorithm` can name just the type of
-/// the key, and `cms_hash` then applies.
+/// In CMS, the scheme can name just the type of the key, and `cms_hash` then applies.
 pub(super) fn verify(
-    key: &Der<'_>,
-    mut algorithm: Der<'_>,
+    signer: &SubjectPublicKeyInfo<'_>,
+    Scheme { name, parameters }: Scheme<'_>,
     cms_hash: Option<&str>,
     message: &[u8],
     signature: &[u8],
 ) -> Checked {
-    let (mut parameters, key) = (key.clone().enter(SEQUENCE)?, key.after(SEQUENCE)?.bits()?);
-    let (key_type, name) = (parameters.oid()?, algorithm.oid()?);
+    let key = signer.subject_public_key.as_ref();
+    let key_type = dotted(signer.algorithm.oid().as_bytes())?;
     let hash_in = |oids| match cms_hash.filter(|_| name == key_type) {
         Some(hash) => position(HASH_OIDS, hash),
         None => position(oids, &name),
@@ -83,27 +95,26 @@ pub(super) fn verify(
     let library = |it: Library| UnparsedPublicKey::new(it, key).verify(message, signature).is_ok();
     let is_valid = match key_type.as_str() {
         RSA | RSA_PSS if name == RSA_PSS => {
-            let key = rsa_key(key)?;
-            Pss::parse(algorithm.enter(SEQUENCE)?)?.verify(&key, message, signature).is_some()
+            check_rsa_key(key)?;
+            let pss = pss(parameters.ok_or_else(malformed)?)?;
+            aws_lc::is_valid_pss(key, &pss, message, signature)
         }
-        RSA => library(PKCS1[rsa_key(key).and(hash_in(RSA_OIDS))?]),
+        RSA => library(PKCS1[check_rsa_key(key).and(hash_in(RSA_OIDS))?]),
         EC => {
             let hash = hash_in(ECDSA_OIDS)?;
-            let on = |curve: brainpool::Curve| match key {
-                [4, point @ ..] => {
-                    let digest = digest(HASHES[hash], message);
-                    Ok(curve.verify(point, digest.as_ref(), signature).is_some())
-                }
-                _ => undecided("a compressed Brainpool key"),
+            let Some(curve) = signer.algorithm.parameters().filter(|it| it.tag() == Tag::Oid)
+            else {
+                return undecided("a curve without a name");
             };
-            match parameters.oid().or_else(|_| undecided("a curve without a name"))?.as_str() {
+            match dotted(curve.as_bytes())?.as_str() {
                 "1.2.840.10045.3.1.7" => library(P256[hash]),
                 "1.3.132.0.34" => library(P384[hash]),
                 "1.3.132.0.35" => library(P521[hash]),
-                "1.3.36.3.3.2.8.1.1.7" => on(brainpool::P256)?,
-                "1.3.36.3.3.2.8.1.1.11" => on(brainpool::P384)?,
-                "1.3.36.3.3.2.8.1.1.13" => on(brainpool::P512)?,
-                curve => return unknown(curve),
+                curve if !BRAINPOOL.contains(&curve) => return unknown(curve),
+                _ if !key.starts_with(&[UNCOMPRESSED]) => {
+                    return undecided("a compressed Brainpool key");
+                }
+                _ => aws_lc::is_valid_ecdsa(signer.raw, HASHES[hash], message, signature),
             }
         }
         _ => match PURE.iter().find(|(oid, _)| *oid == key_type && *oid == name) {
@@ -114,13 +125,30 @@ pub(super) fn verify(
     Ok(ensure(is_valid, "has no valid signature")?)
 }
 
-/// Returns the modulus and the exponent.
-fn rsa_key(key: &[u8]) -> Checked<[BigUint; 2]> {
-    let mut fields = Der(key).enter(SEQUENCE)?;
-    let key = [fields.enter(INTEGER)?.0, fields.enter(INTEGER)?.0].map(BigUint::from_bytes_be);
-    let [bits, exponent] = key.each_ref().map(BigUint::bits);
+fn pss(mut fields: Der<'_>) -> Checked<Pss> {
+    let (Ok(mut named), Ok(mut mask)) = (fields.enter(CONTEXT), fields.enter(CONTEXT + 1)) else {
+        return undecided("the algorithm RSA-PSS with SHA-1");
+    };
+    let mut mask = mask.enter(SEQUENCE)?;
+    if mask.oid()? != MGF1 {
+        return undecided("the algorithm RSA-PSS without MGF1");
+    }
+    let salt = fields.enter(CONTEXT + 2);
+    Ok(Pss {
+        hash: hash(&named.enter(SEQUENCE)?.oid()?)?,
+        mask_hash: hash(&mask.enter(SEQUENCE)?.oid()?)?,
+        salt_bytes: salt.map_or(Ok(SALT_BYTES_DEFAULT), |mut it| it.small_number())?,
+    })
+}
+
+fn check_rsa_key(key: &[u8]) -> Checked {
+    let RSAPublicKey { modulus, exponent } = der::parse(key)?;
+    let [bits, exponent] = [modulus, exponent].map(|number| {
+        let first = number.iter().position(|byte| *byte != 0);
+        first.map_or(0, |at| 8 * (number.len() - at) - number[at].leading_zeros() as usize)
+    });
     match RSA_BITS.contains(&bits) && RSA_EXPONENT_BITS.contains(&exponent) {
-        true => Ok(key),
+        true => Ok(()),
         false => {
             undecided(format!("an RSA key of {bits} bits with an exponent of {exponent} bits"))
         }
