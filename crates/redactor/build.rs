@@ -3,9 +3,11 @@
 use std::{env, fs, path::PathBuf, process::Command};
 
 const SOURCE: &str = "src/faces/runner.c";
+const HEADER: &str = "vendor/onnxruntime/onnxruntime_c_api.h";
 
 fn main() {
     println!("cargo::rerun-if-changed={SOURCE}");
+    println!("cargo::rerun-if-changed={HEADER}");
     let folder = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
     let compile = |options: &str| {
         // The flags of the build are left out: a sanitizer, for one, would not work in the sandbox.
@@ -18,6 +20,7 @@ fn main() {
     fs::write(folder.join("name.c"), "void OrtGetApiBase(void) {}\n").expect("written");
     compile("-fPIC -shared name.c -o libonnxruntime.so");
     fs::copy(SOURCE, folder.join("runner.c")).expect("copied");
+    fs::copy(HEADER, folder.join("onnxruntime_c_api.h")).expect("copied");
     // A search path that the compiler adds must not precede the folder of the engines.
     compile("runner.c -L. -lonnxruntime -Wl,--enable-new-dtags -o runner");
 }
