@@ -6,11 +6,12 @@ use std::{
     task::{Context, Poll},
 };
 
-use futures::{FutureExt, future::BoxFuture};
+use futures::{FutureExt, TryFutureExt, future::BoxFuture};
 use hyper::Uri;
 use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
+    client::Resumption,
     crypto::{CryptoProvider, aws_lc_rs},
     pki_types::{
         CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, pem::PemObject,
@@ -74,6 +75,8 @@ impl Credentials<'_> {
             .with_root_certificates(self.roots()?)
             .with_client_auth_cert(certificates(self.certificate_pem)?, self.key()?)
             .map_err(|error| format!("`certificate` and `key` are not a valid pair: {error}"))?;
+        // Connections last long, and a full handshake checks both certificates again.
+        config.resumption = Resumption::disabled();
         config.alpn_protocols = vec![b"h2".to_vec()];
         Ok(config.into())
     }
@@ -147,8 +150,8 @@ impl Connector {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        let socket = tcp.call(self.uri).await?.into_inner();
-        Ok(TokioIo::new(TlsStream::connect(self.config, self.name, socket).await?))
+        let dial = || tcp.call(self.uri.clone()).map_ok(TokioIo::into_inner).err_into();
+        Ok(TokioIo::new(TlsStream::connect(self.config, self.name, dial).await?))
     }
 }
 

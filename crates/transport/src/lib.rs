@@ -36,7 +36,7 @@ pub use frame_batch::{EncodedFrames, FrameBatchBuffer};
 pub use payload::WithPayload;
 pub use pieces::{Pieces, PiecesBuilder};
 pub use reader::MessageReader;
-pub use tls::TlsStream;
+pub use tls::{RUSTLS_ONLY, Socket, TlsStream};
 pub use unverified::get_unverified;
 pub use web::{Download, WebClient, WebError, WebResponse};
 pub use writer::Encoded;

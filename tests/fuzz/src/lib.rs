@@ -11,6 +11,7 @@ mod network;
 mod station;
 mod stored;
 mod tables;
+mod tls;
 
 // Parts of programs and tests, which cannot be dependencies.
 #[path = "../../../crates/ledger/tests/handlers/authenticator.rs"]
@@ -56,6 +57,8 @@ targets! {
     network::token, network::token_seeds;
     network::text, network::text_seeds;
     network::witness, network::witness_seeds;
+    tls::tls_handshake, tls::tls_handshake_seeds;
+    tls::tls_records, tls::tls_records_seeds;
     ledger::command, ledger::command_seeds;
     ledger::query, ledger::query_seeds;
     ledger::response, ledger::response_seeds;

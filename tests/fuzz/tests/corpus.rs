@@ -72,6 +72,8 @@ tests!(
     token,
     text,
     witness,
+    tls_handshake,
+    tls_records,
     command,
     query,
     response,

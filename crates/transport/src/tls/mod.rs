@@ -1,15 +1,12 @@
 //! TLS connections for HTTP/2 (ADR 43).
 //!
-//! Rustls makes each handshake (`handshake.rs`). If the result is TLS 1.3 with AES-GCM, `records.rs`
-//! continues the connection, with fewer copies and the fastest cipher for the processor. Any other
-//! connection stays with rustls.
+//! Rustls makes each handshake. If the result is TLS 1.3 with AES-GCM, the record layer in `own/`
+//! continues the connection, unless the operator has switched it off. Any other connection stays
+//! with rustls.
 
-mod buffer;
-mod handshake;
-mod records;
+mod own;
 #[cfg(test)]
 mod tests;
-mod traffic_key;
 
 use std::{
     fmt,
@@ -23,34 +20,58 @@ use rustls::{
     ClientConfig, ServerConfig,
     pki_types::{CertificateDer, ServerName},
 };
-use tokio::{
-    io::{AsyncRead, AsyncWrite, ReadBuf},
-    net::TcpStream,
-};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, BufReader, ReadBuf};
+use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-trait Duplex: AsyncRead + AsyncWrite + Send + Sync {}
+pub use self::own::RUSTLS_ONLY;
+use crate::TlsError;
 
-impl<T: AsyncRead + AsyncWrite + Send + Sync> Duplex for T {}
+/// Rustls alone reads a socket 4 KiB at a time.
+const READ_BYTES: usize = 256 << 10;
+/// Encrypted bytes that rustls writes to the socket at once: a whole message of a playback stream.
+const WRITE_BYTES: usize = 272 << 10;
+
+/// A connection such as one of TCP.
+pub trait Socket: AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static> Socket for T {}
 
 /// A TLS connection with buffers for large transfers.
 pub struct TlsStream {
-    stream: Pin<Box<dyn Duplex>>,
+    stream: Pin<Box<dyn Socket>>,
     peer_chain: Vec<CertificateDer<'static>>,
 }
 
 impl TlsStream {
     /// # Errors
     /// If the handshake fails.
-    pub async fn accept(config: Arc<ServerConfig>, socket: TcpStream) -> io::Result<Self> {
-        handshake::accept(&config, socket).await
+    pub async fn accept(config: Arc<ServerConfig>, socket: impl Socket) -> io::Result<Self> {
+        if *own::IS_ENABLED {
+            return own::accept(config, socket).await;
+        }
+        accept_with_rustls(config, socket).await
     }
 
-    pub(crate) async fn connect(
+    /// Also waits for the first data. In TLS 1.3, the server checks the certificate after the client
+    /// has finished. It then sends either an alert, or the settings of HTTP/2.
+    pub(crate) async fn connect<S: Socket, F: Future<Output = Result<S, TlsError>>>(
         config: Arc<ClientConfig>,
         name: ServerName<'static>,
-        socket: TcpStream,
-    ) -> io::Result<Self> {
-        handshake::connect(&config, name, socket).await
+        mut dial: impl FnMut() -> F,
+    ) -> Result<Self, TlsError> {
+        if *own::IS_ENABLED
+            && let Some(stream) = own::connect(&config, name.clone(), dial().await?).await?
+        {
+            return Ok(stream);
+        }
+        let socket = BufReader::with_capacity(READ_BYTES, dial().await?);
+        let mut stream = TlsConnector::from(config).connect(name, socket).await?;
+        if stream.fill_buf().await?.is_empty() {
+            return Err(io::Error::from(io::ErrorKind::ConnectionAborted).into());
+        }
+        stream.get_mut().1.set_buffer_limit(Some(WRITE_BYTES));
+        let peer_chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+        Ok(Self { stream: Box::pin(stream), peer_chain })
     }
 
     /// Returns the certificate that the handshake has verified.
@@ -64,6 +85,17 @@ impl TlsStream {
     pub fn peer_chain(&self) -> &[CertificateDer<'static>] {
         &self.peer_chain
     }
+}
+
+async fn accept_with_rustls(
+    config: Arc<ServerConfig>,
+    socket: impl Socket,
+) -> io::Result<TlsStream> {
+    let socket = BufReader::with_capacity(READ_BYTES, socket);
+    let mut stream = TlsAcceptor::from(config).accept(socket).await?;
+    stream.get_mut().1.set_buffer_limit(Some(WRITE_BYTES));
+    let peer_chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+    Ok(TlsStream { stream: Box::pin(stream), peer_chain })
 }
 
 impl fmt::Debug for TlsStream {

@@ -21,11 +21,10 @@ use rustls::{
     },
 };
 use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf, join, sink, split};
+use tokio_rustls::TlsStream as Rustls;
 
-use super::{
-    Buffer, CLOSE, CONTENT_BYTES_MAX, PADDED, Records, Rustls, TrafficKey, configs, connect, key,
-    seal, transfer,
-};
+use super::{Buffer, CLOSE, CONTENT_BYTES_MAX, PADDED, Records, Secret, key, keys, seal};
+use crate::tls::tests::{configs, connect, transfer};
 
 /// A `NewSessionTicket` with a ticket of one byte.
 const TICKET: [u8; 18] = [4, 0, 0, 14, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 1, 7, 0, 0];
@@ -82,7 +81,7 @@ fn feed(rustls: &mut Connection, mut bytes: &[u8]) -> (Vec<u8>, bool) {
 }
 
 /// Returns rustls after its handshake, and two copies of the key with which it receives.
-fn reference(suite: SupportedCipherSuite, side: Side) -> (Connection, [TrafficKey; 2]) {
+fn reference(suite: SupportedCipherSuite, side: Side) -> (Connection, [Secret; 2]) {
     let ((client, mut server), secrets) = (configs(suite), Arc::<Secrets>::default());
     (server.key_log, server.send_tls13_tickets) = (secrets.clone(), 0);
     let client = ClientConnection::new(Arc::new(client), "server".try_into().expect("valid"));
@@ -99,11 +98,12 @@ fn reference(suite: SupportedCipherSuite, side: Side) -> (Connection, [TrafficKe
     };
     assert!(!rustls.is_handshaking());
     let secret = OkmBlock::new(&secrets.0.lock()[label]);
-    (rustls, [(); 2].map(|()| TrafficKey::new(suite.tls13().expect("TLS 1.3"), secret.clone(), 0)))
+    let suite = suite.tls13().expect("TLS 1.3");
+    (rustls, [(); 2].map(|()| Secret { suite, secret: secret.clone(), sequence: 0 }))
 }
 
 /// Returns the records of one thing that a peer does, which is mostly allowed.
-fn step(rng: &mut Rng, key: &mut TrafficKey) -> Vec<u8> {
+fn step(rng: &mut Rng, key: &mut Secret) -> Vec<u8> {
     let mut data = vec![0; length(rng, 14) - 1];
     rng.fill(&mut data);
     let mut message = match rng.u8(..24) {
@@ -169,7 +169,7 @@ async fn any_records_give_the_same_data_and_verdict_as_with_rustls() {
             reads.extend(rng.bool().then_some(Err(io::ErrorKind::WouldBlock)));
         }
         let socket = join(Reads(reads), sink());
-        let mut ours = Records::new(socket, side, Buffer::default(), key(2, 0), receiving);
+        let mut ours = Records::new(socket, side, Buffer::default(), keys(key(2, 0), receiving));
         let mut data = Vec::new();
         let end = loop {
             let mut part = vec![0; length(rng, 16)];

@@ -1,8 +1,11 @@
-//! Protects the records of one direction (RFC 8446, sections 5.2, 5.3, 7.2 and 7.3).
+//! Protects the records of one direction (RFC 8446, sections 5.2 and 5.3).
 
 use custos_kernels::AesGcm;
-use rustls::{ContentType, Error, Tls13CipherSuite, crypto::tls13::OkmBlock};
-use zeroize::Zeroizing;
+use rustls::{
+    ConnectionTrafficSecrets::{self, Aes128Gcm, Aes256Gcm},
+    ContentType, Error, ExtractedSecrets,
+    kernel::KernelConnection,
+};
 
 pub(super) const HEADER_BYTES: usize = 5;
 pub(super) const CONTENT_BYTES_MAX: usize = 1 << 14;
@@ -15,33 +18,56 @@ pub(super) fn record_len(header: [u8; HEADER_BYTES]) -> usize {
     HEADER_BYTES + usize::from(u16::from_be_bytes([header[3], header[4]]))
 }
 
+pub(super) enum Direction {
+    Sending,
+    Receiving,
+}
+
+/// The keys of a connection.
+pub(super) struct Keys {
+    pub(super) sending: TrafficKey,
+    pub(super) receiving: TrafficKey,
+    /// Returns the key that follows a `KeyUpdate`.
+    pub(super) next: Box<dyn FnMut(Direction) -> Result<TrafficKey, Error> + Send + Sync>,
+}
+
+impl Keys {
+    pub(super) fn new(
+        (secrets, mut rustls): (ExtractedSecrets, KernelConnection<impl Send + Sync + 'static>),
+    ) -> Result<Self, Error> {
+        let suite = rustls.negotiated_cipher_suite().tls13();
+        let key = move |(sequence, secrets): (u64, ConnectionTrafficSecrets)| {
+            let (Some(suite), Aes128Gcm { key, iv } | Aes256Gcm { key, iv }) = (suite, secrets)
+            else {
+                return Err(Error::General("the keys are not for TLS 1.3 with AES-GCM".to_owned()));
+            };
+            let iv = iv.as_ref().try_into().expect("12 bytes");
+            Ok(TrafficKey::new(key.as_ref(), iv, sequence, suite.common.confidentiality_limit))
+        };
+        let next = Box::new(move |direction| match direction {
+            Direction::Sending => key(rustls.update_tx_secret()?),
+            Direction::Receiving => key(rustls.update_rx_secret()?),
+        });
+        Ok(Self { sending: key(secrets.tx)?, receiving: key(secrets.rx)?, next })
+    }
+}
+
 pub(super) struct TrafficKey {
-    suite: &'static Tls13CipherSuite,
-    secret: OkmBlock,
     cipher: AesGcm,
     iv: [u8; 12],
     /// The number of the next record.
     sequence: u64,
+    records_max: u64,
 }
 
 impl TrafficKey {
-    /// The suite must use AES-GCM.
-    pub(super) fn new(suite: &'static Tls13CipherSuite, secret: OkmBlock, sequence: u64) -> Self {
-        let cipher = AesGcm::new(&expand(suite, &secret, "tls13 key", suite.aead_alg.key_len()));
-        let iv = expand(suite, &secret, "tls13 iv", 12)[..].try_into().expect("12 bytes");
-        Self { suite, secret, cipher, iv, sequence }
-    }
-
-    /// Changes to the key that follows a `KeyUpdate`.
-    pub(super) fn update(&mut self) {
-        let len = self.secret.as_ref().len();
-        let next = expand(self.suite, &self.secret, "tls13 traffic upd", len);
-        *self = Self::new(self.suite, OkmBlock::new(&next), 0);
+    pub(super) fn new(key: &[u8], iv: [u8; 12], sequence: u64, records_max: u64) -> Self {
+        Self { cipher: AesGcm::new(key), iv, sequence, records_max }
     }
 
     /// Returns whether the next record is the last that this key may encrypt.
     pub(super) fn is_used_up(&self) -> bool {
-        self.sequence + 1 >= self.suite.common.confidentiality_limit
+        self.sequence + 1 >= self.records_max
     }
 
     /// Encrypts the content that follows the room for the header, and fills in the overhead.
@@ -74,18 +100,4 @@ impl TrafficKey {
         self.sequence += 1;
         nonce
     }
-}
-
-/// `HKDF-Expand-Label` with an empty context.
-fn expand(
-    suite: &Tls13CipherSuite,
-    secret: &OkmBlock,
-    label: &str,
-    len: usize,
-) -> Zeroizing<Vec<u8>> {
-    let lengths = [0, len, label.len()].map(|it| u8::try_from(it).expect("short"));
-    let mut out = Zeroizing::new(vec![0; len]);
-    let expander = suite.hkdf_provider.expander_for_okm(secret);
-    expander.expand_slice(&[&lengths, label.as_bytes(), &[0]], &mut out).expect("short");
-    out
 }

@@ -6,7 +6,11 @@ use std::{
     task::{Context, Poll, ready},
 };
 
-use rustls::{AlertDescription as Alert, ContentType, Error, HandshakeType, Side};
+use rustls::{
+    AlertDescription as Alert, ContentType, Error, HandshakeType,
+    InvalidMessage::{InvalidKeyUpdate, MessageTooLarge, MessageTooShort},
+    Side,
+};
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
     task::coop,
@@ -14,7 +18,7 @@ use tokio::{
 
 use super::{
     buffer::Buffer,
-    traffic_key::{CONTENT_BYTES_MAX, HEADER_BYTES, OVERHEAD_BYTES, TrafficKey, record_len},
+    traffic_key::{CONTENT_BYTES_MAX, Direction, HEADER_BYTES, Keys, OVERHEAD_BYTES, record_len},
 };
 
 const RECORD_BYTES_MAX: usize = CONTENT_BYTES_MAX + OVERHEAD_BYTES;
@@ -33,8 +37,7 @@ const FATAL: u8 = 2;
 pub(super) struct Records<S> {
     socket: S,
     side: Side,
-    sending: TrafficKey,
-    receiving: TrafficKey,
+    keys: Keys,
     /// Encrypted records.
     unsent: Buffer,
     /// Starts with `data_len` decrypted bytes, then the `trailer_len` other bytes of their record.
@@ -59,18 +62,11 @@ fn unexpected(what: &str) -> Error {
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
     /// `received` has the bytes that followed the handshake.
-    pub(super) fn new(
-        socket: S,
-        side: Side,
-        received: Buffer,
-        sending: TrafficKey,
-        receiving: TrafficKey,
-    ) -> Self {
+    pub(super) fn new(socket: S, side: Side, received: Buffer, keys: Keys) -> Self {
         Self {
             socket,
             side,
-            sending,
-            receiving,
+            keys,
             unsent: Buffer::default(),
             received,
             data_len: 0,
@@ -117,7 +113,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
             return Err(Error::PeerSentOversizedRecord);
         }
         let Some(record) = bytes.get_mut(..len) else { return Ok(false) };
-        match self.receiving.open(record)? {
+        match self.keys.receiving.open(record)? {
             (ContentType::Handshake, part @ [_, ..]) => {
                 self.message.extend_from_slice(part);
                 self.handle_messages()?;
@@ -135,6 +131,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
                 (WARNING, Alert::UserCanceled) => {}
                 (_, alert) => return Err(Error::AlertReceived(alert)),
             },
+            (ContentType::Alert, [_]) => return Err(MessageTooShort.into()),
+            (ContentType::Alert, [_, ..]) => return Err(MessageTooLarge.into()),
             _ => return Err(unexpected("an invalid record")),
         }
         self.received.consume(len);
@@ -149,15 +147,18 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
         while let Some((&[kind, a, b, c], rest)) = self.message.split_first_chunk() {
             let len = u32::from_be_bytes([0, a, b, c]) as usize;
             match (HandshakeType::from(kind), len, rest) {
-                (_, ..=MESSAGE_BYTES_MAX, _) if rest.len() < len => break,
+                _ if len > MESSAGE_BYTES_MAX => return Err(MessageTooLarge.into()),
+                _ if rest.len() < len => break,
                 // Nothing may follow it under the old key.
                 (HandshakeType::KeyUpdate, 1, &[is_requested @ (0 | 1)]) => {
-                    self.receiving.update();
+                    self.keys.receiving = (self.keys.next)(Direction::Receiving)?;
                     self.owes_key_update |= is_requested == 1;
                 }
+                (HandshakeType::KeyUpdate, 0, _) => return Err(MessageTooShort.into()),
+                (HandshakeType::KeyUpdate, 1, [2..=255, ..]) => return Err(InvalidKeyUpdate.into()),
+                (HandshakeType::KeyUpdate, 2.., _) => return Err(MessageTooLarge.into()),
                 // Connections last long, so clients do not resume sessions.
-                (HandshakeType::NewSessionTicket, ..=MESSAGE_BYTES_MAX, _)
-                    if self.side == Side::Client => {}
+                (HandshakeType::NewSessionTicket, ..) if self.side == Side::Client => {}
                 _ => return Err(unexpected("an invalid message after the handshake")),
             }
             self.message.drain(..4 + len);
@@ -174,6 +175,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
             }
             Error::DecryptError => self.add_alert(FATAL, Alert::BadRecordMac),
             Error::PeerSentOversizedRecord => self.add_alert(FATAL, Alert::RecordOverflow),
+            Error::InvalidMessage(InvalidKeyUpdate) => {
+                self.add_alert(FATAL, Alert::IllegalParameter)
+            }
+            Error::InvalidMessage(_) => self.add_alert(FATAL, Alert::DecodeError),
             _ => self.add_alert(FATAL, Alert::UnexpectedMessage),
         }
         let _ = self.poll_send(context);
@@ -194,15 +199,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Records<S> {
 
     /// Encrypts one record of the bytes after the first `skip`. Returns how many it has.
     fn add_record(&mut self, kind: ContentType, slices: &[IoSlice<'_>], mut skip: usize) -> usize {
-        let (room, mut len) = (self.unsent.room(), 0);
+        let (start, mut len) = (self.unsent.bytes().len(), 0);
+        self.unsent.append(&[0; HEADER_BYTES]);
         for slice in slices {
             let rest = slice.get(skip..).unwrap_or_default();
             let part = &rest[..rest.len().min(CONTENT_BYTES_MAX - len)];
-            room[HEADER_BYTES + len..][..part.len()].copy_from_slice(part);
+            self.unsent.append(part);
             (skip, len) = (skip.saturating_sub(slice.len()), len + part.len());
         }
-        self.sending.seal(kind, &mut room[..len + OVERHEAD_BYTES]);
-        self.unsent.extend(len + OVERHEAD_BYTES);
+        self.unsent.append(&[0; OVERHEAD_BYTES - HEADER_BYTES]);
+        self.keys.sending.seal(kind, &mut self.unsent.bytes()[start..]);
         len
     }
 
@@ -267,9 +273,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Records<S> {
         }
         let (len, mut taken) = (slices.iter().map(|slice| slice.len()).sum(), 0);
         while taken < len && self.unsent.room_len() >= ROOM_BYTES_MIN {
-            if std::mem::take(&mut self.owes_key_update) || self.sending.is_used_up() {
+            if std::mem::take(&mut self.owes_key_update) || self.keys.sending.is_used_up() {
+                let next = (self.keys.next)(Direction::Sending).map_err(io::Error::other)?;
                 self.add_record(ContentType::Handshake, &[IoSlice::new(&KEY_UPDATE)], 0);
-                self.sending.update();
+                self.keys.sending = next;
             }
             taken += self.add_record(ContentType::ApplicationData, slices, taken);
         }
