@@ -78,6 +78,10 @@ pub(crate) enum Command {
     Minio(MinioArgs),
     /// Compare a cluster with one that has ten times the clients, storage nodes or stored items
     Growth(GrowthArgs),
+    /// Compare servers that use the TLS record layer of Custos with ones that use only rustls
+    ///
+    /// Both get the same loads in alternating rounds. The clients of both follow CUSTOS_RUSTLS_ONLY.
+    Tls(RoundsArgs),
     /// Measure how much of a long link `custos` fills with an upload, a download, and photos
     Link(LinkArgs),
     /// Write shards to one disk of the store, and compare with direct writes at the same sync rate

@@ -14,6 +14,9 @@ use crate::ready_child::{ReadyChild, StopBy};
 /// Lines of the log that are shown if a process does not start.
 const LOG_TAIL_LINES: usize = 20;
 
+/// Further environment variables of the servers, with their values.
+pub(crate) type Environment = &'static [(&'static str, &'static str)];
+
 /// Returns the `custosd` next to this program.
 pub(crate) fn program() -> Result<PathBuf> {
     let program = std::env::current_exe().context("the path of this program")?;

@@ -56,6 +56,7 @@ pub async fn run(cli: Cli) -> Result<()> {
         Command::Mixed(args) => load::mixed(args, output).await,
         Command::Minio(args) => load::minio(args, output).await,
         Command::Growth(args) => load::growth(args, output).await,
+        Command::Tls(args) => load::tls(args, output).await,
         Command::Link(args) => load::link(args, output).await,
         Command::DiskWrite(args) => disk::write(args, output).await,
         Command::DiskOpen(args) => disk::open(args, output).await,

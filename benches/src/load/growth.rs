@@ -49,7 +49,7 @@ pub(crate) async fn growth(args: &GrowthArgs, output: Output) -> Result<()> {
             }
         };
         eprintln!("preparing {name}");
-        let mut side = Side::custos(name, &program, rounds, nodes, clients).await?;
+        let mut side = Side::custos(name, &program, &[], rounds, nodes, clients).await?;
         if args.of == Dimension::Items {
             side.upload(&plan.source(ITEM_BYTES)?, args.items * factor).await?;
         }

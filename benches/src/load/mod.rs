@@ -2,8 +2,8 @@
 //!
 //! `ingest`, `playback` and `mixed` create workers, which a [`Runner`](runner::Runner) measures.
 //! [`Target`](target::Target) is the cluster, [`Objects`](s3::Objects) the S3 service to compare
-//! with, and [`LoadReport`](report::LoadReport) the result. `minio` and `growth` compare systems in
-//! [`rounds`], and `link` runs the program `custos` through a slow proxy.
+//! with, and [`LoadReport`](report::LoadReport) the result. `minio`, `growth` and `tls` compare
+//! systems in [`rounds`], and `link` runs the program `custos` through a slow proxy.
 
 mod growth;
 mod html;
@@ -23,6 +23,7 @@ mod spawned;
 mod stream_worker;
 mod target;
 mod timeline;
+mod tls;
 
 pub(crate) use growth::{Dimension, growth};
 pub(crate) use ingest::ingest;
@@ -33,3 +34,4 @@ pub(crate) use playback::playback;
 pub(crate) use rounds::Load;
 pub(crate) use s3::S3Location;
 pub(crate) use servers::Server;
+pub(crate) use tls::tls;

@@ -22,6 +22,7 @@ const PLACEMENT_PAUSE: Duration = Duration::from_millis(100);
 /// A temporary cluster on this machine. Drop kills its processes.
 pub(super) struct Spawned {
     program: PathBuf,
+    environment: custosd::Environment,
     dir: PathBuf,
     profile: ErasureProfile,
     /// With their roles, in the order of their starts.
@@ -30,8 +31,13 @@ pub(super) struct Spawned {
 
 impl Spawned {
     /// Returns a cluster without processes, which keeps its files in `dir`.
-    pub(super) fn new(program: PathBuf, dir: &Path, profile: ErasureProfile) -> Self {
-        Self { program, dir: dir.to_owned(), profile, processes: Vec::new() }
+    pub(super) fn new(
+        program: PathBuf,
+        environment: custosd::Environment,
+        dir: &Path,
+        profile: ErasureProfile,
+    ) -> Self {
+        Self { program, environment, dir: dir.to_owned(), profile, processes: Vec::new() }
     }
 
     /// Starts one process with all roles.
@@ -39,6 +45,7 @@ impl Spawned {
         let data = self.dir.join("data");
         let log = self.dir.join("custosd.log");
         let process = custosd::start_program(&self.program, &log, |command| {
+            command.envs(self.environment.iter().copied());
             command.arg("dev").arg("--data").arg(&data);
             command.args(["--listen", ANY_PORT, "--profile", &self.profile.to_string()]);
         })
@@ -89,6 +96,7 @@ impl Spawned {
             .with_context(|| format!("{}", file.display()))?;
         let log = file.with_extension("log");
         let process = custosd::start_program(&self.program, &log, |command| {
+            command.envs(self.environment.iter().copied());
             command.arg("run").arg("--config").arg(&file);
         })
         .await?;

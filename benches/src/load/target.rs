@@ -26,7 +26,7 @@ impl Target {
         if args.spawn {
             let program = args.custosd.clone().map_or_else(custosd::program, Ok)?;
             let nodes = args.processes.then(|| args.profile.total());
-            return Self::spawn(&program, &args.dir, args.profile, nodes).await;
+            return Self::spawn(&program, &[], &args.dir, args.profile, nodes).await;
         }
         let dir = temp_dir(&args.dir)?;
         servers::usage(&args.servers).context("--server-pid")?;
@@ -40,12 +40,13 @@ impl Target {
     /// Starts a cluster below `parent` with this many storage nodes, or as one process.
     pub(super) async fn spawn(
         program: &Path,
+        environment: custosd::Environment,
         parent: &Path,
         profile: ErasureProfile,
         nodes: Option<usize>,
     ) -> Result<Self> {
         let dir = temp_dir(parent)?;
-        let mut cluster = Spawned::new(program.to_owned(), dir.path(), profile);
+        let mut cluster = Spawned::new(program.to_owned(), environment, dir.path(), profile);
         let config = match nodes {
             Some(nodes) => cluster.start_processes(nodes).await?,
             None => cluster.start_one_process().await?,

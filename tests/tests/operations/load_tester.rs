@@ -187,6 +187,14 @@ fn a_cluster_is_compared_with_a_larger_one() {
 }
 
 #[test]
+fn servers_are_compared_with_and_without_the_own_record_layer() {
+    let scratch = Scratch::new("load-tls");
+    let args = format!("tls --loads=upload {ROUND}");
+    let reports = reports(&scratch, command(&scratch, &args));
+    assert_eq!(column(list(&reports[0], "results"), "side"), ["rustls", "own records"]);
+}
+
+#[test]
 fn no_transfer_is_faster_than_its_link() {
     let scratch = Scratch::new("load-link");
     let args = "link --round-trip-ms=10 --mbit=20 --size=1MiB --photos=3 --photo-size=256KiB";

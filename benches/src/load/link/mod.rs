@@ -54,7 +54,7 @@ pub(crate) async fn link(args: &LinkArgs, output: Output) -> Result<()> {
     let program = server.with_file_name("custos");
     ensure!(program.is_file(), "{} does not exist: build custos-cli", program.display());
     let nodes = args.processes.then(|| args.profile.total());
-    let target = Target::spawn(&server, &args.dir, args.profile, nodes).await?;
+    let target = Target::spawn(&server, &[], &args.dir, args.profile, nodes).await?;
     let video = target.write_file(0, args.size).await?;
     let mut photos = Vec::new();
     for seed in 1..=args.photos {

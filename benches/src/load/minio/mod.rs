@@ -63,7 +63,7 @@ pub(crate) async fn minio(args: &MinioArgs, output: Output) -> Result<()> {
     for (number, build) in (1..).zip(&builds) {
         let name = if builds.len() == 1 { "Custos".to_owned() } else { format!("Custos {number}") };
         eprintln!("{name} is {}", build.display());
-        sides.push(Side::custos(name, build, rounds, nodes, rounds.clients).await?);
+        sides.push(Side::custos(name, build, &[], rounds, nodes, rounds.clients).await?);
     }
     figures::print(&plan.run(&mut sides).await?, output)?;
     Side::stop_all(sides).await

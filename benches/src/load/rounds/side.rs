@@ -15,6 +15,7 @@ use super::{Source, comparison::Sample};
 use crate::{
     args::RoundsArgs,
     content::Content,
+    custosd::Environment,
     drive::{Bounds, Operation, Worker, drive},
     load::{
         minio::{Connection, Minio},
@@ -62,11 +63,12 @@ impl Side {
     pub(crate) async fn custos(
         name: String,
         program: &Path,
+        environment: Environment,
         args: &RoundsArgs,
         nodes: Option<usize>,
         clients: u64,
     ) -> Result<Self> {
-        let target = Target::spawn(program, &args.dir, args.profile, nodes).await?;
+        let target = Target::spawn(program, environment, &args.dir, args.profile, nodes).await?;
         let clients = (0..clients).map(|_| Ok(AnyClient::Custos(target.client()?, args.profile)));
         let clients = clients.collect::<Result<_>>()?;
         Ok(Self::new(name, target.servers.clone(), clients, System::Custos(target)))
