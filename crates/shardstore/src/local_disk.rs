@@ -1,14 +1,15 @@
-use std::ops::Range;
-use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
-use std::thread::JoinHandle;
+use std::{
+    ops::Range,
+    path::Path,
+    sync::{Arc, atomic::Ordering},
+    thread::JoinHandle,
+};
 
 use async_trait::async_trait;
-use custos_core::health::READ_ONLY;
-use custos_core::limits::{DISK_QUEUE_ITEMS_MAX, PAGE_ITEMS_MAX};
 use custos_core::{
     ChunkIndex, DiskGeneration, DiskKind, EvidenceId, Fullness, PlacementGroupId, RunId,
+    health::{Suspicion, SuspicionKind},
+    limits::{DISK_QUEUE_ITEMS_MAX, PAGE_ITEMS_MAX},
 };
 use custos_ports::{
     DeletionAuthorization, DiskIdentity, DiskOpening, DiskReport, Quarantined, ShardEntry,
@@ -17,22 +18,23 @@ use custos_ports::{
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use crate::compaction::CompactionStep;
-use crate::compactor::Compactor;
-use crate::directory_disk::DirectoryDisk;
-use crate::disk::Disk;
-use crate::disk_state::DiskState;
-use crate::engine::Engine;
-use crate::error::OpenError;
-use crate::extents::EXTENTS_DIR;
-use crate::index_store::IndexError;
-use crate::limits::{COMMIT_JOBS_MAX, READS_IN_FLIGHT_MAX};
-use crate::operation::{CheckedShard, Operation};
-use crate::recover::RecoverError;
-use crate::rocks_index::RocksIndexDirectory;
-use crate::writer::{WriteJob, Writer};
 use crate::{
-    Compacted, DiskId, OpenMode, Options, Reopen, ScanReport, identity, read_only, reader,
+    Compacted, DiskId, OpenMode, Options, Reopen, ScanReport,
+    compaction::{CompactionStep, compactor::Compactor},
+    disk::{Disk, directory_disk::DirectoryDisk},
+    engine::{
+        Engine,
+        disk_state::DiskState,
+        operation::{CheckedShard, Operation},
+        reader,
+        writer::{WriteJob, Writer},
+    },
+    error::OpenError,
+    extents::EXTENTS_DIR,
+    format::identity,
+    index::{index_store::IndexError, rocks_index::RocksIndexDirectory},
+    limits::{COMMIT_JOBS_MAX, READS_IN_FLIGHT_MAX},
+    recover::{RecoverError, read_only},
 };
 
 /// Most keys per removal job; longer removals are split.
@@ -188,11 +190,10 @@ impl LocalDisk {
         checked.await.ok().flatten()
     }
 
-    fn read_only_reason(&self) -> Option<String> {
+    fn read_only_reason(&self) -> Option<Suspicion> {
         let (error, dir) = (self.directory.write_error()?, self.state.options.dir.display());
-        Some(format!(
-            "{READ_ONLY}: cannot write {dir}: {error}; make it writable, or replace the disk"
-        ))
+        let rest = format!(": cannot write {dir}: {error}; make it writable, or replace the disk");
+        Some(Suspicion::new(SuspicionKind::ReadOnly, rest))
     }
 
     /// The disk ID.
@@ -303,7 +304,7 @@ impl LocalDisk {
         &self,
         job: impl FnOnce(oneshot::Sender<Result<T, ShardError>>) -> WriteJob,
     ) -> Result<T, ShardError> {
-        if let Some(reason) = self.read_only_reason() {
+        if let Some(reason) = self.read_only_reason().map(|why| why.to_string()) {
             return Err(self.offline(&reason));
         }
         let stopped = || self.offline("the writer thread has stopped");
@@ -438,7 +439,7 @@ impl ShardStore for LocalDisk {
             offline: self.state.offline.read().clone(),
             suspect: self
                 .read_only_reason()
-                .or_else(|| self.state.options.lack_of_inodes(&space, &holdings)),
+                .or_else(|| self.state.options.lack_of_inodes(&space, &holdings).map(Into::into)),
             shards: counters.shards,
             payload_bytes: counters.payload_bytes,
             stored_bytes: holdings.held_bytes + holdings.ahead_bytes,

@@ -3,16 +3,22 @@
 use custos_core::Timestamp;
 use custos_ports::ShardError;
 
-use super::recycled_tests::{compact, disk_with, key, new_disk, remove, shard, write};
-use super::run::{AUTHORIZATION, open};
-use super::sim_disk::SimDisk;
-use super::sim_index::SimIndex;
-use crate::disk::{Disk, FileAccess};
-use crate::engine::Engine;
-use crate::index_store::IndexError;
-use crate::operation::{CheckedShard, Operation};
-use crate::reader;
-use crate::record::BLOCK_BYTES;
+use super::{
+    recycled_tests::{compact, disk_with, key, new_disk, remove, shard, write},
+    run::{AUTHORIZATION, open},
+    sim_disk::SimDisk,
+    sim_index::SimIndex,
+};
+use crate::{
+    disk::{Disk, FileAccess},
+    engine::{
+        Engine,
+        operation::{CheckedShard, Operation},
+        reader,
+    },
+    format::record::BLOCK_BYTES,
+    index::index_store::IndexError,
+};
 
 const FIRST_EXTENT: &str = "extents/EXT-00000001.ext";
 /// Offset of the payload of the second shard in the first extent.

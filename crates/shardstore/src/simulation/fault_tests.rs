@@ -2,22 +2,24 @@
 
 use std::collections::HashSet;
 
-use custos_ports::ShardError;
-use custos_ports::fakes::Random;
+use custos_ports::{ShardError, fakes::Random};
 
-use super::image::{Effect, Image};
-use super::medium::Medium;
-use super::model::{Model, Step};
-use super::run::{FaultMode, Run, observe, open, operation, run_store};
-use super::shards::{Shards, Subject, Version};
-use super::sim_disk::{Fault, SimDisk};
-use super::sim_index::{IndexImage, SimIndex};
-use super::state::State;
-use crate::disk::Disk;
-use crate::engine::Engine;
-use crate::extents::EXTENTS_DIR;
-use crate::reader;
-use crate::record::{BLOCK_BYTES, RecordBody, RecordHead};
+use super::{
+    image::{Effect, Image},
+    medium::Medium,
+    model::{Model, Step},
+    run::{FaultMode, Run, observe, open, operation, run_store},
+    shards::{Shards, Subject, Version},
+    sim_disk::{Fault, SimDisk},
+    sim_index::{IndexImage, SimIndex},
+    state::State,
+};
+use crate::{
+    disk::Disk,
+    engine::{Engine, reader},
+    extents::EXTENTS_DIR,
+    format::record::{BLOCK_BYTES, RecordBody, RecordHead},
+};
 
 const BLOCK: u64 = BLOCK_BYTES as u64;
 

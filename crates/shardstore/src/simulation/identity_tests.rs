@@ -1,12 +1,15 @@
 use custos_core::RunId;
-use custos_ports::DiskIdentity;
-use custos_ports::fakes::Random;
+use custos_ports::{DiskIdentity, fakes::Random};
 
-use super::medium::{Medium, Survival};
-use super::run::{Event, ID};
-use super::sim_disk::{Fault, SimDisk};
-use crate::OpenMode;
-use crate::identity::{check, store};
+use super::{
+    medium::{Medium, Survival},
+    run::{Event, ID},
+    sim_disk::{Fault, SimDisk},
+};
+use crate::{
+    OpenMode,
+    format::identity::{check, store},
+};
 
 const STATES_PER_STEP: usize = 20;
 

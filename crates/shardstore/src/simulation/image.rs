@@ -1,11 +1,9 @@
-use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::Arc;
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use bytes::Bytes;
 use crc_fast::CrcAlgorithm;
 
-use crate::record::{BLOCK_BYTES, RecordHead};
+use crate::format::record::{BLOCK_BYTES, RecordHead};
 
 /// The unit that a disk writes atomically.
 pub(crate) const SECTOR_BYTES: usize = 512;

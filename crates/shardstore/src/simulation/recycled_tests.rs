@@ -4,24 +4,29 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use custos_core::ChunkIndex;
-use custos_ports::fakes::Random;
-use custos_ports::{ShardError, ShardKey, ShardWrite};
+use custos_ports::{ShardError, ShardKey, ShardWrite, fakes::Random};
 use parking_lot::Mutex;
 
-use super::image::Effect;
-use super::medium::Medium;
-use super::run::{AUTHORIZATION, Event, FaultMode, Run, open, run_store};
-use super::shards::{Shards, Subject, Version};
-use super::sim_disk::SimDisk;
-use super::sim_index::SimIndex;
-use super::state::State;
-use crate::compaction::CompactionStep;
-use crate::disk::{Disk, FileAccess};
-use crate::engine::Engine;
-use crate::limits::RECYCLED_EXTENTS_MAX;
-use crate::operation::{CheckedShard, Operation};
-use crate::reader;
-use crate::record::BLOCK_BYTES;
+use super::{
+    image::Effect,
+    medium::Medium,
+    run::{AUTHORIZATION, Event, FaultMode, Run, open, run_store},
+    shards::{Shards, Subject, Version},
+    sim_disk::SimDisk,
+    sim_index::SimIndex,
+    state::State,
+};
+use crate::{
+    compaction::CompactionStep,
+    disk::{Disk, FileAccess},
+    engine::{
+        Engine,
+        operation::{CheckedShard, Operation},
+        reader,
+    },
+    format::record::BLOCK_BYTES,
+    limits::RECYCLED_EXTENTS_MAX,
+};
 
 const SEED: u64 = 20_261_122;
 const NEVER_ZERO: u8 = 0x80;

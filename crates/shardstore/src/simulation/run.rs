@@ -1,23 +1,29 @@
-use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::{
+    collections::BTreeMap,
+    fmt,
+    sync::{Arc, atomic::Ordering},
+};
 
 use custos_core::LogIndex;
-use custos_ports::fakes::Random;
-use custos_ports::{DeletionAuthorization, RemovalReason, ShardError, ShardWrite};
+use custos_ports::{DeletionAuthorization, RemovalReason, ShardError, ShardWrite, fakes::Random};
 
-use super::image::{Effect, Inode};
-use super::model::{Model, Observed, Outcome, Step};
-use super::shards::{SUBJECTS, Shards, Subject, VERSIONS, Version};
-use super::sim_disk::{Fault, SimDisk};
-use super::sim_index::{IndexStep, SimIndex};
-use super::state::State;
-use crate::compaction::CompactionStep;
-use crate::engine::Engine;
-use crate::operation::{CheckedShard, Operation};
-use crate::reader;
-use crate::{DiskId, OpenMode, Options};
+use super::{
+    image::{Effect, Inode},
+    model::{Model, Observed, Outcome, Step},
+    shards::{SUBJECTS, Shards, Subject, VERSIONS, Version},
+    sim_disk::{Fault, SimDisk},
+    sim_index::{IndexStep, SimIndex},
+    state::State,
+};
+use crate::{
+    DiskId, OpenMode, Options,
+    compaction::CompactionStep,
+    engine::{
+        Engine,
+        operation::{CheckedShard, Operation},
+        reader,
+    },
+};
 
 pub(crate) const ID: DiskId = DiskId::from_bytes([0xd1; 16]);
 pub(crate) const AUTHORIZATION: DeletionAuthorization =

@@ -1,18 +1,18 @@
-use std::fmt;
-use std::io;
-use std::ops::Range;
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::{fmt, io, ops::Range, path::PathBuf, sync::Arc};
 
 use bytes::Bytes;
 use custos_ports::fakes::Random;
 use parking_lot::Mutex;
 
-use super::image::{Effect, Image, Inode, SECTOR_BYTES};
-use super::medium::Medium;
-use super::run::Event;
-use crate::disk::{Disk, DiskFile, DiskSpace, FileAccess};
-use crate::record::BLOCK_BYTES;
+use super::{
+    image::{Effect, Image, Inode, SECTOR_BYTES},
+    medium::Medium,
+    run::Event,
+};
+use crate::{
+    disk::{Disk, DiskFile, DiskSpace, FileAccess},
+    format::record::BLOCK_BYTES,
+};
 
 const BLOCK: u64 = BLOCK_BYTES as u64;
 

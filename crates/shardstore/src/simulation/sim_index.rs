@@ -1,17 +1,17 @@
-use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::Arc;
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use parking_lot::Mutex;
 
 use custos_ports::fakes::Random;
 
-use super::image::hash_of;
-use super::run::Event;
-use super::sim_disk::SimDisk;
-use crate::DiskId;
-use crate::index_entry::INDEX_VERSION;
-use crate::index_store::{IndexBatch, IndexError, IndexMedium, IndexPair, IndexStore};
+use super::{image::hash_of, run::Event, sim_disk::SimDisk};
+use crate::{
+    DiskId,
+    index::{
+        index_entry::INDEX_VERSION,
+        index_store::{IndexBatch, IndexError, IndexMedium, IndexPair, IndexStore},
+    },
+};
 
 /// The content of an index, or `None` if it does not exist.
 pub(crate) type IndexImage = Option<BTreeMap<Vec<u8>, Vec<u8>>>;
