@@ -1,4 +1,4 @@
-// The combobox of templates/picker.html. It shows names, and its hidden field has the IDs.
+// The combobox of templates/shared/picker.html. It shows names, and its hidden field has the IDs.
 
 import { find } from './elements.js';
 import { request } from './session.js';
