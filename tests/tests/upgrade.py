@@ -15,8 +15,13 @@ import threading
 import time
 from pathlib import Path
 
+from kept_features import RECORDING, Features
+
 ROOT = Path(__file__).resolve().parents[2]
 RELEASE = ROOT / "tests/release"
+# The version of each released commit, the oldest first.
+VERSIONS = dict(it.split() for it in (RELEASE / "commit").read_text().splitlines())
+NEWEST = list(VERSIONS.values())[-1]
 test, custosd, custos_program, buf, *ports = sys.argv[1:]
 
 
@@ -43,7 +48,7 @@ def write_keys(file, kind, numbers):
     os.chmod(file, 0o600)
 
 
-def configure(count, extra=lambda number: ""):
+def configure(count, extra=lambda number: "", roles=("ledger", "storage", "gateway")):
     write_keys("kek", "key-encryption key", [1, 2])
     write_keys("backup-key", "backup key", [3])
     run(custos_program, "ca", "init", "--dir", "keys")
@@ -54,7 +59,7 @@ def configure(count, extra=lambda number: ""):
         Path(f"keys/at-{name}.toml").write_text(Path("keys/dev.toml").read_text().replace(ports[0], port))
         disks = json.dumps([f"{name}/disk-{it}" for it in range(3 // count)])
         Path(f"{name}.toml").write_text(f"""
-            roles = ["ledger", "storage", "gateway"]
+            roles = {json.dumps(roles)}
             development = true
             data_dir = "{name}/data"
             listen = "127.0.0.1:{port}"
@@ -99,13 +104,19 @@ def check(evidence, name, who="dev"):
     assert Path(f"seen-{who}").read_bytes() == content(name)
 
 
+features = Features(run, custos, custos_program, *ports[:2])
+
+
 def write_data():
-    """A storage node records the paths of its disks, so this uses a neutral directory."""
-    version = run(custosd, "--version").stdout.split()[1]
+    """Writes the archive of the newest release. Nodes and workers record paths, so this uses a neutral directory."""
+    archive = RELEASE / f"data-{NEWEST}.tar.gz"
+    assert not archive.exists(), f"{archive} exists; add the new release to tests/release/commit first"
+    os.environ.pop("CUSTOS_MEDIA", None)
     os.mkdir("/tmp/custos-release")
     atexit.register(shutil.rmtree, "/tmp/custos-release")
     os.chdir("/tmp/custos-release")
-    configure(1)
+    worker = 'media = { models_dir = "models", engines_dir = "engines" }'
+    configure(1, lambda _: features.console() + worker, roles=("ledger", "storage", "gateway", "media"))
     server = ready(start(custosd, "n0"))
     custos("unit add city --title City")
     custos("person add li --role custodian --unit city")
@@ -119,26 +130,32 @@ def write_data():
     custos("kek rotate --reason kept", run(custosd, "key", "show", "kek").stdout.split()[-1])
     custos("kek status --wait")
     put("b.jpg")
+    features.write()
     Path("n0/checkpoint.json").write_text(json.dumps(custos("log checkpoint")[0]))
     stop(server)
-    excluded = (f"--exclude={it}" for it in ("signing-key", "signed-checkpoint", "signing-state", "search", "LOG*", "OPTIONS-*", "disks.json"))
-    run("tar", "--sparse", "--owner=0", "--group=0", *excluded, "-czf", RELEASE / f"data-{version}.tar.gz", "n0")
-    run(Path(buf, "buf"), "build", ROOT / "proto", "--exclude-source-info", "-o", RELEASE / "api.binpb")
+    features.write_spool()
+    excluded = (f"--exclude={it}" for it in ("signing-key", "signed-checkpoint", "signing-state", "search", "LOG*", "OPTIONS-*", "disks.json", "salt"))
+    run("tar", "--sparse", "--owner=0", "--group=0", *excluded, "-czf", archive, "n0")
 
 
 def kept_data():
     home = Path.cwd()
     if os.environ.get("CUSTOS_RELEASE"):
+        assert run(custosd, "--version").stdout.split()[1] == NEWEST, "add this release to tests/release/commit first"
         write_data()
-    archives = sorted(RELEASE.glob("data-*.tar.gz"))
-    assert archives
-    for archive in archives:
+        run(Path(buf, "buf"), "build", ROOT / "proto", "--exclude-source-info", "-o", RELEASE / "api.binpb")
+    archives = {RELEASE / f"data-{it}.tar.gz": it for it in VERSIONS.values()}
+    unmatched = set(archives) ^ set(RELEASE.glob("data-*.tar.gz"))
+    assert not unmatched, f"each release needs an archive and a line in tests/release/commit: {[it.name for it in unmatched]}"
+    for archive, version in archives.items():
+        has_features = version != "0.1.0"
         (home / archive.name).mkdir()
         os.chdir(home / archive.name)
         run("tar", "-xzf", archive)
-        configure(1)
+        configure(1, lambda _: features.console() if has_features else "")
         server = ready(start(custosd, "n0"))
         items = {it["descriptor"]["file_name"]: it["evidence_id"] for it in custos("ls")}
+        recording = items.pop(RECORDING) if has_features else None
         assert sorted(items) == ["a.mp4", "b.jpg"]
         for name, evidence in [*items.items(), ("c.mp4", put("c.mp4"))]:
             check(evidence, name)
@@ -146,6 +163,8 @@ def kept_data():
         assert [it["custodian"] for it in custos("case ls")] == ["li"]
         assert [it["evidence_id"] for it in custos("find --case C-1")] == [items["a.mp4"]]
         assert len(custos("log show")) > json.loads(Path("n0/checkpoint.json").read_text())["size"]
+        if has_features:
+            features.check(recording)
         stop(server)
 
 
@@ -174,7 +193,7 @@ def check_commands(protocol: int) -> None:
 
 def rolling_upgrade() -> None:
     home = Path.cwd()
-    for commit in (RELEASE / "commit").read_text().split():
+    for commit in VERSIONS:
         (home / commit).mkdir()
         os.chdir(home / commit)
         upgrade_from(build("old", commit))
