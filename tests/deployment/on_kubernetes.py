@@ -95,7 +95,7 @@ def trial():
         sh("kubectl delete --wait=false pvc/{data,disk-0,disk-1}-custos-storage-2 pod/custos-storage-2; ready")
         assert 1 not in [member["id"] for member in expect_whole(client, 3, origin)["ledger_members"]]
         page.run("Upgrade pods")
-    assert all(it["spec"]["containers"][0]["image"].endswith("0.1.1") or "deletionTimestamp" in it["metadata"] for it in pods().values())
+    assert all(it["spec"]["containers"][0]["image"].endswith("0.3.1") or "deletionTimestamp" in it["metadata"] for it in pods().values())
     expect_whole(client, 3, origin)
     page.run("Stop and start")
     expect_whole(client, 3, origin)

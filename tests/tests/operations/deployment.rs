@@ -44,7 +44,7 @@ fn on_kubernetes(scenario: &str, nodes: usize) {
     let next = short_or_long("", "--image next.tar --image media.tar");
     run(&format!(
         r#"{IMAGE}
-        [ -z "{next}" ] || {IMAGE} --name localhost/custos:0.1.1 --output next.tar
+        [ -z "{next}" ] || {IMAGE} --name localhost/custos:0.3.1 --output next.tar
         [ -z "{next}" ] || {IMAGE} --kind media --output media.tar
         exec python "$SCRIPTS/kubernetes/cluster.py" cluster --nodes {nodes} {next} \
             --image target/custos-image.tar --dns-cache {seconds} \
