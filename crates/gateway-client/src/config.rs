@@ -50,6 +50,17 @@ enum Endpoints {
 }
 
 impl ClientConfig {
+    /// Returns a configuration that has no file.
+    #[must_use]
+    pub fn new(
+        endpoint: String,
+        ca_pem: Vec<u8>,
+        certificate_pem: Vec<u8>,
+        key_pem: Vec<u8>,
+    ) -> Self {
+        Self { endpoint, ca_pem, certificate_pem, key_pem }
+    }
+
     /// Returns the file to read: `explicit`, else `$CUSTOS_CONFIG`, else `custos/client.toml` in
     /// the user's configuration directory.
     #[must_use]

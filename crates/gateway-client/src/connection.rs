@@ -7,11 +7,14 @@ use custos_core::{limits, with_causes};
 use custos_transport::Direct;
 use custos_wire::{
     Rpc,
+    statement::Statement,
     v1::{
         cluster_service_client::ClusterServiceClient,
         playback_service_client::PlaybackServiceClient, upload_service_client::UploadServiceClient,
     },
 };
+use futures::{Stream, TryStreamExt};
+use prost::Message;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::{
     Code, ConnectError, Request, Status, client::Grpc, codegen::http::uri::PathAndQuery,
@@ -44,7 +47,7 @@ pub(crate) async fn wait_for_status(next_message: impl Future) {
 /// With several gateways, it changes to the next if one does not answer or cannot reach the cluster.
 #[derive(Debug, Clone)]
 pub struct Client {
-    pub(crate) channel: Gateways,
+    channel: Gateways,
     pub(crate) signer: Arc<Signer>,
     connect_for: Duration,
 }
@@ -112,14 +115,32 @@ impl Client {
     /// # Errors
     /// What the server rejects, or a server that does not respond.
     pub async fn call<R: Rpc>(&self, request: R) -> Result<R::Response, ClientError> {
-        self.call_with(request, MetadataMap::new()).await
+        self.call_with(R::PATH, request, MetadataMap::new()).await
     }
 
-    pub(crate) async fn call_with<R: Rpc>(
+    /// Calls the method at `path` with messages of any release, and signs `statement`.
+    ///
+    /// # Errors
+    /// As [`call_signed`](Self::call_signed).
+    pub async fn call_at<Q: Message + Clone + 'static, A: Message + Default + 'static>(
         &self,
-        request: R,
+        path: &'static str,
+        request: Q,
+        statement: Option<&Statement>,
+    ) -> Result<A, ClientError> {
+        let metadata = match statement {
+            Some(statement) => self.sign(statement).await?,
+            None => MetadataMap::new(),
+        };
+        self.call_with(path, request, metadata).await
+    }
+
+    async fn call_with<Q: Message + Clone + 'static, A: Message + Default + 'static>(
+        &self,
+        path: &'static str,
+        request: Q,
         metadata: MetadataMap,
-    ) -> Result<R::Response, ClientError> {
+    ) -> Result<A, ClientError> {
         let (len, bytes_max) = (request.encoded_len(), limits::GRPC_MESSAGE_BYTES_MAX);
         if len > bytes_max {
             return Err(ClientError::too_large("request", len, bytes_max));
@@ -128,12 +149,30 @@ impl Client {
             let mut grpc = Grpc::new(self.channel.clone())
                 .max_decoding_message_size(limits::LISTING_MESSAGE_BYTES_MAX);
             grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
-            let codec = ProstCodec::<R, R::Response>::default();
+            let codec = ProstCodec::<Q, A>::default();
             let request =
                 Request::from_parts(metadata.clone(), Default::default(), request.clone());
-            grpc.unary(request, PathAndQuery::from_static(R::PATH), codec).await
+            grpc.unary(request, PathAndQuery::from_static(path), codec).await
         })
         .await
+    }
+
+    /// Calls one of the [`methods`](crate::methods) that stream their response.
+    ///
+    /// # Errors
+    /// As [`call`](Self::call).
+    pub async fn stream_at<Q: Message + Clone + 'static, A: Message + Default + 'static>(
+        &self,
+        path: &'static str,
+        request: Q,
+    ) -> Result<impl Stream<Item = Result<A, ClientError>>, ClientError> {
+        let open = || async {
+            let mut grpc = Grpc::new(self.channel.clone());
+            grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
+            let (request, codec) = (Request::new(request.clone()), ProstCodec::<Q, A>::default());
+            grpc.server_streaming(request, PathAndQuery::from_static(path), codec).await
+        };
+        Ok(self.send(open).await?.map_err(|status| self.error_of(status)))
     }
 
     pub(crate) fn uploads(&self) -> UploadServiceClient<Direct<Gateways>> {

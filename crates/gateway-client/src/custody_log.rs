@@ -37,7 +37,7 @@ impl ClientError {
     #[must_use]
     pub fn needs_upgrade(&self) -> bool {
         let Self::Server(error) = self else { return false };
-        error.message == tonic::Code::Unimplemented.description()
+        error.is_unimplemented
             || (error.rule, self.field()) == (Some(custos_core::Rule::I6), Some("cluster"))
     }
 }

@@ -145,7 +145,8 @@ impl ClientError {
     }
 
     /// The rejection that a server would return for a request of `len` bytes.
-    pub(crate) fn too_large(field: &str, len: usize, bytes_max: usize) -> Self {
+    #[must_use]
+    pub fn too_large(field: &str, len: usize, bytes_max: usize) -> Self {
         let reason = format!(
             "is too long; the request has {len} bytes, and at most {bytes_max} can be sent"
         );

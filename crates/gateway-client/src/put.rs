@@ -50,26 +50,6 @@ pub struct PutOptions {
     pub retry_for: Duration,
     /// Ask for [`PutReport::signed_receipt`].
     pub sign_receipt: bool,
-}
-
-impl PutOptions {
-    /// Puts with this descriptor. Resumes by file, and retries for five minutes without progress.
-    #[must_use]
-    pub fn new(descriptor: Descriptor) -> Self {
-        Self {
-            descriptor,
-            profile: None,
-            upload_key: None,
-            retry_for: Duration::from_secs(300),
-            sign_receipt: false,
-        }
-    }
-}
-
-/// Further options of [`Client::put_file_with`].
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub struct FileHandling {
     /// Return the receipt of evidence with the same content and descriptor, instead of making a
     /// second item.
     pub merge: Option<MergeScope>,
@@ -83,6 +63,25 @@ pub struct FileHandling {
     pub reader: Option<Arc<dyn ContentReader>>,
     /// Further claims about the evidence. They are ignored if the file is sealed already.
     pub details: DescriptorDetails,
+}
+
+impl PutOptions {
+    /// Puts with this descriptor. Resumes by file, and retries for five minutes without progress.
+    #[must_use]
+    pub fn new(descriptor: Descriptor) -> Self {
+        Self {
+            descriptor,
+            profile: None,
+            upload_key: None,
+            retry_for: Duration::from_secs(300),
+            sign_receipt: false,
+            merge: None,
+            settle: Duration::ZERO,
+            former_descriptor: None,
+            reader: None,
+            details: DescriptorDetails::default(),
+        }
+    }
 }
 
 /// What happens during a put.
@@ -133,32 +132,18 @@ impl Client {
         &self,
         path: &Path,
         options: PutOptions,
-        on_event: impl FnMut(PutEvent) + Send,
-    ) -> Result<PutReport, ClientError> {
-        self.put_file_with(path, options, FileHandling::default(), on_event).await
-    }
-
-    /// Like [`put_file`](Self::put_file), with further options.
-    ///
-    /// # Errors
-    /// See [`put_file`](Self::put_file).
-    pub async fn put_file_with(
-        &self,
-        path: &Path,
-        options: PutOptions,
-        handling: FileHandling,
         mut on_event: impl FnMut(PutEvent) + Send,
     ) -> Result<PutReport, ClientError> {
         let (mut source, metadata) = SourceFile::open(path)?;
-        if let Some(reader) = handling.reader.clone() {
+        if let Some(reader) = options.reader.clone() {
             source.read_with(reader)?;
         }
         source.check_size(limits::EVIDENCE_BYTES_MAX)?;
-        source.settle_for(handling.settle);
+        source.settle_for(options.settle);
         let descriptor = &options.descriptor;
         descriptor.check().map_err(|it| ClientError::Server(it.into()))?;
-        handling.details.check(descriptor).map_err(|it| ClientError::Server(it.into()))?;
-        let former_descriptor = handling.former_descriptor.as_ref().unwrap_or(descriptor);
+        options.details.check(descriptor).map_err(|it| ClientError::Server(it.into()))?;
+        let former_descriptor = options.former_descriptor.as_ref().unwrap_or(descriptor);
         let (upload_key, file_key) = match options.upload_key {
             Some(given) => (given, None),
             None => (
@@ -173,9 +158,7 @@ impl Client {
             former_descriptor,
             upload_key,
             file_key,
-            details: &handling.details,
-            merge: handling.merge,
-            probable_size: handling.merge.map(|_| source.size()),
+            probable_size: options.merge.map(|_| source.size()),
             restarts: 0,
             is_inherited: false,
             source: Some(source),
@@ -231,11 +214,9 @@ struct Put<'a> {
     /// The one that is sent.
     descriptor: &'a Descriptor,
     former_descriptor: &'a Descriptor,
-    details: &'a DescriptorDetails,
     upload_key: UploadKey,
     /// `None` if the caller has chosen the upload key.
     file_key: Option<UploadKey>,
-    merge: Option<MergeScope>,
     /// Lets the server offer evidence of this size, until an offer has other content.
     probable_size: Option<u64>,
     restarts: u32,
@@ -253,7 +234,7 @@ impl Put<'_> {
     fn start(&self) -> UploadStart {
         let recognition = UploadRecognition {
             file_key: self.file_key.to_proto(),
-            merge: self.merge.map(Into::into),
+            merge: self.options.merge.map(Into::into),
             size: self.probable_size,
         };
         UploadStart {
@@ -261,7 +242,7 @@ impl Put<'_> {
             descriptor: Some(self.descriptor.to_proto()),
             erasure_profile: self.options.profile.map(|it| it.to_string()).unwrap_or_default(),
             sign_receipt: self.options.sign_receipt,
-            details: (!self.details.is_empty()).then(|| self.details.to_proto()),
+            details: (!self.options.details.is_empty()).then(|| self.options.details.to_proto()),
             recognition: Some(recognition).filter(|it| *it != UploadRecognition::default()),
         }
     }

@@ -5,7 +5,11 @@ use custos_core::{
     LogIndex, limits,
     records::{RecordKind, Revision},
 };
-use custos_wire::{CommandRequest, GetRequest, ProtoField, PublicCommand, Resource, statement, v1};
+use custos_wire::{
+    CommandRequest, GetRequest, ProtoField, PublicCommand, Resource, Rpc,
+    statement::{self, Statement},
+    v1,
+};
 use prost::Message;
 use tokio::time::Instant;
 use tracing::warn;
@@ -52,7 +56,7 @@ impl Client {
     ) -> Result<(LogIndex, Option<Revision>), ClientError> {
         let request = command.to_request(random_request_id(), etag);
         // The server reports an invalid request.
-        let parts = request.clone().into_any_parts().ok();
+        let parts = request.clone().into_parts().ok();
         if let Some(command) = parts.as_ref().map(|it| &it.command) {
             let (len, bytes_max) = (request.encoded_len(), limits::command_bytes_max(command));
             if len > bytes_max {
@@ -64,19 +68,26 @@ impl Client {
             }
         }
         let statement = parts.and_then(|it| statement::to_sign(&it.command, it.expected_revision));
-        let call = || async {
-            match &statement {
-                Some(statement) => self.call_signed(request.clone(), statement).await,
-                None => self.call(request.clone()).await,
-            }
-        };
+        let response = self.execute_at(C::Request::PATH, request, statement.as_ref()).await?;
+        Ok(C::parse_response(response)?)
+    }
+
+    /// As [`call_at`](Self::call_at), with the retries of a command. The request must have an ID.
+    ///
+    /// # Errors
+    /// As [`execute`](Self::execute).
+    pub async fn execute_at<Q: Message + Clone + 'static, A: Message + Default + 'static>(
+        &self,
+        path: &'static str,
+        request: Q,
+        statement: Option<&Statement>,
+    ) -> Result<A, ClientError> {
+        let call = || self.call_at(path, request.clone(), statement);
         let began = Instant::now();
-        let response = call
-            .retry(RETRY_PAUSES)
+        call.retry(RETRY_PAUSES)
             .when(|error| error.kind().is_retryable() && began.elapsed() < RETRY_FOR)
             .notify(|error, pause| warn!(%error, ?pause, "retrying the command"))
-            .await?;
-        Ok(C::parse_response(response)?)
+            .await
     }
 
     /// Returns the current revision of a record. The request determines its kind.
@@ -115,7 +126,8 @@ impl Client {
 }
 
 /// Returns a random UUID.
-pub(crate) fn random_request_id() -> String {
+#[must_use]
+pub fn random_request_id() -> String {
     let mut bytes = [0; 16];
     aws_lc_rs::rand::fill(&mut bytes).expect("the system provides random bytes");
     uuid::Builder::from_random_bytes(bytes).into_uuid().to_string()

@@ -2,17 +2,10 @@ use custos_core::{
     feed::{ChangeBatch, Feed},
     search::SearchResult,
 };
-use custos_wire::{
-    ProtoField,
-    v1::{
-        self, case_service_client::CaseServiceClient,
-        evidence_service_client::EvidenceServiceClient,
-    },
-};
+use custos_wire::{ProtoField, v1};
 use futures::{StreamExt, stream::BoxStream};
-use tonic::Streaming;
 
-use crate::{Client, ClientError, Pages};
+use crate::{Client, ClientError, Pages, methods};
 
 type Batches<'a> = BoxStream<'a, Result<ChangeBatch, ClientError>>;
 
@@ -41,26 +34,20 @@ impl Client {
     /// What the server rejects, or a server that does not respond. After a retryable error of the
     /// stream, call this again with the last position.
     pub async fn watch(&self, feed: Feed, position: &str) -> Result<Batches<'_>, ClientError> {
-        let evidence = || async {
-            let request = v1::WatchEvidenceRequest { position: position.to_owned() };
-            EvidenceServiceClient::new(self.channel.clone()).watch_evidence(request).await
-        };
-        let cases = || async {
-            let request = v1::WatchCasesRequest { position: position.to_owned() };
-            CaseServiceClient::new(self.channel.clone()).watch_cases(request).await
-        };
+        let position = position.to_owned();
         Ok(match feed {
-            Feed::Evidence => self.batches(self.send(evidence).await?),
-            Feed::Cases => self.batches(self.send(cases).await?),
+            Feed::Evidence => {
+                let request = v1::WatchEvidenceRequest { position };
+                let batches = self
+                    .stream_at::<_, v1::WatchEvidenceResponse>(methods::WATCH_EVIDENCE, request);
+                batches.await?.map(|batch| Ok(ProtoField::from_proto(batch?)?)).boxed()
+            }
+            Feed::Cases => {
+                let request = v1::WatchCasesRequest { position };
+                let batches =
+                    self.stream_at::<_, v1::WatchCasesResponse>(methods::WATCH_CASES, request);
+                batches.await?.map(|batch| Ok(ProtoField::from_proto(batch?)?)).boxed()
+            }
         })
-    }
-
-    fn batches<M: 'static>(&self, stream: Streaming<M>) -> Batches<'_>
-    where
-        ChangeBatch: ProtoField<M>,
-    {
-        stream
-            .map(|it| Ok(ProtoField::from_proto(it.map_err(|status| self.error_of(status))?)?))
-            .boxed()
     }
 }

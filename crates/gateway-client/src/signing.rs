@@ -109,7 +109,7 @@ impl Client {
         request: R,
         statement: &Statement,
     ) -> Result<R::Response, ClientError> {
-        self.call_with(request, self.sign(statement).await?).await
+        self.call_at(R::PATH, request, Some(statement)).await
     }
 
     /// Returns the origin, the time and the mode of the cluster. They can be a minute old.

@@ -1,15 +1,12 @@
 use custos_core::{
     LogIndex,
     records::ExportRecords,
-    statistics::{AnyFigure, CountedRecord, Figure, GetStatistics, Statistics, StatisticsFilter},
+    statistics::{CountedRecord, Figure, GetStatistics, Statistics, StatisticsFilter},
 };
-use custos_wire::{
-    ProtoField,
-    v1::{self, statistics_service_client::StatisticsServiceClient},
-};
+use custos_wire::{ProtoField, v1};
 use futures::{Stream, StreamExt};
 
-use crate::{Client, ClientError, Pages, records::random_request_id};
+use crate::{Client, ClientError, Pages, methods, records::random_request_id};
 
 impl Client {
     /// Returns figures in total and for each group.
@@ -26,16 +23,6 @@ impl Client {
         &self,
         filter: &StatisticsFilter,
         figure: Figure,
-        page_size: u32,
-    ) -> Pages<'_, CountedRecord> {
-        self.any_counted(filter, figure.into(), page_size)
-    }
-
-    /// Like [`counted`](Self::counted), for every figure.
-    pub fn any_counted(
-        &self,
-        filter: &StatisticsFilter,
-        figure: AnyFigure,
         page_size: u32,
     ) -> Pages<'_, CountedRecord> {
         let request = v1::ListCountedRecordsRequest {
@@ -62,11 +49,8 @@ impl Client {
     {
         let request =
             v1::ExportRecordsRequest { request_id: random_request_id(), ..export.to_proto() };
-        let call = || async {
-            StatisticsServiceClient::new(self.channel.clone()).export_records(request.clone()).await
-        };
-        Ok(self.send(call).await?.map(|response| {
-            let response = response.map_err(|status| self.error_of(status))?;
+        Ok(self.stream_at(methods::EXPORT_RECORDS, request).await?.map(|response| {
+            let response: v1::ExportRecordsResponse = response?;
             Ok((LogIndex(response.log_index), ProtoField::from_proto(response.records)?))
         }))
     }

@@ -9,11 +9,11 @@ use std::{
 
 use custos_core::{
     Blake3Hash, Descriptor, ErrorKind, EvidenceId, Receipt, RejectionCode, UploadKey,
-    details::DescriptorDetails, limits::EVIDENCE_BYTES_MAX, station::problem,
+    details::DescriptorDetails, limits::EVIDENCE_BYTES_MAX, station::ProblemKind,
 };
 use custos_gateway_client::{
-    Client, ClientConfig, ClientError, ContentReader, FileHandling, PutEvent, PutOptions,
-    PutReport, StreamOptions, random_upload_key,
+    Client, ClientConfig, ClientError, ContentReader, PutEvent, PutOptions, PutReport,
+    StreamOptions, random_upload_key,
 };
 use custos_wire::{WireError, v1::MergeScope};
 use tokio::sync::OwnedMutexGuard;
@@ -166,10 +166,9 @@ impl Station {
         loop {
             let mut options = PutOptions::new(upload.descriptor.clone());
             (options.upload_key, options.retry_for) = (Some(key), RETRY_FOR);
-            let mut handling = FileHandling::default();
-            handling.merge = (!was_lost).then_some(MergeScope::Footage);
-            handling.details = upload.details.clone();
-            handling.reader = Some(Arc::new(Paced(upload.content.clone(), self.link.clone())));
+            options.merge = (!was_lost).then_some(MergeScope::Footage);
+            options.details = upload.details.clone();
+            options.reader = Some(Arc::new(Paced(upload.content.clone(), self.link.clone())));
             let mut opened_at = None;
             let on_event = |event| match event {
                 PutEvent::Opened { durable, .. } => {
@@ -179,13 +178,13 @@ impl Station {
                 PutEvent::Durable(offset) => on_progress(offset),
                 PutEvent::Retrying { .. } => {}
             };
-            let put = client.put_file_with(&upload.content.path, options, handling, on_event);
+            let put = client.put_file(&upload.content.path, options, on_event);
             let ended = put.await;
             if was_lost && (opened_at.is_some() || ended.is_err()) {
                 let name = upload.descriptor.file_name.as_deref().unwrap_or_default();
                 let done = if ended.is_ok() { "was uploaded again" } else { "is kept" };
                 let detail = format!("{done}, because the disks of the cluster no longer have it");
-                self.board.report(problem::EVIDENCE_LOST, name, detail);
+                self.board.report(ProblemKind::EvidenceLost, name, detail);
             }
             match ended {
                 Err(error) if used_keys < KEYS_MAX && is_lost(&error) => was_lost = true,

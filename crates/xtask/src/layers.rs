@@ -7,6 +7,12 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use toml::{Table, Value};
 
+/// The facade for programs outside Custos. Its types are frozen, so the product must not use them.
+const SDK: &str = "custos-client";
+
+/// Starts the names of the programs that are written against a release of the SDK.
+const CONSUMER: &str = "custos-consumer";
+
 /// Packages of each layer, lowest first, as in `ARCHITECTURE.md`.
 const LAYERS: &[&[&str]] = &[
     &["custos-testkit"],
@@ -47,7 +53,7 @@ const LAYERS: &[&[&str]] = &[
         "custos-backup",
         "custos-worker",
     ],
-    &["custos-console", "custos-station"],
+    &[SDK, "custos-console", "custos-station"],
     &["custos-server", "custos-cli", "custos-station-program", "custos-xtask"],
 ];
 
@@ -131,6 +137,13 @@ fn layer_of(package: &str) -> Option<i32> {
 
 fn wrong_imports(manifest: &Manifest) -> Vec<String> {
     let from = &manifest.package;
+    if from.starts_with(CONSUMER) {
+        let others = manifest.imports.iter().filter(|to| *to != SDK);
+        return others.map(|to| format!("{from} imports {to}; it may import only {SDK}")).collect();
+    }
+    if manifest.imports.contains(SDK) && from != "custos-tests" {
+        return vec![format!("{from} imports {SDK}, which is frozen; use custos-gateway-client")];
+    }
     if ON_TOP.contains(&from.as_str()) {
         return Vec::new();
     }
@@ -164,6 +177,7 @@ mod tests {
         let imports = "dependencies.custos-core.workspace = true
             dependencies.custos-gateway.workspace = true
             dependencies.tonic = '1'";
+        let sdk = "dependencies.custos-client.workspace = true";
         for (package, imports, expected) in [
             ("server", imports, ""),
             ("tests", "dependencies.custos-server.workspace = true", ""),
@@ -175,6 +189,12 @@ mod tests {
             ("client", "target.'cfg(unix)'.dependencies.custos-server.path = 'x'", "points up"),
             ("client", "dev-dependencies.custos-server.workspace = true", "points up"),
             ("cli", "dev-dependencies.custos-tests.path = 'x'", "no product crate may import it"),
+            ("cli", sdk, "is frozen"),
+            ("bench", sdk, "is frozen"),
+            ("tests", sdk, ""),
+            ("consumer-0-2", sdk, ""),
+            ("consumer-0-2", imports, "may import only custos-client"),
+            ("client", "dependencies.custos-gateway-client.workspace = true", ""),
             ("new", "", "custos-new has no layer"),
         ] {
             let manifest = format!("package.name = 'custos-{package}'\n{imports}");

@@ -29,6 +29,7 @@ mod references;
 mod repeated_put;
 mod restart;
 mod safeguards;
+mod sdk;
 mod search;
 mod statistics;
 mod transcripts;

@@ -14,7 +14,7 @@ use custos_core::{
     reference::Reference, text,
 };
 use custos_gateway_client::{
-    Client, ClientError, FileHandling, PutEvent, PutOptions, PutReport, random_upload_key,
+    Client, ClientError, PutEvent, PutOptions, PutReport, random_upload_key,
 };
 use custos_station::local::writers::Writers;
 use custos_wire::v1::MergeScope;
@@ -42,7 +42,6 @@ const METADATA_MAX: Duration = Duration::from_secs(5);
 struct Job {
     path: PathBuf,
     options: PutOptions,
-    handling: FileHandling,
     /// File or directory for the signed receipt.
     receipt: Option<PathBuf>,
     /// Address of the gateway that reads the evidence back.
@@ -64,19 +63,18 @@ impl Job {
         // Only the uploader of evidence can have it read back.
         let scope =
             if args.read_back.is_some() { MergeScope::Uploader } else { MergeScope::Recorder };
-        let mut handling = FileHandling::default();
-        handling.merge = (!args.again).then_some(scope);
-        handling.settle = args.settle;
-        handling.former_descriptor = Some(fields.as_first_released(path)?);
-        handling.details = fields.details()?;
-        handling.details.check(&descriptor)?;
         let mut options = PutOptions::new(descriptor);
+        options.merge = (!args.again).then_some(scope);
+        options.settle = args.settle;
+        options.former_descriptor = Some(fields.as_first_released(path)?);
+        options.details = fields.details()?;
+        options.details.check(&options.descriptor)?;
         options.profile = args.profile;
         options.retry_for = args.retry_for;
         options.upload_key = args.again.then(random_upload_key);
         options.sign_receipt = args.receipt.is_some() && args.read_back.is_none();
         let (receipt, read_back) = (args.receipt.clone(), args.read_back.clone());
-        Ok(Self { path: path.to_owned(), options, handling, receipt, read_back })
+        Ok(Self { path: path.to_owned(), options, receipt, read_back })
     }
 
     async fn send(
@@ -84,8 +82,7 @@ impl Job {
         client: &Client,
         on_event: impl FnMut(PutEvent) + Send,
     ) -> Result<PutReport> {
-        let (options, handling) = (self.options.clone(), self.handling.clone());
-        let report = client.put_file_with(&self.path, options, handling, on_event).await;
+        let report = client.put_file(&self.path, self.options.clone(), on_event).await;
         report.map_err(name_the_option)
     }
 }
@@ -117,7 +114,7 @@ impl<'s, 'a> Uploader<'s, 'a> {
     ) -> Result<PutReport> {
         let when_complete = async || {
             if self.writers.of(&job.path).is_some() {
-                sleep(job.handling.settle).await;
+                sleep(job.options.settle).await;
             }
             if let Some(writer) = self.writers.of(&job.path) {
                 return Err(CliError::StillWritten { path: job.path.clone(), writer });

@@ -1,7 +1,7 @@
 //! Logs that no honest ledger writes.
 
 use custos_core::{
-    CustodyAction::{self, *},
+    CustodyEvent::{self, *},
     EvidenceKind, LogIndex, Role, Stage, Timestamp,
     records::{
         Attribution, EvidenceFilter, Hold, HoldReason, Record, RecordKind, RecordsPolicy, Revision,
@@ -21,7 +21,7 @@ fn day(number: u32) -> Timestamp {
 }
 
 /// Audits entries about one item, which its seal retains until day 100.
-fn audit(entries: &[(CustodyAction, u32)]) -> Result<Audit, Invalid> {
+fn audit(entries: &[(CustodyEvent, u32)]) -> Result<Audit, Invalid> {
     let mut audit = Audit::default();
     let folder = tempfile::tempdir().expect("a directory");
     for (&(action, time), index) in entries.iter().zip(0..) {
@@ -51,7 +51,7 @@ fn audit(entries: &[(CustodyAction, u32)]) -> Result<Audit, Invalid> {
     Ok(audit)
 }
 
-const APPROVED: [(CustodyAction, u32); 4] =
+const APPROVED: [(CustodyEvent, u32); 4] =
     [(Sealed, 1), (DispositionProposed, 2), (DispositionApproved, 2), (DispositionApproved, 2)];
 
 #[test]
@@ -95,7 +95,7 @@ fn private(actor: &str, parameters: Vec<(String, String)>, signed: Option<&str>)
 
 /// A permitted destruction on day 9,000, and what an auditor sees of it.
 struct Scene {
-    entries: Vec<(CustodyAction, u32)>,
+    entries: Vec<(CustodyEvent, u32)>,
     /// For the first entries.
     private: Vec<Private>,
     target: EvidenceFilter,

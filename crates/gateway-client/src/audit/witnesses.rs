@@ -15,7 +15,6 @@ use crate::ClientError;
 
 /// A checkpoint that a witness has signed.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Cosigned {
     /// The name of the witness.
     pub witness: String,

@@ -1,0 +1,132 @@
+//! To whom evidence is attributed, and the rules of dispatch lists that assign it to cases.
+//! `docs/reference/filing.md` describes them.
+
+use serde::Serialize;
+
+use crate::core::{LogIndex, Stage, Timestamp, named::named_enum, records::Attribution};
+
+/// Most lines in one command or check.
+pub const LINES_MAX: usize = 100;
+/// Longest period of a line: 24 hours.
+pub const PERIOD_MS_MAX: i64 = 24 * 3_600_000;
+
+/// An officer has worked on a case during a period.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct DispatchLine {
+    /// Certificate number, or ID of the person.
+    pub officer: String,
+    pub from: Timestamp,
+    /// Exclusive.
+    pub until: Timestamp,
+    pub case: String,
+    /// Defaults to the investigation, or to the first stage of a case type that has none.
+    pub stage: Option<Stage>,
+    /// Number of the event in the dispatch system.
+    pub reference: Option<String>,
+}
+
+/// A line that the ledger has accepted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct DispatchRule {
+    /// `DR1`, `DR2` …
+    pub id: String,
+    /// With the ID of the person, and a stage.
+    #[serde(flatten)]
+    pub line: DispatchLine,
+    /// Who has signed the list.
+    pub added: Attribution,
+    /// ID of the signer's key.
+    pub key: String,
+    /// Custody log entry of the list.
+    pub log_index: LogIndex,
+    pub withdrawn: Option<Attribution>,
+}
+
+impl DispatchRule {
+    #[must_use]
+    pub fn new(
+        id: String,
+        line: DispatchLine,
+        added: Attribution,
+        key: String,
+        log_index: LogIndex,
+    ) -> Self {
+        Self { id, line, added, key, log_index, withdrawn: None }
+    }
+}
+
+/// Whether a line is valid, and what its rule has done.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct DispatchVerdict {
+    /// Why the line would be rejected.
+    pub problem: Option<String>,
+    /// The active rule for this line, if there is one.
+    pub rule: Option<String>,
+    /// Sealed items of the officer that overlap the period, in whatever case they are.
+    pub matching: u32,
+    /// Items that the rule has assigned.
+    pub filed: u32,
+    /// Items that match the rule and wait for a custodian.
+    pub doubtful: u32,
+}
+
+named_enum!(
+    /// Why evidence from a recorder is attributed to nobody.
+    #[non_exhaustive]
+    Unattributed {
+        /// The agency of the uploader has no such recorder.
+        RecorderUnregistered = "recorder-unregistered",
+        NotIssued = "not-issued",
+        NoTime = "no-time",
+        ClockImplausible = "clock-implausible",
+        /// An officer or auxiliary has uploaded evidence of another's recorder.
+        OtherUploader = "other-uploader",
+        /// Only a later version knows it.
+        Other = "other",
+    }
+);
+
+named_enum!(
+    /// Why a custodian must decide on the case of evidence that matches a rule.
+    #[non_exhaustive]
+    Doubt {
+        /// Rules of several cases or stages match.
+        Ambiguous = "ambiguous",
+        CaseArchived = "case-archived",
+        /// The signer of the rule may not make this assignment, or no longer.
+        NotPermitted = "not-permitted",
+        /// The rule that has assigned it was withdrawn.
+        RuleWithdrawn = "rule-withdrawn",
+        /// Only a later version knows it.
+        Other = "other",
+    }
+);
+
+/// What the ledger has decided about evidence by itself.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Filing {
+    /// The person who had the recorder at the capture.
+    pub attributed_to: Option<String>,
+    /// That person's certificate number.
+    pub officer: Option<String>,
+    pub unattributed: Option<Unattributed>,
+    /// The rule that has assigned the evidence to its current case.
+    pub rule: Option<String>,
+    pub doubt: Option<Doubt>,
+    /// The rules that the doubt is about.
+    pub candidates: Vec<String>,
+    /// The camera has marked the evidence as important, and nobody has decided on a hold.
+    pub hold_undecided: bool,
+}
+
+/// A [`Filing`] with the rules that it names, as far as the reader may read their cases.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct FilingReport {
+    #[serde(flatten)]
+    pub filing: Filing,
+    pub rules: Vec<DispatchRule>,
+}
