@@ -190,14 +190,36 @@ impl CliError {
         Self::WithAdvice { source: Box::new(self), advice }
     }
 
-    /// Adds the name of the file unless the message starts with it.
+    /// Returns the file with whose name the message begins.
+    fn file(&self) -> Option<&Path> {
+        match self {
+            Self::About { subject, .. } => Some(Path::new(subject)),
+            Self::WithAdvice { source, .. } => source.file(),
+            Self::InputFile { path, .. }
+            | Self::StillWritten { path, .. }
+            | Self::OtherChecksum { path, .. }
+            | Self::Client(
+                ClientError::File { path, .. }
+                | ClientError::NotAFile(path)
+                | ClientError::FileChanged { path, .. }
+                | ClientError::OtherContent { path, .. },
+            )
+            | Self::Output(
+                OutputError::Exists { path }
+                | OutputError::NotAFile { path, .. }
+                | OutputError::Io { path, .. },
+            ) => Some(path),
+            _ => None,
+        }
+    }
+
+    /// Adds the name of the uploaded file unless the error names it.
     pub(crate) fn about_file(self, path: &Path) -> Self {
-        let subject = path.display().to_string();
-        let is_named = self.to_string().strip_prefix(&subject).is_some_and(|r| r.starts_with(':'));
+        let (subject, is_named) = (path.display().to_string(), self.file() == Some(path));
         if is_named { self } else { Self::About { subject, source: Box::new(self) } }
     }
 
-    /// Adds the evidence ID unless the message contains it.
+    /// Adds the evidence ID unless the message contains it. An error of a server has it nowhere else.
     pub(crate) fn about_evidence(self, evidence_id: EvidenceId) -> Self {
         let subject = evidence_id.to_string();
         let is_named = self.to_string().contains(&subject);

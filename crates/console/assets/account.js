@@ -39,11 +39,10 @@ function onSubmit(form, action) {
       const fields = Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (form)));
       await action(/** @type {Fields} */ (fields), event.submitter?.getAttribute('value'));
     } catch (error) {
-      const failure = /** @type {Error & Fields} */ (error);
-      // The ledger's reason ends with the check code, or with the end of the block.
-      const value = failure.detail?.match(/\d{4}-\d{4}|\d{4}-\S+Z/)?.[0];
-      if (value && failure.field === 'approval') failure.message += ` ${value}`;
-      if (value && failure.field === 'attempts') failure.message += ` ${new Date(value).toLocaleTimeString('en-GB')}`;
+      const failure = /** @type {Error & { metadata?: Fields }} */ (error);
+      const { check_code: checkCode, until } = failure.metadata ?? {};
+      if (checkCode) failure.message += ` ${checkCode}`;
+      if (until) failure.message += ` ${new Date(until).toLocaleTimeString('en-GB')}`;
       showFailure(form, failure);
     } finally {
       form.ariaBusy = 'false';

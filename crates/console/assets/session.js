@@ -9,9 +9,9 @@ let provenAt = -Infinity;
 
 // A failed request. `code` is absent if the server did not respond.
 export class Failure extends Error {
-  constructor({ code, message, detail, field, is_explained: isExplained }, status) {
+  constructor({ code, message, detail, field, metadata, is_explained: isExplained }, status) {
     super(message ?? text('offline'));
-    Object.assign(this, { code, detail, field, isExplained, isFinal: status < 500 && status !== 429 });
+    Object.assign(this, { code, detail, field, metadata, isExplained, isFinal: status < 500 && status !== 429 });
   }
 }
 

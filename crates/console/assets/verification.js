@@ -20,7 +20,7 @@ async function start() {
 }
 
 /**
- * A browser runs no worker of a site whose certificate warning was only dismissed.
+ * A browser runs no worker of a site whose certificate warning was only dismissed, and says so only in its message.
  * @returns {Promise<WorkerState>}
  */
 export function startWorker() {

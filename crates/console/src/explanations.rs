@@ -1,191 +1,131 @@
-//! What a person can do about a rejection, in both languages. The ledger's own reason is English.
+//! What a person can do about a rejection. The ledger's own reason is English.
 
-use custos_core::RejectionCode as Code;
+use custos_core::{Rejection, RejectionCode as Code, RejectionDetail as Detail, Rule};
+use custos_texts::{Language, text};
 use custos_wire::WireError;
 
-/// The code, the field, and the texts. `None` and an empty field match all. The first match counts.
-#[rustfmt::skip]
-const EXPLANATIONS: &[(Option<Code>, &str, &str, &str)] = &[
+/// The code, the field, and the text. `None` and an empty field match all. The first match counts.
+const EXPLANATIONS: &[(Option<Code>, &str, &str)] = &[
     // The directory.
-    (Some(Code::InvalidValue), "id",
-        "Use only letters, digits and - _ . in this name, without spaces.",
-        "此名称只能包含汉字、字母、数字和 - _ .，不能有空格。"),
-    (Some(Code::AlreadyExists), "id",
-        "This name, or one that looks the same, is in use. Choose another.",
-        "此名称或与其相似的名称已被使用，请换一个。"),
-    (Some(Code::CertificationRequired), "certificate_no",
-        "An officer needs the number of a law-enforcement certificate. Without one, choose the role Auxiliary.",
-        "执法人员须填写执法证号。没有执法证的，请选择“辅助人员”。"),
-    (Some(Code::AlreadyExists), "certificate_no",
-        "Another person has this certificate number. Check it.",
-        "此执法证号已属于他人，请核对。"),
-    (Some(Code::InvalidValue), "certificate_no",
-        "Type the certificate number without spaces. For an auxiliary, leave it empty.",
-        "执法证号不能有空格；辅助人员请留空。"),
-    (Some(Code::SelfApproval), "person",
-        "Another administrator must change your own record.",
-        "您本人的信息须由另一位管理员修改。"),
-    (Some(Code::RecordInactive), "org_unit",
-        "This unit is inactive. Choose another.",
-        "该部门已停用，请选择其他部门。"),
-    (None, "parent",
-        "No unit can be added below this one. Choose a higher, active unit.",
-        "该部门下不能再设部门，请选择更高一级且未停用的部门。"),
-    (Some(Code::RevisionMismatch), "",
-        "Somebody has changed this meanwhile. Reload the page and make the change again.",
-        "该记录已被他人修改，请刷新页面后重新修改。"),
+    (Some(Code::InvalidValue), "id", "rejection-id-invalid"),
+    (Some(Code::AlreadyExists), "id", "rejection-id-taken"),
+    (Some(Code::CertificationRequired), "certificate_no", "rejection-certificate-required"),
+    (Some(Code::AlreadyExists), "certificate_no", "rejection-certificate-taken"),
+    (Some(Code::InvalidValue), "certificate_no", "rejection-certificate-invalid"),
+    (Some(Code::SelfApproval), "person", "rejection-own-record"),
+    (Some(Code::RecordInactive), "org_unit", "rejection-unit-inactive"),
+    (None, "parent", "rejection-parent-unit"),
+    (Some(Code::RevisionMismatch), "", "rejection-changed-meanwhile"),
     // Uploads.
-    (Some(Code::CaseArchived), "",
-        "The case is archived. A unit head can reopen it.",
-        "该案件已归档，须由部门负责人重新办理后才能更改。"),
-    (Some(Code::StageNotAllowed), "stage",
-        "The case cannot have this stage. Choose another.",
-        "该案件不适用此环节，请另选。"),
-    (Some(Code::OutsideScope), "org_unit",
-        "This belongs to another unit. Ask somebody of that unit.",
-        "该内容属于其他部门，请由该部门人员办理。"),
-    (Some(Code::InvalidValue), "document",
-        "Video and audio cannot be a written record. Choose None there.",
-        "视频和音频不能作为文书，请将“文书”选为“无”。"),
-    (Some(Code::LimitExceeded), "quota",
-        "Your unit has used up today's quota for uploads. Continue tomorrow, or ask an administrator.",
-        "本部门今日的上传额度已用完，请明天继续或联系管理员。"),
-    (Some(Code::UploadTakenOver), "",
-        "Another window is uploading this file. Let it finish there.",
-        "另一个窗口正在上传此文件，请在该窗口完成。"),
-    (None, "file_name",
-        "The name of the file is too long or has a character that is not allowed. Rename the file.",
-        "文件名过长或含有不允许的字符，请重命名后再上传。"),
+    (Some(Code::CaseArchived), "", "rejection-case-archived"),
+    (Some(Code::StageNotAllowed), "stage", "rejection-stage"),
+    (Some(Code::OutsideScope), "org_unit", "rejection-other-unit"),
+    (Some(Code::InvalidValue), "document", "rejection-not-a-document"),
+    (Some(Code::LimitExceeded), "quota", "rejection-quota-used-up"),
+    (Some(Code::UploadTakenOver), "", "rejection-upload-taken-over"),
+    (None, "file_name", "rejection-file-name"),
     // Accounts.
-    (Some(Code::SignatureInvalid), "password",
-        "The user name, password or code is wrong. Each code works once, so wait for the next one. If you have just enrolled, an administrator may still have to approve you.",
-        "用户名、密码或动态口令不正确。每个动态口令只能使用一次，请等待下一个。如果您刚接受邀请，可能还须等待管理员批准。"),
-    (Some(Code::SignatureInvalid), "passkey",
-        "This passkey is not accepted. Choose another, or ask an administrator for a new invitation.",
-        "此通行密钥无效。请换一个，或向管理员索取新的邀请。"),
-    (Some(Code::LimitExceeded), "attempts",
-        "There were too many wrong attempts. Use a passkey, or try again after",
-        "错误次数过多。请使用通行密钥，或在此时间之后重试："),
-    (Some(Code::InvalidState), "approval",
-        "A second administrator has not confirmed your account yet. Tell that administrator your check code:",
-        "您的账号尚待另一位管理员确认。请把校验码告诉该管理员："),
-    (Some(Code::InvalidValue), "new_code",
-        "This code is wrong. Type the one that the app shows now, and check the clocks of phone and server.",
-        "动态口令不正确。请输入应用当前显示的口令，并检查手机和服务器的时间。"),
-    (Some(Code::InvalidValue), "new_passkey",
-        "This passkey cannot be used. It must ask for a PIN, a fingerprint or your face.",
-        "无法使用此通行密钥，它必须能验证解锁码、指纹或人脸。"),
-    (Some(Code::TooManyItems), "passkeys",
-        "You have 16 passkeys. Remove one first.",
-        "您已有 16 个通行密钥，请先删除一个。"),
-    (Some(Code::InvalidState), "remove",
-        "This is your last way to sign in. Add another first.",
-        "这是您仅有的登录方式，请先添加其他方式。"),
-    (Some(Code::TokenInvalid), "challenge",
-        "That took too long. Try again.",
-        "操作超时，请重试。"),
-    (Some(Code::TokenInvalid), "invitation",
-        "This invitation has ended. Ask an administrator for a new one.",
-        "此邀请已失效，请向管理员索取新的邀请。"),
-    (
-        Some(Code::InvalidState),
-        "console_approvals",
-        "Two administrators must have an approval key first. Otherwise nobody could approve changes any more.",
-        "须先为两位管理员登记审批密钥，否则将无人能够批准变更。",
-    ),
-    (
-        Some(Code::InvalidState),
-        "change",
-        "This change is already decided, or a key of its proposer was revoked. Reload the page; if it is still there, reject it.",
-        "此变更已办结，或提出人的密钥已被吊销。请刷新页面；如仍在列表中，请予以驳回。",
-    ),
-    (
-        Some(Code::AlreadyExists),
-        "key",
-        "This key is already registered, or was revoked. Each person needs a new key of their own.",
-        "此密钥已登记或已被吊销。每人须使用各自新生成的密钥。",
-    ),
+    (Some(Code::SignatureInvalid), "password", "rejection-password"),
+    (Some(Code::SignatureInvalid), "passkey", "rejection-passkey"),
+    (Some(Code::LimitExceeded), "attempts", "rejection-attempts-blocked"),
+    (Some(Code::InvalidState), "approval", "rejection-enrolment-pending"),
+    (Some(Code::InvalidValue), "new_code", "rejection-new-code"),
+    (Some(Code::InvalidValue), "new_passkey", "rejection-new-passkey"),
+    (Some(Code::TooManyItems), "passkeys", "rejection-too-many-passkeys"),
+    (Some(Code::InvalidState), "remove", "rejection-last-credential"),
+    (Some(Code::TokenInvalid), "challenge", "rejection-challenge-expired"),
+    (Some(Code::TokenInvalid), "invitation", "rejection-invitation-ended"),
+    (Some(Code::InvalidState), "console_approvals", "rejection-approval-keys-missing"),
+    (Some(Code::InvalidState), "change", "rejection-change-decided"),
+    (Some(Code::AlreadyExists), "key", "rejection-key-taken"),
     // Supervision, notes and grants.
-    (Some(Code::InvalidValue), "purpose",
-        "State the purpose in one line of your own words. Those of the automatic checks are reserved.",
-        "请用一行文字写明实际用途，不能使用系统自动校验的专用表述。"),
-    (Some(Code::InvalidValue), "period",
-        "Type a period such as 2026-03, 2026-Q1, 2026 or 2026-03-01..2026-03-15.",
-        "无法识别此期间。请按“2026年3月”“2026年”或“2026-03-01..2026-03-15”的格式填写。"),
-    (Some(Code::InvalidState), "since",
-        "There are no recordings in this period. Choose another.",
-        "该期间没有音像记录，请另选期间。"),
-    (Some(Code::AlreadyExists), "since",
-        "You have already drawn a sample for this unit and period. Review that one.",
-        "您已抽取过该部门这一期间的样本，请审查已有的样本。"),
-    (Some(Code::LimitExceeded), "since",
-        "The period has too many records. Choose a shorter one.",
-        "该期间的记录过多，请缩短期间。"),
-    (Some(Code::InvalidReference), "responsible",
-        "This person cannot answer for the finding. Choose an active officer who may read it.",
-        "此人不能担任整改责任人，请选择有权查看该问题的在职人员。"),
-    (Some(Code::InvalidState), "finding",
-        "The finding is closed. Reload the page.",
-        "该问题已办结，请刷新页面。"),
-    (Some(Code::InvalidValue), "position",
-        "Type a position such as 1:05.",
-        "请按“1:05”（分:秒）的格式填写位置。"),
-    (Some(Code::OutOfRange), "position_ms",
-        "The position is after the end of the recording. Correct it.",
-        "该位置超出了录像的时长，请修改。"),
-    (Some(Code::OutOfRange), "requested_until",
-        "Choose a time in the future.",
-        "请选择将来的时间。"),
-    (Some(Code::PolicyNotAllowed), "link",
-        "The policy allows no link for other programs here, for example for classified evidence or under a grant to view. Watch in the console, or apply for a copy.",
-        "管理规则不允许在此生成供其他程序使用的链接（如涉密证据或仅限查阅的授权）。请在本系统中查阅，或申请复制。"),
+    (Some(Code::InvalidValue), "purpose", "rejection-purpose"),
+    (Some(Code::InvalidValue), "period", "rejection-period"),
+    (Some(Code::InvalidState), "since", "rejection-period-empty"),
+    (Some(Code::AlreadyExists), "since", "rejection-sample-exists"),
+    (Some(Code::LimitExceeded), "since", "rejection-period-too-full"),
+    (Some(Code::InvalidReference), "responsible", "rejection-responsible"),
+    (Some(Code::InvalidState), "finding", "rejection-finding-closed"),
+    (Some(Code::InvalidValue), "position", "rejection-position"),
+    (Some(Code::OutOfRange), "position_ms", "rejection-position-after-end"),
+    (Some(Code::OutOfRange), "requested_until", "rejection-time-in-past"),
+    (Some(Code::PolicyNotAllowed), "link", "rejection-player-link"),
     // Cases.
-    (Some(Code::AlreadyExists), "case",
-        "A case with this number, or one that looks the same, exists. Find it under Cases, or use another number.",
-        "已有相同或相似案号的案件。请在“案件”页查找，或改用其他案号。"),
-    (Some(Code::InvalidValue), "case",
-        "Type the case number without spaces or unusual signs.",
-        "案号不能含有空格或特殊符号，请修改。"),
-    (Some(Code::CertificationRequired), "officers",
-        "The case needs two officers. Choose Edit and add them.",
-        "案件须有两名执法人员，请点击“修改”添加。"),
-    (Some(Code::InvalidReference), "custodian",
-        "Choose a custodian of the case's unit, or of a unit above it. If there is none, choose the custodian's unit for the case, or ask an administrator.",
-        "请从列表中选择本部门或上级部门的保管员。如果没有，请将“部门”改为保管员所在的部门，或联系管理员。"),
-    (Some(Code::CaseIncomplete), "stage",
-        "The decision needs a favourable legal review first. Ask a reviewer.",
-        "该决定须先经法制审核通过，请联系审查员。"),
-    (Some(Code::CaseIncomplete), "case",
-        "The decision needs a favourable legal review first. Ask a reviewer.",
-        "该决定须先经法制审核通过，请联系审查员。"),
-    (Some(Code::FieldRequired), "reason",
-        "Give a reason. It is needed also to move evidence that is in a case already.",
-        "请填写理由。调整已归案的证据也须说明理由。"),
+    (Some(Code::AlreadyExists), "case", "rejection-case-taken"),
+    (Some(Code::InvalidValue), "case", "rejection-case-invalid"),
+    (Some(Code::CertificationRequired), "officers", "rejection-two-officers"),
+    (Some(Code::InvalidReference), "custodian", "rejection-custodian"),
+    (Some(Code::CaseIncomplete), "stage", "rejection-legal-review"),
+    (Some(Code::CaseIncomplete), "case", "rejection-legal-review"),
+    (Some(Code::FieldRequired), "reason", "rejection-reason-required"),
     // Attributions.
-    (Some(Code::SelfApproval), "attribution",
-        "You have requested this attribution, or it concerns you. Another custodian or unit head must approve it.",
-        "该归属认定由您申请或涉及您本人，须由另一位保管员或部门负责人批准。"),
-    (Some(Code::InvalidState), "attribution",
-        "An attribution to another person is requested. Reload the page of the evidence, and reject that request first.",
-        "已有归属于他人的申请。请刷新证据页面，先驳回该申请。"),
-    (Some(Code::NoChange), "attribution",
-        "This would change nothing. Reload the page to see the current attribution.",
-        "此操作不会带来变化，请刷新页面查看当前归属。"),
-    (Some(Code::InvalidReference), "person",
-        "Choose a person of your agency from the list.",
-        "请从列表中选择本单位的人员。"),
+    (Some(Code::SelfApproval), "attribution", "rejection-own-attribution"),
+    (Some(Code::InvalidState), "attribution", "rejection-attribution-requested"),
+    (Some(Code::NoChange), "attribution", "rejection-attribution-unchanged"),
+    (Some(Code::InvalidReference), "person", "rejection-person"),
     // Further rows.
-    (Some(Code::FieldRequired), "",
-        "A required field is empty. Fill it in.",
-        "有必填项未填写，请补充。"),
+    (Some(Code::FieldRequired), "", "rejection-field-required"),
 ];
 
-/// Returns the English and the Chinese text.
-pub(crate) fn of(error: &WireError) -> Option<(&'static str, &'static str)> {
-    let found = EXPLANATIONS.iter().find(|(code, field, ..)| {
+/// Returns the ID of a text.
+pub(crate) fn of(error: &WireError) -> Option<&'static str> {
+    let found = EXPLANATIONS.iter().find(|(code, field, _)| {
         (code.is_none() || *code == error.code)
             && (field.is_empty() || error.field.as_deref() == Some(field))
     });
-    let found = found.map(|&(_, _, english, chinese)| (english, chinese));
-    crate::pages::redaction::words::of_rejection(error).or(found)
+    of_redaction(error).or(found.map(|row| row.2))
+}
+
+/// Explains the rejections that only redactions cause.
+fn of_redaction(error: &WireError) -> Option<&'static str> {
+    // Other commands reject some of these fields with the same code.
+    let is_own = matches!(error.rule, Some(Rule::R19 | Rule::R27));
+    Some(match (error.code?, error.field.as_deref()?) {
+        (Code::InvalidState, "redaction") => "rejection-redaction-step",
+        (Code::TooManyItems, "masks" | "key_frames") => "rejection-too-many-masks",
+        (Code::InvalidValue, "evidence") if is_own || error.rule == Some(Rule::R2) => {
+            "rejection-not-redactable"
+        }
+        _ if !is_own => return None,
+        (Code::InvalidState, "copy") => "rejection-copy-unwatched",
+        (Code::InvalidState, "grant") => "rejection-copy-not-submitted",
+        (Code::InvalidReference, "grant") => "rejection-application-unfit",
+        (Code::PolicyNotAllowed, field) if field.ends_with("reason") => "rejection-mask-reason",
+        (Code::OutOfRange, "start_ms" | "end_ms") => "rejection-wrong-part",
+        (Code::InvalidValue, "label") => "rejection-picture-label",
+        (Code::InvalidValue, field) if field.starts_with("masks") => "rejection-mask-invalid",
+        _ => return None,
+    })
+}
+
+/// Says which value of the policy is wrong, and what it may be.
+pub(crate) fn of_setting(language: Language, label: &str, rejection: &Rejection) -> String {
+    let (id, min, max) = match rejection.detail.as_deref() {
+        Some(&Detail::PolicyMinimum { min }) => ("wrong-setting-minimum", min.into(), 0),
+        Some(&Detail::PolicyMaximum { max }) => ("wrong-setting-maximum", 0, max as usize),
+        Some(&Detail::TooManyBytes { max }) => ("wrong-setting-maximum", 0, max),
+        Some(&Detail::PolicyRange { min, max }) => ("wrong-setting-range", min, max as usize),
+        Some(Detail::NotWholeNumber) => ("wrong-setting-number", 0, 0),
+        Some(Detail::PolicyRepeatsEntry) => ("wrong-setting-repeated", 0, 0),
+        Some(Detail::PolicyLacksStage) => ("wrong-setting-stage", 0, 0),
+        _ if rejection.field == "sign_on.issuer" => ("wrong-setting-address", 0, 0),
+        _ => ("wrong-setting-other", 0, 0),
+    };
+    text!(language, id, label, reason = rejection.reason, min, max)
+}
+
+#[cfg(test)]
+mod tests {
+    use custos_core::records::RecordsPolicy;
+    use custos_ledger::preview::check_policy;
+
+    use super::*;
+
+    #[test]
+    fn a_wrong_setting_is_explained_with_its_bounds() {
+        let policy = RecordsPolicy { archive_days: 31, ..RecordsPolicy::standard() };
+        let rejection = check_policy(&policy, &policy).unwrap_err();
+        let texts = ["en", "zh"].map(|tag| of_setting(tag.parse().unwrap(), "A", &rejection));
+        assert_eq!(texts, ["A: is 31; must be 1 to 30.", "A：须在 1 至 30 之间。"]);
+    }
 }

@@ -9,12 +9,13 @@ use axum::{
     },
     response::{IntoResponse, Response},
 };
-use custos_core::{ErrorKind, RejectionCode, Rule};
+use custos_core::{ErrorKind, RejectionCode, RejectionDetail, Rule};
 use custos_gateway::GatewayError;
+use custos_texts::Language;
 use custos_wire::{FieldError, WireError};
 use serde_json::json;
 
-use crate::{advice, explanations, language::Language, page::Page};
+use crate::{advice, explanations, page::Page};
 
 /// Why a request has failed. Its response has no body until [`Failure::describe`] adds one.
 #[derive(Debug, Clone)]
@@ -29,10 +30,10 @@ pub(crate) enum Failure {
     LinkEnded,
     /// The grant of the link has no use left for another view.
     LinkUsedUp,
-    /// The console itself rejects a field, with a text in English and in Chinese.
+    /// The console itself rejects a field, with the ID of a text.
     Said {
         field: &'static str,
-        texts: (&'static str, &'static str),
+        text: &'static str,
     },
     Error(WireError),
 }
@@ -75,7 +76,7 @@ impl Page {
         let problem = Problem {
             message: failure.message(self.language),
             field: failure.field().unwrap_or_default().to_owned(),
-            summary: self.t("Technical details", "技术详情（英文）"),
+            summary: self.t("common-technical-details-english"),
             detail: failure.detail().to_owned(),
         };
         Ok((None, problem))
@@ -94,8 +95,8 @@ impl Failure {
         Self::Error(WireError::new(ErrorKind::NotFound, ""))
     }
 
-    pub(crate) fn said(field: &'static str, english: &'static str, chinese: &'static str) -> Self {
-        Self::Said { field, texts: (english, chinese) }
+    pub(crate) fn said(field: &'static str, text: &'static str) -> Self {
+        Self::Said { field, text }
     }
 
     /// Returns the failure of a handler, or one for an address that the router itself has rejected.
@@ -121,6 +122,10 @@ impl Failure {
 
     fn detail(&self) -> &str {
         if let Self::Error(error) = self { &error.message } else { "" }
+    }
+
+    pub(crate) fn rejection_detail(&self) -> Option<&RejectionDetail> {
+        if let Self::Error(error) = self { error.detail.as_deref() } else { None }
     }
 
     pub(crate) fn is(&self, code: RejectionCode) -> bool {
@@ -175,7 +180,7 @@ impl Failure {
         }
     }
 
-    fn explanation(&self) -> Option<(&'static str, &'static str)> {
+    fn explanation(&self) -> Option<&'static str> {
         match self {
             Self::Error(error) => explanations::of(error),
             _ => None,
@@ -185,30 +190,21 @@ impl Failure {
     /// Says what has happened, and what to do. The ledger explains it in English only.
     pub(crate) fn message(&self, language: Language) -> &'static str {
         let general = match self {
-            Self::Said { texts, .. } => *texts,
-            Self::SignedOut | Self::ProofMissing => ("You are not signed in.", "您尚未登录。"),
-            Self::CrossSite => ("Reload the page and try again.", "请刷新页面后重试。"),
-            Self::LinkUsedUp => (
-                "This link was opened as often as was approved. Ask its sender for a new one.",
-                "此链接的可使用次数已用完。请联系提供单位重新申请。",
-            ),
-            Self::LinkEnded => (
-                "This link is unknown, has expired or was revoked.",
-                "此链接无效、已过期或已被撤销。",
-            ),
+            Self::Said { text, .. } => *text,
+            Self::SignedOut | Self::ProofMissing => "rejection-signed-out",
+            Self::CrossSite => "rejection-cross-site",
+            Self::LinkUsedUp => "rejection-link-used-up",
+            Self::LinkEnded => "rejection-link-ended",
             Self::Error(error) => match (error.code, error.rule, self.field()) {
                 (Some(RejectionCode::InvalidState), Some(Rule::R16), Some("evidence")) => {
-                    ("Watch the recording before you give a verdict.", "请先查阅录像，再作出结论。")
+                    "rejection-recording-unwatched"
                 }
-                (Some(RejectionCode::SelfApproval), Some(Rule::I8), _) => {
-                    ("Another person must decide.", "须由他人审批。")
-                }
+                (Some(RejectionCode::SelfApproval), Some(Rule::I8), _) => "rejection-own-decision",
                 (Some(code), ..) => advice::of_code(code),
                 (None, ..) => advice::of_kind(error.kind),
             },
         };
-        let (english, chinese) = self.explanation().unwrap_or(general);
-        language.choose(english, chinese)
+        language.t(self.explanation().unwrap_or(general))
     }
 
     /// Adds the body that the client accepts: a page, JSON or a line of text.
@@ -231,7 +227,7 @@ impl Failure {
         } else if accept.contains("application/json") {
             let object = json!({
                 "code": code, "message": message, "detail": detail, "field": self.field(),
-                "is_explained": self.explanation().is_some(),
+                "is_explained": self.explanation().is_some(), "metadata": self.rejection_detail(),
             });
             ("application/json", object.to_string())
         } else {

@@ -8,13 +8,14 @@
 use askama::Template;
 use axum::{Extension, response::Response};
 use custos_core::{
-    Actor, RejectionCode, Role,
-    records::{AnyCommand, ChangeState, ClusterMode, Record, RecordKind, Setting},
+    Actor, RejectionCode, RejectionDetail, Role,
+    records::{ChangeState, ClusterMode, Record, RecordKind, RecordsCommand, Setting},
 };
 use custos_ledger::{GetEvidenceSummary, facts};
+use custos_texts::text;
 use custos_verify::approval::{self, Approval};
 use custos_wire::{
-    AnyCommandParts, parse_request_id,
+    CommandParts, parse_request_id,
     statement::{self, Statement},
 };
 use data_encoding::BASE64;
@@ -48,7 +49,7 @@ pub(crate) enum Submitted<T = Record> {
 }
 
 /// A command, and the revision that its record must have.
-pub(crate) type Conditional = (AnyCommand, Option<u32>);
+pub(crate) type Conditional = (RecordsCommand, Option<u32>);
 
 impl Console {
     /// Has commands signed together, and executes them in order until one fails. The handler must
@@ -57,7 +58,7 @@ impl Console {
         &self,
         viewer: &Viewer,
         form: &Form,
-        commands: Vec<AnyCommand>,
+        commands: Vec<RecordsCommand>,
     ) -> Result<Submitted, Failure> {
         self.submit_at(viewer, form, commands.into_iter().map(|it| (it, None)).collect()).await
     }
@@ -67,7 +68,7 @@ impl Console {
         page: &Page,
         viewer: &Viewer,
         form: &Form,
-        commands: Vec<AnyCommand>,
+        commands: Vec<RecordsCommand>,
     ) -> Result<Response, Failure> {
         Ok(match self.submit(viewer, form, commands).await? {
             Submitted::NeedsSignatures(response) => response,
@@ -102,7 +103,7 @@ impl Console {
         &self,
         viewer: &Viewer,
         form: &Form,
-        commands: Vec<AnyCommand>,
+        commands: Vec<RecordsCommand>,
     ) -> Result<Submitted<Outcome>, Failure> {
         let commands = commands.into_iter().map(|it| (it, None)).collect();
         Ok(match self.prepare(viewer, form, commands).await? {
@@ -152,7 +153,7 @@ impl Console {
         for (command, expected_revision) in commands {
             let signature = statement::to_sign(&command, None).and_then(|_| signatures.next());
             let actor = if signature.is_some() { &signer } else { &viewer.actor };
-            let parts = AnyCommandParts { request_id, expected_revision, command };
+            let parts = CommandParts { request_id, expected_revision, command };
             let (gateway, actor) = (self.gateway.with_signature(signature), actor.clone());
             let is_pasted = pasted.is_some();
             let execution = async move {
@@ -172,7 +173,7 @@ impl Console {
         &self,
         viewer: &Viewer,
         form: &Form,
-        signed: Vec<(&AnyCommand, Statement)>,
+        signed: Vec<(&RecordsCommand, Statement)>,
     ) -> Result<Value, Failure> {
         let (actor, mut needs_page) = (&viewer.actor, false);
         for (command, _) in &signed {
@@ -192,12 +193,12 @@ impl Console {
     async fn any_session_signs(
         &self,
         actor: &Actor,
-        command: &AnyCommand,
+        command: &RecordsCommand,
     ) -> Result<bool, Failure> {
         Ok(match command {
             // It signs only the view of the index of a clip.
-            AnyCommand::CreateGrant(_) => true,
-            AnyCommand::ReleaseHold(it) => {
+            RecordsCommand::CreateGrant(_) => true,
+            RecordsCommand::ReleaseHold(it) => {
                 let hold = self.gateway.record(actor, RecordKind::Hold, &it.hold).await?.record;
                 matches!(hold, Record::Hold(it) if it.release_requested.is_none())
             }
@@ -218,7 +219,7 @@ impl Console {
     async fn request_for_page(
         &self,
         actor: &Actor,
-        signed: Vec<(&AnyCommand, Statement)>,
+        signed: Vec<(&RecordsCommand, Statement)>,
     ) -> Result<String, Failure> {
         let mut requests = Vec::new();
         for (command, statement) in signed {
@@ -239,7 +240,7 @@ impl Console {
     pub(crate) async fn facts(
         &self,
         reader: &Actor,
-        command: &AnyCommand,
+        command: &RecordsCommand,
     ) -> Result<Option<Value>, Failure> {
         let record = match facts::record(command) {
             Some(name) => Some(self.gateway.record(reader, name.kind, &name.id).await?.record),
@@ -257,41 +258,22 @@ impl Console {
 fn key_of(pasted: &str, count: usize) -> Result<[u8; 32], Failure> {
     let all: Result<Vec<_>, _> = pasted.split_whitespace().map(Approval::verify).collect();
     let key = all.ok().filter(|it| it.len() == count).and_then(|it| Some(it.first()?.key));
-    key.ok_or_else(|| {
-        Failure::said(
-            "approval",
-            "This is not the whole signature for this request. Copy it again from the approval page.",
-            "这不是本次请求的完整签名。请从审批签名页重新复制。",
-        )
-    })
+    key.ok_or_else(|| Failure::said("approval", "signing-incomplete"))
 }
 
 fn explained(failure: Failure) -> Failure {
-    let says = |text| matches!(&failure, Failure::Error(it) if it.message.contains(text));
-    let (english, chinese) = if failure.is(RejectionCode::KeyNotRegistered) {
-        (
-            "This key is not registered for you. Sign with your own key file, or ask an administrator to register it.",
-            "此密钥未登记在您名下。请使用本人的密钥文件，或请管理员登记。",
-        )
+    let text = if failure.is(RejectionCode::KeyNotRegistered) {
+        "signing-key-not-registered"
     } else if failure.is(RejectionCode::KeyRevoked) {
-        (
-            "This key was revoked. Sign with another key file.",
-            "此密钥已被吊销，请使用其他密钥文件。",
-        )
+        "signing-key-revoked"
     } else if !failure.is(RejectionCode::SignatureInvalid) {
         return failure;
-    } else if says("another request") {
-        (
-            "Rejected: what you signed is not what the ledger received or has on record. Cancel and start again. If this repeats, tell an administrator: the server may have been tampered with.",
-            "已拒绝：您签署的内容与系统收到或记录的内容不符。请取消后重新办理；如再次出现，请告知管理员，服务器可能已被篡改。",
-        )
+    } else if failure.rejection_detail() == Some(&RejectionDetail::SignedOtherRequest) {
+        "signing-other-request"
     } else {
-        (
-            "This signature has expired or was used before. Cancel and start again.",
-            "此签名已过期或已被使用。请取消后重新办理。",
-        )
+        "signing-expired"
     };
-    Failure::said("approval", english, chinese)
+    Failure::said("approval", text)
 }
 
 fn derived_id(id: [u8; 16], text: &str) -> [u8; 16] {
@@ -306,16 +288,13 @@ pub(crate) fn confirmation(page: &Page, records: &[Record]) -> String {
         _ => None,
     });
     let (ids, states): (Vec<_>, Vec<_>) = changes.unzip();
-    let text = match states.first() {
-        None => page.t("The change is saved.", "更改已保存。"),
-        Some(ChangeState::Pending) => page.t(
-            "Proposed as {}. It waits for a second administrator, under Approvals.",
-            "已提交为 {}，等待另一位管理员在“审批”中批准。",
-        ),
-        Some(ChangeState::Approved) => page.t("Approved and in effect: {}.", "{} 已批准并生效。"),
-        Some(_) => page.t("Rejected: {}.", "{} 已驳回。"),
-    };
-    text.replace("{}", &ids.join(page.t(", ", "、")))
+    let ids = ids.join(page.t("list-separator"));
+    match states.first() {
+        None => page.t("signing-saved").to_owned(),
+        Some(ChangeState::Pending) => text!(page.language, "signing-proposed", ids),
+        Some(ChangeState::Approved) => text!(page.language, "signing-approved", ids),
+        Some(_) => text!(page.language, "signing-rejected", ids),
+    }
 }
 
 #[derive(Template)]

@@ -1,5 +1,8 @@
-use std::{error::Error, fmt};
+mod rejection;
 
+use std::error::Error;
+
+pub use self::rejection::{Rejection, RejectionDetail};
 use crate::named::named_enum;
 
 named_enum!(
@@ -150,6 +153,7 @@ named_enum!(
 
 named_enum!(
     /// Machine-readable reason of a rejection. The names are stored and sent, so they never change.
+    /// Released clients know no others, so a new cause is a [`RejectionDetail`].
     RejectionCode {
         /// The field is missing or empty.
         FieldRequired = "FIELD_REQUIRED",
@@ -287,46 +291,5 @@ impl RejectionCode {
             Self::IndexRebuilding => ErrorKind::Unavailable,
             _ => ErrorKind::FailedPrecondition,
         }
-    }
-}
-
-/// A command that the ledger rejected. It changes nothing; some rejections are entered in the
-/// custody log.
-#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Rejection {
-    pub code: RejectionCode,
-    pub rule: Rule,
-    /// The rejected field, in `snake_case` as in the API.
-    pub field: String,
-    /// States the value and the limit, without a full stop.
-    pub reason: String,
-}
-
-impl fmt::Display for Rejection {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { rule, field, reason, .. } = self;
-        match self.kind() {
-            ErrorKind::NotFound | ErrorKind::Unavailable => write!(f, "{field}: {reason}"),
-            ErrorKind::Invalid => write!(f, "{field}: {reason} (rule {rule})"),
-            _ => write!(f, "rejected by rule {rule}: {field}: {reason}"),
-        }
-    }
-}
-
-impl Error for Rejection {}
-
-impl Rejection {
-    pub fn new(
-        code: RejectionCode,
-        rule: Rule,
-        field: impl Into<String>,
-        reason: impl Into<String>,
-    ) -> Self {
-        Self { code, rule, field: field.into(), reason: reason.into() }
-    }
-
-    #[must_use]
-    pub fn kind(&self) -> ErrorKind {
-        self.code.kind()
     }
 }

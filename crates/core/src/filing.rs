@@ -62,6 +62,9 @@ impl DispatchRule {
 pub struct DispatchVerdict {
     /// Why the line would be rejected.
     pub problem: Option<String>,
+    /// The field of the line that has the problem. An older server does not name it.
+    #[serde(skip)]
+    pub problem_field: Option<String>,
     /// The active rule for this line, if there is one.
     pub rule: Option<String>,
     /// Sealed items of the officer that overlap the period, in whatever case they are.

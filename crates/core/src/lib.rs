@@ -52,10 +52,10 @@ pub use cluster::{
     LedgerMemberState, NodeRecord, PlacementGroupRecord, RevokedNode,
 };
 pub use custody::{
-    Checkpoint, CustodyAction, CustodyEntry, InclusionProof, ParameterKey, Parameters,
+    Checkpoint, CustodyEntry, CustodyEvent, InclusionProof, ParameterKey, Parameters,
 };
 pub use descriptor::{Descriptor, EvidenceKind, Stage};
-pub use error::{ErrorKind, Rejection, RejectionCode, Rule, with_causes};
+pub use error::{ErrorKind, Rejection, RejectionCode, RejectionDetail, Rule, with_causes};
 pub use evidence::{
     EvidenceRecord, EvidenceSummary, ManifestRoot, Receipt, SealedParts, SignatureCheck,
     UploadSession, ViewSession,

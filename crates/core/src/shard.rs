@@ -150,6 +150,20 @@ pub struct Quarantined {
     /// Size in bytes.
     pub len: u64,
     pub reason: String,
+    /// A bucket lists no shards, but may still have this version of one. Such a disk must not be
+    /// decommissioned (ADR 33).
+    #[serde(skip)]
+    pub is_version_left: bool,
+}
+
+impl Quarantined {
+    /// Begins the reason of a version that is left. Released nodes send and read no other sign of it.
+    pub const VERSION_LEFT: &str = "the bucket is not empty";
+
+    #[must_use]
+    pub fn new(location: String, len: u64, reason: String) -> Self {
+        Self { location, len, reason, is_version_left: false }
+    }
 }
 
 /// A shard that failed verification.

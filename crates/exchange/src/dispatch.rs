@@ -5,13 +5,13 @@ use std::fmt;
 use custos_core::{
     Timestamp,
     filing::{DispatchLine, LINES_MAX},
-    text::{quoted, split_list},
+    text::split_list,
 };
 
 use crate::{
     Times,
     import::{
-        Fault, NoTable, damage,
+        Fault, FaultKind as Kind, damage,
         sheet::{Layout, Sheet},
         spellings,
     },
@@ -39,7 +39,7 @@ pub struct DispatchList {
     /// All errors, in order of line.
     pub faults: Vec<Fault>,
     /// What was ignored or looks wrong, but does not prevent the import.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Fault>,
 }
 
 struct Columns;
@@ -71,7 +71,7 @@ impl fmt::Display for Columns {
 ///
 /// # Errors
 /// The file has no table.
-pub fn read(file: &[u8], sheet: Option<&str>, times: &Times) -> Result<DispatchList, NoTable> {
+pub fn read(file: &[u8], sheet: Option<&str>, times: &Times) -> Result<DispatchList, Fault> {
     let (sheet, mut plan) = Sheet::open(&Columns, file, sheet)?;
     let mut lines = Vec::new();
     if let Some(sheet) = &sheet {
@@ -79,13 +79,14 @@ pub fn read(file: &[u8], sheet: Option<&str>, times: &Times) -> Result<DispatchL
             // Dispatch systems also list events that go on, or that have led to no case.
             if let Some(column) = ["case", "until"].iter().find(|it| sheet.cell(row, it).is_none())
             {
-                plan.warn(row.number, format!("is ignored, because `{column}` is empty"));
+                let reason = format!("is ignored, because `{column}` is empty");
+                plan.warnings.push(Kind::OpenEvent.because(reason).at(row.number, None));
                 continue;
             }
             let cells = Cells { sheet, row, times };
             match cells.lines() {
                 Ok(found) => {
-                    cells.doubts(found[0].from).for_each(|it| plan.warn(row.number, it));
+                    plan.warnings.extend(cells.doubts(found[0].from));
                     lines.extend(found.into_iter().map(|it| (row.number, it)));
                 }
                 Err(fault) => plan.faults.push(fault),
@@ -103,17 +104,18 @@ struct Cells<'a> {
 }
 
 impl Cells<'_> {
-    fn fault(&self, column: &str, reason: impl Into<String>) -> Fault {
-        Fault::new(self.row.number, Some(column), reason)
+    fn fault(&self, column: &str, fault: Fault) -> Fault {
+        fault.at(self.row.number, Some(column))
+    }
+
+    fn empty(&self, column: &str) -> Fault {
+        self.fault(column, Kind::Empty.because("is empty"))
     }
 
     fn id(&self, column: &str) -> Result<Option<&str>, Fault> {
         let Some(cell) = self.sheet.cell(self.row, column) else { return Ok(None) };
         match cell.damage.or(damage::of_text(&cell.text)).or(damage::of_id(&cell.text)) {
-            Some(harm) => {
-                Err(self
-                    .fault(column, format!("{} {harm}; {}", quoted(&cell.text), damage::ADVICE)))
-            }
+            Some(harm) => Err(self.fault(column, harm.fault(&cell.text))),
             None => Ok(Some(&cell.text)),
         }
     }
@@ -121,7 +123,8 @@ impl Cells<'_> {
     /// Returns the start of the day in the column `date`.
     fn day(&self) -> Result<Option<Timestamp>, Fault> {
         let Some(cell) = self.sheet.cell(self.row, "date") else { return Ok(None) };
-        let day = self.times.parse(cell.date.as_ref().unwrap_or(&cell.text));
+        let text = cell.date.as_ref().unwrap_or(&cell.text);
+        let day = self.times.parse(text).map_err(|it| Kind::Time.because(it).quoting([text]));
         Ok(Some(day.map_err(|it| self.fault("date", it))?.since))
     }
 
@@ -131,32 +134,33 @@ impl Cells<'_> {
         column: &str,
         earliest: impl FnOnce() -> Result<Option<Timestamp>, Fault>,
     ) -> Result<Timestamp, Fault> {
-        let cell =
-            self.sheet.cell(self.row, column).ok_or_else(|| self.fault(column, "is empty"))?;
+        let cell = self.sheet.cell(self.row, column).ok_or_else(|| self.empty(column))?;
         let text = cell.date.as_ref().unwrap_or(&cell.text);
         let error = match self.times.parse(text) {
             // A workbook stores midnight as a day.
             Ok(it) if it.since == it.until || cell.date.is_some() => return Ok(it.since),
-            Ok(_) => return Err(self.fault(column, format!("{} has no time of day", quoted(text)))),
-            Err(error) => error,
+            Ok(_) => {
+                return Err(self.fault(column, Kind::Time.of_value(text, "has no time of day")));
+            }
+            Err(error) => Kind::Time.because(error).quoting([text]),
         };
         if !Times::is_time_of_day(text) {
             return Err(self.fault(column, error));
         }
-        let no_day = || {
-            self.fault(column, format!("{} has no day; add it, or a column `date`", quoted(text)))
-        };
-        let earliest = earliest()?.ok_or_else(no_day)?;
+        let no_day = || Kind::NoDay.of_value(text, "has no day; add it, or a column `date`");
+        let earliest = earliest()?.ok_or_else(|| self.fault(column, no_day()))?;
         self.times.first_from(earliest, text).ok_or_else(|| self.fault(column, error))
     }
 
-    fn doubts(&self, from: Timestamp) -> impl Iterator<Item = String> {
+    fn doubts(&self, from: Timestamp) -> impl Iterator<Item = Fault> {
         ["from", "until"].into_iter().filter_map(move |column| {
             let cell = self.sheet.cell(self.row, column)?;
             let text = cell.date.as_ref().unwrap_or(&cell.text);
-            let of_hour = self.times.doubt_of_hour(text).map(|it| format!("{} {it}", quoted(text)));
+            let of_hour = self.times.doubt_of_hour(text).map(|it| Kind::Other.of_value(text, it));
             let of_end = || self.times.doubt_of_end(from, text).filter(|_| column == "until");
-            Some(format!("{column}: {}", of_hour.or_else(of_end)?))
+            let doubt =
+                of_hour.or_else(|| Some(Kind::NextDay.because(of_end()?).quoting([text])))?;
+            Some(self.fault(column, doubt))
         })
     }
 
@@ -170,14 +174,15 @@ impl Cells<'_> {
             from,
             until,
             case: self.id("case")?.unwrap_or_default().to_owned(),
-            stage: stage
-                .map_err(|it: custos_core::UnknownName| self.fault("stage", it.to_string()))?,
+            stage: stage.map_err(|it: custos_core::UnknownName| {
+                self.fault("stage", Kind::UnknownValue.because(&it).quoting([&it.given]))
+            })?,
             reference: self.id("reference")?.map(one_line),
         };
         let officers = split_list(self.id("officer")?.unwrap_or_default());
         let lines: Vec<_> =
             officers.map(|it| DispatchLine { officer: it.to_owned(), ..line.clone() }).collect();
-        if lines.is_empty() { Err(self.fault("officer", "is empty")) } else { Ok(lines) }
+        if lines.is_empty() { Err(self.empty("officer")) } else { Ok(lines) }
     }
 }
 

@@ -46,6 +46,8 @@ pub(crate) enum Failure {
     Archived(String),
     /// A version of the object cannot be deleted.
     Kept(String),
+    /// Object Lock keeps a version of the object.
+    Locked(String),
     /// The response was cut off.
     Broken(String),
     Other(String),
@@ -63,6 +65,7 @@ impl fmt::Display for Failure {
             | Self::Full(reason)
             | Self::Archived(reason)
             | Self::Kept(reason)
+            | Self::Locked(reason)
             | Self::Broken(reason)
             | Self::Other(reason) => f.write_str(reason),
         }
@@ -74,7 +77,7 @@ impl Failure {
         match self {
             Self::Missing => ErrorKind::NotFound,
             Self::Busy(_) | Self::Full(_) => ErrorKind::Exhausted,
-            Self::Archived(_) | Self::Kept(_) => ErrorKind::FailedPrecondition,
+            Self::Archived(_) | Self::Kept(_) | Self::Locked(_) => ErrorKind::FailedPrecondition,
             Self::PastEnd | Self::Exists => ErrorKind::Integrity,
             Self::Unsupported(_) | Self::Setup(_) | Self::Broken(_) | Self::Other(_) => {
                 ErrorKind::Unavailable
@@ -104,6 +107,7 @@ impl Failure {
                 chain(error)
             )),
             _ => {
+                // The SDK tells a lack of credentials from other failures only in its message.
                 let text = chain(error);
                 if text.contains("credential") || text.contains("identity") {
                     let cause = credentials_cause(error);

@@ -31,7 +31,9 @@ impl Health {
     pub(crate) fn failed(&mut self, failure: &Failure) {
         match failure {
             // The bucket has answered, and its other objects are not affected.
-            Failure::Missing | Failure::Archived(_) | Failure::Kept(_) => return self.succeeded(),
+            Failure::Missing | Failure::Archived(_) | Failure::Kept(_) | Failure::Locked(_) => {
+                return self.succeeded();
+            }
             Failure::Setup(reason) => self.offline = Some(reason.clone()),
             Failure::Full(_) => self.is_full = true,
             _ => {}

@@ -1,19 +1,17 @@
 //! Reports what a bucket keeps although Custos has tried to delete it.
 
 use custos_core::Quarantined;
-use custos_ports::{ShardError, VERSION_LEFT};
+use custos_ports::ShardError;
 
 use crate::bucket_disk::BucketDisk;
 use crate::failure::Failure;
 use crate::limits::UNKNOWN_NAMES_MAX;
-use crate::versions::LOCKED;
 
 impl BucketDisk {
     /// Remembers a failed destruction of the evidence under `prefix`, if a lock is the cause.
-    pub(crate) fn destruction_failed(&self, prefix: &str, error: &ShardError) {
+    pub(crate) fn destruction_failed(&self, prefix: &str, failure: &Failure) {
         let mut delayed = self.delayed_destructions.lock();
-        if let ShardError::Io { reason, .. } = error
-            && reason.starts_with(LOCKED)
+        if let Failure::Locked(reason) = failure
             && delayed.len() < UNKNOWN_NAMES_MAX
         {
             delayed.insert(prefix.to_owned(), format!("a destruction waits: {reason}"));
@@ -28,7 +26,7 @@ impl BucketDisk {
             false => None,
         };
         let delayed = self.delayed_destructions.lock().clone().into_iter();
-        let delayed = delayed.map(|(location, reason)| Quarantined { location, len: 0, reason });
+        let delayed = delayed.map(|(location, reason)| Quarantined::new(location, 0, reason));
         Ok(left.into_iter().chain(delayed).collect())
     }
 
@@ -37,11 +35,13 @@ impl BucketDisk {
         let root = self.names.root();
         let found = self.bucket.first_version(root, |name| self.names.parse(name).is_some());
         let found = match found.await {
-            Err(Failure::Kept(reason)) => {
-                Some(Quarantined { location: root.to_owned(), len: 0, reason })
-            }
+            Err(Failure::Kept(reason)) => Some(Quarantined::new(root.to_owned(), 0, reason)),
             found => self.record("list", found)?,
         };
-        Ok(found.map(|it| Quarantined { reason: format!("{VERSION_LEFT}: {}", it.reason), ..it }))
+        Ok(found.map(|it| Quarantined {
+            reason: format!("{}: {}", Quarantined::VERSION_LEFT, it.reason),
+            is_version_left: true,
+            ..it
+        }))
     }
 }

@@ -28,19 +28,19 @@ impl BucketDisk {
             let prefix = self.names.evidence(placement_group, evidence_id);
             let remains = remains_key(placement_group, evidence_id);
             let is_last = reason == RemovalReason::Disposition && keys.remove(&remains);
-            let failed = |error: &ShardError| self.destruction_failed(&prefix, error);
-            self.delete_keys(&keys, reason).await.inspect_err(failed)?;
+            self.delete_keys(&prefix, &keys, reason).await?;
             if is_last {
-                self.delete_remains(&prefix, remains).await.inspect_err(failed)?;
+                self.delete_remains(&prefix, remains).await?;
                 self.delayed_destructions.lock().remove(&prefix);
             }
         }
         Ok(())
     }
 
-    /// All `keys` belong to one evidence item.
+    /// All `keys` belong to the evidence under `prefix`.
     async fn delete_keys(
         &self,
+        prefix: &str,
         keys: &BTreeSet<ShardKey>,
         reason: RemovalReason,
     ) -> Result<(), ShardError> {
@@ -57,9 +57,11 @@ impl BucketDisk {
             self.delete_shard(&self.names.shard(&key), versions, reason).await.map(|()| key)
         });
         let mut deletions = stream::iter(deletions).buffer_unordered(HEADS_IN_FLIGHT_MAX);
-        while let Some(key) =
-            deletions.try_next().await.map_err(|failure| self.failed("delete", failure))?
-        {
+        let failed = |failure| {
+            self.destruction_failed(prefix, &failure);
+            self.failed("delete", failure)
+        };
+        while let Some(key) = deletions.try_next().await.map_err(failed)? {
             if let Some(len) = sizes.get(&key) {
                 self.shard_count.lock().deleted(&key, *len);
             }
@@ -80,7 +82,7 @@ impl BucketDisk {
         };
         match deleted {
             // A lock must not stop a move or a repair. The destruction finds the hidden version.
-            Err(Failure::Kept(_)) if reason != RemovalReason::Disposition => {
+            Err(Failure::Kept(_) | Failure::Locked(_)) if reason != RemovalReason::Disposition => {
                 self.bucket.delete(name, None).await
             }
             outcome => outcome,
@@ -100,9 +102,9 @@ impl BucketDisk {
             return Err(self.failed("delete", Failure::Kept(reason)));
         }
         let corrupt = corrupt.iter().filter_map(|(name, _)| self.names.parse(name)).collect();
-        self.delete_keys(&corrupt, RemovalReason::Disposition).await?;
+        self.delete_keys(prefix, &corrupt, RemovalReason::Disposition).await?;
         let erased = self.bucket.erase_under(prefix, |name| self.names.parse(name).is_some());
-        self.record("delete", erased.await)
+        self.record("delete", erased.await.inspect_err(|it| self.destruction_failed(prefix, it)))
     }
 
     /// Sizes of the objects that exist. All `keys` belong to one evidence item.

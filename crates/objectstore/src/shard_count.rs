@@ -35,7 +35,7 @@ impl ShardCount {
                 if self.unknown.len() < UNKNOWN_NAMES_MAX {
                     let reason = "not a valid shard name".to_owned();
                     let location = name.chars().take(1024).collect();
-                    self.unknown.push(Quarantined { location, len: *len, reason });
+                    self.unknown.push(Quarantined::new(location, *len, reason));
                 }
             }
         }

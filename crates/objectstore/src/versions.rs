@@ -16,8 +16,6 @@ use crate::limits::EMPTY_PAGES_MAX;
 const NULL_VERSION: &str = "null";
 /// Ends the name of an object that tests whether deletions are final.
 const PROBE: &str = "custos-probe";
-/// Begins the text that names a lock.
-pub(crate) const LOCKED: &str = "Object Lock keeps";
 
 /// Everything that a bucket keeps under one name.
 #[derive(Debug, Default)]
@@ -92,7 +90,7 @@ impl Bucket {
         let reason = self.locks(&name, id).await.unwrap_or_else(|| {
             format!("{} has version {id} of {name}, and shows no lock on it", self.location)
         });
-        Ok(Some(Quarantined { location: name, len: *len, reason }))
+        Ok(Some(Quarantined::new(name, *len, reason)))
     }
 
     /// Between two pages, `is_enough` can drop versions and end the listing.
@@ -216,12 +214,12 @@ impl Bucket {
 
     /// Names the locks of a version whose deletion has failed.
     async fn why_kept(&self, name: &str, id: &str, failure: &Failure) -> Failure {
-        Failure::Kept(self.locks(name, id).await.unwrap_or_else(|| {
-            format!(
+        self.locks(name, id).await.map(Failure::Locked).unwrap_or_else(|| {
+            Failure::Kept(format!(
                 "cannot delete version {id} of {name}, which needs s3:DeleteObjectVersion, and \
                  s3:GetObjectRetention and s3:GetObjectLegalHold show no Object Lock: {failure}"
-            )
-        }))
+            ))
+        })
     }
 
     /// Names the locks of a version, if the bucket shows any.
@@ -241,6 +239,6 @@ impl Bucket {
             .then(|| "a legal hold until it is removed in the bucket".to_owned());
         let locks = hold.into_iter().chain(retention).collect::<Vec<_>>().join(" and ");
         (!locks.is_empty())
-            .then(|| format!("{LOCKED} {name} with {locks} (version {id} in {location})"))
+            .then(|| format!("Object Lock keeps {name} with {locks} (version {id} in {location})"))
     }
 }

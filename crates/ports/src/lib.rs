@@ -28,8 +28,8 @@ pub use ledger::{Ledger, LedgerError, LedgerExt, LedgerState};
 pub use offline::OfflineStore;
 pub use peer_transport::{PeerFault, PeerInbox, PeerLane, PeerTransport, RaftPeer};
 pub use shard_store::{
-    ShardError, ShardPieces, ShardStore, VERSION_LEFT, has_shard, held_runs, possession_proof,
-    read_manifest, remains_key,
+    ShardError, ShardPieces, ShardStore, has_shard, held_runs, possession_proof, read_manifest,
+    remains_key,
 };
 
 pub use custos_core::{

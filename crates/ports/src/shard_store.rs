@@ -122,7 +122,7 @@ pub trait ShardStore: Send + Sync {
     }
 
     /// Lists data that the store does not recognize and therefore keeps. A bucket also lists what
-    /// it could not delete: see [`VERSION_LEFT`].
+    /// it could not delete: see [`Quarantined::is_version_left`].
     ///
     /// # Errors
     /// `Offline`, `Io`.
@@ -140,10 +140,6 @@ pub trait ShardStore: Send + Sync {
 
     async fn status(&self) -> DiskReport;
 }
-
-/// Begins the reason of the first quarantined item of a bucket that lists no shards but may still have
-/// a version of one. Such a disk must not be decommissioned (ADR 33).
-pub const VERSION_LEFT: &str = "the bucket is not empty";
 
 /// Returns the key that stands for everything of an evidence item that a store does not list, such
 /// as the hidden versions and damaged objects in a bucket. A destruction removes it last (ADR 33).

@@ -1,6 +1,7 @@
 use std::{io, path::PathBuf};
 
 use custos_core::ErrorKind;
+use custos_ports::Fault;
 use custos_ports::{LedgerError, RaftPeer};
 use custos_rocksdb::InspectError;
 
@@ -73,7 +74,9 @@ impl OpenError {
             | Self::LogShort { .. }
             | Self::StateShort { .. } => ErrorKind::Integrity,
             // RocksDB reports a full disk only in its message.
-            Self::Storage { reason } if reason.contains("No space left") => ErrorKind::Exhausted,
+            Self::Storage { reason } if Fault::of_message(reason) == Fault::Space => {
+                ErrorKind::Exhausted
+            }
             Self::Storage { .. } | Self::Raft { .. } => ErrorKind::Internal,
         }
     }

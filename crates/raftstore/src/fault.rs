@@ -7,7 +7,8 @@ use crate::{damage::SUSPECT_FILE, durable, error::StoreError};
 
 const VANISHED: &str = "its directory has vanished; mount the volume again";
 
-/// Returns whether a fault with this reason can end while the process runs.
+/// Returns whether a fault with this reason can end while the process runs. RocksDB, openraft and a
+/// leader that answers a forwarded command all give a fault only as text, so `VANISHED` must stay.
 pub(crate) fn can_pass(reason: &str) -> bool {
     reason == VANISHED || names_shortage(reason)
 }

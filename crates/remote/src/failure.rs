@@ -121,7 +121,10 @@ pub fn ledger_error_to_status(error: &LedgerError) -> Status {
 #[must_use]
 pub fn ledger_error_from_status(status: &Status) -> LedgerError {
     if let Some(error) = from_status(status) {
-        return error;
+        return match error {
+            LedgerError::Rejected(it) => LedgerError::Rejected(it.with_recovered_detail()),
+            other => other,
+        };
     }
     let reason = message(status);
     match status.code() {
@@ -131,9 +134,9 @@ pub fn ledger_error_from_status(status: &Status) -> LedgerError {
         | Code::AlreadyExists
         | Code::InvalidArgument
         | Code::NotFound => match WireError::from(status.clone()) {
-            WireError { code: Some(code), rule: Some(rule), field: Some(field), .. } => {
-                LedgerError::Rejected(Rejection { code, rule, field, reason })
-            }
+            WireError {
+                code: Some(code), rule: Some(rule), field: Some(field), detail, ..
+            } => LedgerError::Rejected(Rejection { code, rule, field, reason, detail }),
             _ => LedgerError::Fault { reason },
         },
         // The service did not get the request, for example because it is too long.

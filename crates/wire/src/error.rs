@@ -1,6 +1,6 @@
-use std::{collections::HashMap, fmt, time::Duration};
+use std::{fmt, time::Duration};
 
-use custos_core::{ErrorKind, Rejection, RejectionCode, Rule};
+use custos_core::{ErrorKind, Rejection, RejectionCode, RejectionDetail, Rule};
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt};
 
@@ -23,17 +23,28 @@ pub struct WireError {
     pub kind: ErrorKind,
     /// Reason of a rejection.
     pub code: Option<RejectionCode>,
+    pub detail: Option<Box<RejectionDetail>>,
     pub rule: Option<Rule>,
     /// The invalid field.
     pub field: Option<String>,
     /// For people.
     pub message: String,
+    /// The peer lacks the method, as an older server does. It is not passed on.
+    pub is_unimplemented: bool,
 }
 
 impl WireError {
     /// Creates an error without code, rule and field.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, code: None, rule: None, field: None, message: message.into() }
+        Self {
+            kind,
+            code: None,
+            detail: None,
+            rule: None,
+            field: None,
+            message: message.into(),
+            is_unimplemented: false,
+        }
     }
 
     /// Creates an error for an invalid field.
@@ -84,7 +95,8 @@ impl WireError {
 
     fn details(&self) -> ErrorDetails {
         let reason = self.code.map_or_else(|| reason_of(self.kind), |code| code.name().to_owned());
-        let mut metadata = HashMap::from([(KIND.to_owned(), self.kind.name().to_owned())]);
+        let mut metadata = RejectionDetail::to_metadata(self.detail.as_deref());
+        metadata.insert(KIND.to_owned(), self.kind.name().to_owned());
         metadata.extend(self.rule.map(|rule| (RULE.to_owned(), rule.name().to_owned())));
         metadata.extend(self.field.clone().map(|field| (FIELD.to_owned(), field)));
         let mut details = ErrorDetails::with_error_info(reason.clone(), DOMAIN, metadata);
@@ -129,6 +141,8 @@ impl From<Rejection> for WireError {
             rule: Some(rejection.rule),
             message: rejection.to_string(),
             field: Some(rejection.field),
+            detail: rejection.detail,
+            is_unimplemented: false,
         }
     }
 }
@@ -160,8 +174,10 @@ impl From<Status> for WireError {
                 .and_then(|name| ErrorKind::from_name(name))
                 .unwrap_or_else(|| Self::kind_of_status(&status)),
             code: info.as_ref().and_then(|info| RejectionCode::from_name(&info.reason)),
+            detail: info.as_ref().and_then(|info| RejectionDetail::from_metadata(&info.metadata)),
             rule: metadata(RULE).and_then(|name| Rule::from_name(name)),
             field: metadata(FIELD).cloned(),
+            is_unimplemented: status.code() == Code::Unimplemented,
             message,
         }
     }
@@ -181,6 +197,20 @@ mod tests {
         let info = status.get_details_error_info().expect("all errors have it");
         assert_eq!((info.reason.as_str(), info.domain.as_str()), ("LEGAL_HOLD_ACTIVE", "custos"));
         assert_eq!(WireError::from(status), sent);
+    }
+
+    #[test]
+    fn a_detail_travels_beside_the_released_code() {
+        let detail = RejectionDetail::PolicyRange { min: -720, max: 840 };
+        let sent =
+            WireError::from(Rejection::detailed(detail, Rule::R15, "offset", "is 900".into()));
+        let status = Status::from(sent.clone());
+        let mut info = status.get_details_error_info().expect("all errors have it");
+        assert_eq!(info.reason, "POLICY_NOT_ALLOWED");
+        assert_eq!(["detail", "min"].map(|key| &info.metadata[key]), ["POLICY_RANGE", "-720"]);
+        assert_eq!(WireError::from(status), sent);
+        info.metadata.insert("detail".into(), "NEWER".into());
+        assert_eq!(RejectionDetail::from_metadata(&info.metadata), None);
     }
 
     #[test]

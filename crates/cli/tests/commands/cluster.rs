@@ -49,6 +49,7 @@ async fn unhealthy() -> Fake {
         location: "extents/\u{1b}[2J".to_owned(),
         len: 4096,
         reason: "unknown name".to_owned(),
+        is_version_left: false,
     }];
     drop(state);
     fake

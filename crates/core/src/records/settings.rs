@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, fmt, ops::RangeInclusive};
 use serde::{Deserialize, Serialize};
 
 use super::Classification;
-use crate::{Rejection, RejectionCode, Rule, named::named_enum};
+use crate::{Rejection, RejectionCode, RejectionDetail, Rule, named::named_enum};
 
 macro_rules! settings {
     ($($name:ident = $text:literal, $rule:ident, $values:expr, $summary:literal;)+) => {
@@ -123,17 +123,27 @@ impl Setting {
     }
 
     fn check(self, value: SettingValue) -> Result<(), Rejection> {
-        let expected = match (self.values(), value) {
+        let (rule, field) = (self.rule(), format!("settings.{self}"));
+        match (self.values(), value) {
             (Values::Number { range, .. }, SettingValue::Number(it)) if range.contains(&it) => {
-                return Ok(());
+                Ok(())
             }
-            (Values::Number { range, .. }, _) => format!("{} to {}", range.start(), range.end()),
-            (_, SettingValue::Switch(_)) => return Ok(()),
-            _ => "true or false".to_owned(),
-        };
-        let (field, reason) =
-            (format!("settings.{self}"), format!("is {value}; must be {expected}"));
-        Err(Rejection::new(RejectionCode::PolicyNotAllowed, self.rule(), field, reason))
+            (Values::Number { range, .. }, _) => {
+                let (min, max) = (i64::from(*range.start()), *range.end());
+                let reason = format!("is {value}; must be {min} to {max}");
+                Err(Rejection::detailed(
+                    RejectionDetail::PolicyRange { min, max },
+                    rule,
+                    &field,
+                    reason,
+                ))
+            }
+            (_, SettingValue::Switch(_)) => Ok(()),
+            _ => {
+                let reason = format!("is {value}; must be true or false");
+                Err(Rejection::new(RejectionCode::PolicyNotAllowed, rule, field, reason))
+            }
+        }
     }
 }
 

@@ -29,7 +29,7 @@ pub fn split_list(text: &str) -> impl Iterator<Item = &str> {
 /// An entry of a list that is not exactly one party.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{} is not name=role; separate parties by ;", quoted(.0))]
-pub struct NotAParty(String);
+pub struct NotAParty(pub String);
 
 /// Parses a list of `name=role`. Names and roles can have commas, so a comma separates two parties
 /// only if it is the only one between their `=`.

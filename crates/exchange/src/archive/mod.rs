@@ -20,7 +20,7 @@ pub use mapping::{Column, Mapping};
 
 use crate::{
     Times,
-    import::{NoTable, sheet::Sheet},
+    import::{Fault, FaultKind, sheet::Sheet},
 };
 
 /// The content of a table.
@@ -57,13 +57,13 @@ pub fn read(
     mapping: &Mapping,
     times: &Times,
     now: Timestamp,
-) -> Result<Inventory, NoTable> {
+) -> Result<Inventory, Fault> {
     let (sheet, mut plan) = Sheet::open(mapping, file, sheet)?;
     let Some(sheet) = sheet else {
         let faults: Vec<_> = plan.faults.iter().map(ToString::to_string).collect();
         let advice =
             "--column FIELD=HEADING chooses the column of a field, and --column FIELD= none";
-        return Err(NoTable(format!("{}; {advice}", faults.join("; "))));
+        return Err(FaultKind::Other.because(format!("{}; {advice}", faults.join("; "))));
     };
     let reader = values::Reader { sheet: &sheet, mapping, times, now };
     let mut entries: Vec<_> = sheet.rows.iter().map(|row| reader.entry(row, &mut plan)).collect();
@@ -71,5 +71,5 @@ pub fn read(
         entries.push(Entry { line: fault.line, faults: vec![fault.reason], ..Entry::default() });
     }
     entries.sort_by_key(|it| it.line);
-    Ok(Inventory { entries, warnings: plan.warnings })
+    Ok(Inventory { entries, warnings: plan.warnings.iter().map(Fault::to_string).collect() })
 }

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     Times,
-    import::{Plan, damage, sheet::Sheet, spellings},
+    import::{FaultKind, Plan, damage, sheet::Sheet, spellings},
     table::{Row, one_line},
 };
 
@@ -58,7 +58,8 @@ impl Reader<'_> {
             });
             match read {
                 Ok(()) => {
-                    doubts.iter().for_each(|it| plan.warn(row.number, format!("{field}: {it}")))
+                    let warning = |it| FaultKind::Other.because(it).at(row.number, Some(field));
+                    plan.warnings.extend(doubts.into_iter().map(warning));
                 }
                 Err(reason) => entry.faults.push(format!("{field}: {reason}")),
             }
@@ -92,7 +93,7 @@ impl Reader<'_> {
             let text = &cell.text;
             let of_id = damage::of_id(text).filter(|_| is_id);
             if let Some(damage) = cell.damage.or(damage::of_text(text)).or(of_id) {
-                return Err(format!("{} {damage}; {}", quoted(text), damage::ADVICE));
+                return Err(damage.fault(text).reason);
             }
             let of_id = damage::doubt_of_id(text).filter(|_| is_id);
             let doubt = cell.doubt.filter(|_| !has_dates).or(damage::doubt_of_text(text)).or(of_id);

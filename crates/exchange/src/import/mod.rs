@@ -27,10 +27,11 @@ mod step;
 
 use std::fmt;
 
-use custos_core::records::{AnyCommand, RecordKind};
+use custos_core::records::{RecordKind, RecordsCommand};
 
 use sheet::{Layout, Sheet};
 
+pub use crate::table::{Fault, FaultKind};
 pub use importer::{Importer, Mode, Outcome, Records};
 pub use step::{Difference, Step, step};
 
@@ -146,13 +147,7 @@ pub struct Plan {
     /// All errors, in order of line.
     pub faults: Vec<Fault>,
     /// What was ignored or looks wrong, but does not prevent the import.
-    pub warnings: Vec<String>,
-}
-
-impl Plan {
-    pub(crate) fn warn(&mut self, line: u64, what: impl fmt::Display) {
-        self.warnings.push(format!("line {line}: {what}"));
-    }
+    pub warnings: Vec<Fault>,
 }
 
 /// One line of a file as a command.
@@ -163,7 +158,7 @@ pub struct Planned {
     /// ID of the record.
     pub id: String,
     /// Creates the record.
-    pub command: AnyCommand,
+    pub command: RecordsCommand,
     /// The columns that the file lacks. An existing record keeps their values.
     pub left_out: Vec<&'static str>,
 }
@@ -171,46 +166,14 @@ pub struct Planned {
 impl Planned {
     fn parent(&self) -> Option<&str> {
         match &self.command {
-            AnyCommand::UpdateOrgUnit(it) => it.org_unit.parent.as_deref(),
+            RecordsCommand::UpdateOrgUnit(it) => it.org_unit.parent.as_deref(),
             _ => None,
         }
     }
 }
 
-/// Why a file has no table to import, and what to do.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct NoTable(pub(crate) String);
-
-/// An error in a file.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Fault {
-    /// First line, from 1.
-    pub line: u64,
-    /// The wrong column, unless the line as a whole is wrong.
-    pub column: Option<String>,
-    /// What is wrong.
-    pub reason: String,
-}
-
-impl Fault {
-    pub(crate) fn new(line: u64, column: Option<&str>, reason: impl Into<String>) -> Self {
-        Self { line, column: column.map(str::to_owned), reason: reason.into() }
-    }
-}
-
-impl fmt::Display for Fault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: ", self.line)?;
-        if let Some(column) = &self.column {
-            write!(f, "{column}: ")?;
-        }
-        f.write_str(&self.reason)
-    }
-}
-
 /// Parses a file, or the named sheet of a workbook. Reports every error of every line.
-pub fn plan(kind: ImportKind, file: &[u8], sheet: Option<&str>) -> Result<Plan, NoTable> {
+pub fn plan(kind: ImportKind, file: &[u8], sheet: Option<&str>) -> Result<Plan, Fault> {
     let (sheet, mut plan) = Sheet::open(&kind, file, sheet)?;
     if let Some(sheet) = sheet {
         rows::add_commands(kind, &sheet, &mut plan);

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::{Fault, Planned};
+use super::{Fault, FaultKind, Planned};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mark {
@@ -59,6 +59,6 @@ fn report_cycle(cycle: &[usize], units: &[Planned], faults: &mut Vec<Fault>) {
             (0..=cycle.len()).map(id).collect()
         };
         let reason = format!("is above itself: {}", ids.join(" is in "));
-        faults.push(Fault::new(units[cycle[start]].line, Some("parent"), reason));
+        faults.push(FaultKind::Cycle.because(reason).at(units[cycle[start]].line, Some("parent")));
     }
 }

@@ -6,13 +6,13 @@ use custos_core::{
     UnknownName,
     limits::{CASE_BYTES_MAX, CASE_OFFICERS_MAX, CASE_PARTIES_MAX, ID_BYTES_MAX, TITLE_BYTES_MAX},
     records::{
-        AnyCommand, Classification, CreateCase, OrgUnit, Party, Person, Recorder, Station,
+        Classification, CreateCase, OrgUnit, Party, Person, Recorder, RecordsCommand, Station,
         UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
-    text::{self, quoted},
+    text,
 };
 
-use super::{Fault, ImportKind, Plan, Planned, damage, sheet::Sheet, spellings};
+use super::{Fault, FaultKind as Kind, ImportKind, Plan, Planned, damage, sheet::Sheet, spellings};
 use crate::table;
 
 /// The columns with one ID or number.
@@ -29,7 +29,7 @@ pub(super) fn add_commands(kind: ImportKind, sheet: &Sheet, plan: &mut Plan) {
         let (line, id, command) = (cells.number, row.cell("id"), row.command(kind));
         let first = *lines_by_id.entry(id).or_insert(line);
         if first != line {
-            row.fault("id", format!("{id} is already on line {first}"));
+            row.fault("id", Kind::RepeatedLine.because(format!("{id} is already on line {first}")));
         }
         if let Some(command) = command.filter(|_| plan.faults.len() == before) {
             plan.commands.push(Planned {
@@ -50,7 +50,7 @@ struct Row<'s, 'p> {
 }
 
 impl<'s> Row<'s, '_> {
-    fn command(&mut self, kind: ImportKind) -> Option<AnyCommand> {
+    fn command(&mut self, kind: ImportKind) -> Option<RecordsCommand> {
         match kind {
             ImportKind::Units => self.org_unit().map(|org_unit| UpdateOrgUnit { org_unit }.into()),
             ImportKind::Persons => self.person().map(|person| UpdatePerson { person }.into()),
@@ -58,7 +58,7 @@ impl<'s> Row<'s, '_> {
                 self.recorder().map(|recorder| UpdateRecorder { recorder }.into())
             }
             ImportKind::Stations => self.station().map(|station| UpdateStation { station }.into()),
-            ImportKind::Cases => self.case().map(AnyCommand::from),
+            ImportKind::Cases => self.case().map(RecordsCommand::from),
         }
     }
 
@@ -126,11 +126,11 @@ impl<'s> Row<'s, '_> {
     }
 
     /// Reports the first fault of a cell.
-    fn fault(&mut self, column: &'static str, reason: impl Into<String>) {
+    fn fault(&mut self, column: &'static str, fault: Fault) {
         let line = self.cells.number;
         let mut of_line = self.plan.faults.iter().rev().take_while(|it| it.line == line);
         if !of_line.any(|it| it.column.as_deref() == Some(column)) {
-            self.plan.faults.push(Fault::new(line, Some(column), reason));
+            self.plan.faults.push(fault.at(line, Some(column)));
         }
     }
 
@@ -147,7 +147,8 @@ impl<'s> Row<'s, '_> {
         let (text, is_id, is_list) =
             (self.cell(column), IDS.contains(&column), LISTS.contains(&column));
         if text.contains(|c: char| c.is_control() && !(is_list && matches!(c, '\n' | '\r'))) {
-            self.fault(column, "has an end of line or another control character");
+            let reason = "has an end of line or another control character";
+            self.fault(column, Kind::ControlCharacter.because(reason));
         }
         let bytes_max = match column {
             "id" if kind == ImportKind::Cases => CASE_BYTES_MAX,
@@ -159,27 +160,28 @@ impl<'s> Row<'s, '_> {
         let id =
             Some(text).filter(|it| (is_id || column == "officers") && it.len() <= CASE_BYTES_MAX);
         if let Some(what) = cell.damage.or(damage::of_text(text)).or(id.and_then(damage::of_id)) {
-            self.fault(column, format!("{} {what}; {}", quoted(text), damage::ADVICE));
+            self.fault(column, what.fault(text));
         } else if let Some(what) = id
             .and_then(damage::doubt_of_id)
             .or(damage::doubt_of_text(text))
             .or(damage::doubt_of_truth(column, text))
             .or(cell.doubt)
         {
-            self.plan.warn(self.cells.number, format!("{column}: {} {what}", quoted(text)));
+            self.plan.warnings.push(what.doubt(text).at(self.cells.number, Some(column)));
         }
     }
 
     fn check_len(&mut self, column: &'static str, text: &str, bytes_max: usize) {
         if text.len() > bytes_max {
-            let (text, len) = (quoted(text), text.len());
-            self.fault(column, format!("{text} is {len} bytes; must be at most {bytes_max}"));
+            let what = format!("is {} bytes; must be at most {bytes_max}", text.len());
+            self.fault(column, Kind::TooLong.of_value(text, what));
         }
     }
 
     fn check_count(&mut self, column: &'static str, count: usize, items_max: usize) {
         if count > items_max {
-            self.fault(column, format!("has {count} items; must have at most {items_max}"));
+            let reason = format!("has {count} items; must have at most {items_max}");
+            self.fault(column, Kind::TooLong.because(reason));
         }
     }
 
@@ -190,7 +192,7 @@ impl<'s> Row<'s, '_> {
     fn text(&mut self, column: &'static str) -> Option<String> {
         let text = self.optional(column);
         if text.is_none() {
-            self.fault(column, "is empty");
+            self.fault(column, Kind::Empty.because("is empty"));
         }
         text
     }
@@ -198,7 +200,8 @@ impl<'s> Row<'s, '_> {
     fn name<T: FromStr<Err = UnknownName>>(&mut self, column: &'static str) -> Option<T> {
         let name = self.text(column)?;
         let parsed = spellings::value(&name).parse().or_else(|_| name.parse());
-        parsed.map_err(|error: UnknownName| self.fault(column, error.to_string())).ok()
+        let unknown = |error: UnknownName| Kind::UnknownValue.because(error).quoting([&name]);
+        parsed.map_err(|error| self.fault(column, unknown(error))).ok()
     }
 
     fn classification(&mut self, column: &'static str) -> Option<Classification> {
@@ -214,10 +217,8 @@ impl<'s> Row<'s, '_> {
             "" | "yes" => Some(true),
             "no" => Some(false),
             _ => {
-                self.fault(
-                    "active",
-                    format!("{} is not one of yes, no, true, false", quoted(text)),
-                );
+                let fault = Kind::UnknownValue.of_value(text, "is not one of yes, no, true, false");
+                self.fault("active", fault);
                 None
             }
         }
@@ -234,14 +235,18 @@ impl<'s> Row<'s, '_> {
 
     fn parties(&mut self) -> Option<Vec<Party>> {
         let parties = text::split_parties(self.cell("parties"));
-        let parties = parties.map_err(|error| self.fault("parties", error.to_string())).ok()?;
+        let parties = parties.map_err(|error| Kind::NoParty.because(&error).quoting([&error.0]));
+        let parties = parties.map_err(|fault| self.fault("parties", fault)).ok()?;
         self.check_count("parties", parties.len(), CASE_PARTIES_MAX);
         for Party { name, role } in &parties {
             self.check_len("parties", name, TITLE_BYTES_MAX);
             self.check_len("parties", role, ID_BYTES_MAX);
         }
-        for doubt in parties.iter().take(CASE_PARTIES_MAX).filter_map(text::doubt_of_party) {
-            self.plan.warn(self.cells.number, format!("parties: {doubt}"));
+        for party in parties.iter().take(CASE_PARTIES_MAX) {
+            let Some(doubt) = text::doubt_of_party(party) else { continue };
+            let entry = format!("{}={}", party.name, party.role);
+            let warning = Kind::Other.because(doubt).quoting([entry]);
+            self.plan.warnings.push(warning.at(self.cells.number, Some("parties")));
         }
         Some(parties)
     }

@@ -4,7 +4,7 @@ use std::{cmp::Reverse, collections::BTreeSet, fmt::Display};
 
 use custos_core::text::quoted;
 
-use super::{Fault, NoTable, Plan, names, spellings};
+use super::{Fault, FaultKind as Kind, Plan, names, spellings};
 use crate::table::{self, Cell, HEADER_ROWS_MAX, Row, Table};
 
 /// Most columns or sheets that a message names.
@@ -55,11 +55,7 @@ fn listed<'a>(texts: impl ExactSizeIterator<Item = &'a String>) -> String {
 }
 
 /// Chooses the sheet with this name, or else the only one that has the required columns.
-fn choose(
-    layout: &dyn Layout,
-    mut tables: Vec<Table>,
-    name: Option<&str>,
-) -> Result<Table, String> {
+fn choose(layout: &dyn Layout, mut tables: Vec<Table>, name: Option<&str>) -> Result<Table, Fault> {
     if let Some(name) = name {
         let missing = match &tables[..] {
             [only] if only.name.is_empty() => "is not a workbook, so it has no sheets".to_owned(),
@@ -69,6 +65,7 @@ fn choose(
                 listed(all.iter().map(|it| &it.name))
             ),
         };
+        let missing = Kind::NoSheet.because(missing);
         return tables.into_iter().find(|it| it.name.trim() == name.trim()).ok_or(missing);
     }
     let columns = |table: &Table| {
@@ -83,10 +80,12 @@ fn choose(
     }
     tables.retain(fits);
     if tables.len() > 1 {
-        let names = listed(tables.iter().map(|it| &it.name));
-        return Err(format!(
-            "the sheets {names} have the columns of {layout}; choose one with --sheet"
-        ));
+        let names = tables.iter().map(|it| &it.name);
+        let reason = format!(
+            "the sheets {} have the columns of {layout}; choose one",
+            listed(names.clone())
+        );
+        return Err(Kind::SeveralSheets.because(reason).quoting(names.take(NAMED_MAX)));
     }
     Ok(tables.remove(0))
 }
@@ -97,9 +96,9 @@ impl Sheet {
         layout: &dyn Layout,
         file: &[u8],
         name: Option<&str>,
-    ) -> Result<(Option<Self>, Plan), NoTable> {
-        let tables = table::read(file, &|row| rate(layout, row)).map_err(NoTable)?;
-        let table = choose(layout, tables, name).map_err(NoTable)?;
+    ) -> Result<(Option<Self>, Plan), Fault> {
+        let tables = table::read(file, &|row| rate(layout, row))?;
+        let table = choose(layout, tables, name)?;
         let mut plan = Plan { commands: Vec::new(), faults: Vec::new(), warnings: table.warnings };
         Ok((Self::read(layout, table.rows, &mut plan), plan))
     }
@@ -108,11 +107,8 @@ impl Sheet {
     fn read(layout: &dyn Layout, mut rows: Vec<Row>, plan: &mut Plan) -> Option<Self> {
         let known = names(layout.columns().iter().copied());
         let Some(at) = header_of(layout, &rows) else {
-            plan.faults.push(Fault::new(
-                1,
-                None,
-                format!("the file is empty; columns are {known}"),
-            ));
+            let reason = format!("the file is empty; columns are {known}");
+            plan.faults.push(Kind::EmptyFile.because(reason).at(1, None));
             return None;
         };
         let (mut lines, header) = (rows.split_off(at + 1), &rows[at]);
@@ -120,17 +116,18 @@ impl Sheet {
             let reason = format!(
                 "no line names the columns, separated by commas, semicolons or tabs; columns are {known}"
             );
-            plan.faults.push(Fault::new(header.number, None, reason));
+            plan.faults.push(Kind::NoHeader.because(reason).at(header.number, None));
             return None;
         }
         let mut sheet = Self { columns: columns_of(layout, header, plan)?, rows: Vec::new() };
         let is_entry =
             |row: &&Row| layout.required().iter().all(|it| sheet.cell(row, it).is_some());
+        let ignored = |what| Kind::NoEntry.because(format!("is ignored, because it is {what}"));
         for row in rows[..at].iter().filter(is_entry) {
-            plan.warn(row.number, "is ignored, because it is above the names of the columns");
+            plan.warnings.push(ignored("above the names of the columns").at(row.number, None));
         }
         if let Some(row) = lines.pop_if(|row| TOTALS.contains(&&*row.cells[0].text)) {
-            plan.warn(row.number, "is ignored, because it is a total");
+            plan.warnings.push(ignored("a total").at(row.number, None));
         }
         // Reports repeat the header on each page.
         lines.retain(|row| {
@@ -139,17 +136,17 @@ impl Sheet {
         let is_uniform = lines.iter().all(|row| row.width == lines[0].width);
         for row in lines {
             match misfit(&row, header, is_uniform) {
-                Some(reason) => plan.faults.push(Fault::new(row.number, None, reason)),
+                Some(fault) => plan.faults.push(fault.at(row.number, None)),
                 None => sheet.rows.push(row),
             }
         }
         let mut cells =
             sheet.rows.iter().flat_map(|row| row.cells.iter().map(|it| (row.number, it)));
         if let Some((line, cell)) = cells.find(|(_, it)| header.cell(it.column).is_none()) {
-            plan.warn(
-                line,
-                format!("columns without a name are ignored, as {} is here", quoted(&cell.text)),
-            );
+            let reason =
+                format!("columns without a name are ignored, as {} is here", quoted(&cell.text));
+            let warning = Kind::UnnamedColumns.because(reason).quoting([&cell.text]);
+            plan.warnings.push(warning.at(line, None));
         }
         Some(sheet)
     }
@@ -166,11 +163,11 @@ impl Sheet {
 
 /// Returns why the cells of a line may not be below their headings. `is_uniform` means that all
 /// lines have the same width, so that a separator at the end is no sign of a shifted cell.
-fn misfit(row: &Row, header: &Row, is_uniform: bool) -> Option<String> {
+fn misfit(row: &Row, header: &Row, is_uniform: bool) -> Option<Fault> {
     let (count, expected) = row.width.zip(header.width)?;
     let used = |row: &Row| row.cells.last().map_or(0, |it| it.column + 1);
     if count >= used(header) && (count <= expected || is_uniform && used(row) <= expected) {
-        return row.has_open_quote.then(|| "a quote is not closed".to_owned());
+        return row.has_open_quote.then(|| Kind::OpenQuote.because("a quote is not closed"));
     }
     let hint = if row.has_open_quote {
         "; a quote may not be closed"
@@ -180,7 +177,7 @@ fn misfit(row: &Row, header: &Row, is_uniform: bool) -> Option<String> {
         ""
     };
     let cells = if count == 1 { "cell" } else { "cells" };
-    Some(format!("has {count} {cells}, the header has {expected}{hint}"))
+    Some(Kind::CellCount.because(format!("has {count} {cells}, the header has {expected}{hint}")))
 }
 
 fn columns_of(layout: &dyn Layout, header: &Row, plan: &mut Plan) -> Option<Vec<(String, usize)>> {
@@ -193,37 +190,39 @@ fn columns_of(layout: &dyn Layout, header: &Row, plan: &mut Plan) -> Option<Vec<
         let is_required = layout.required().contains(&column);
         let is_doubtful = layout.is_permanent(column) && !unknown.is_empty()
             || unknown.iter().any(|it| spellings::is_mistyped(it, column));
-        let reason = match cells_of(Some(column)).collect::<Vec<_>>()[..] {
+        let fault = match cells_of(Some(column)).collect::<Vec<_>>()[..] {
             [cell] => {
                 columns.push((column.to_owned(), cell.column));
                 continue;
             }
             [one, other, ..] => {
-                format!("appears twice, as {} and {}", quoted(&one.text), quoted(&other.text))
+                let reason =
+                    format!("appears twice, as {} and {}", quoted(&one.text), quoted(&other.text));
+                Kind::RepeatedColumn.because(reason).quoting([&one.text, &other.text])
             }
-            [] if is_required && unknown.is_empty() => "the column is missing".to_owned(),
-            [] if is_required || is_doubtful => {
-                format!(
-                    "the column is missing; add it, or rename one of the unknown columns {ignored}"
-                )
+            [] if is_required && unknown.is_empty() => {
+                Kind::MissingColumn.because("the column is missing")
             }
+            [] if is_required || is_doubtful => Kind::MissingColumn.because(format!(
+                "the column is missing; add it, or rename one of the unknown columns {ignored}"
+            )),
             [] => {
                 left_out.push(column);
                 continue;
             }
         };
-        plan.faults.push(Fault::new(header.number, Some(column), reason));
+        plan.faults.push(fault.at(header.number, Some(column)));
     }
     if header.has_open_quote {
-        plan.faults = vec![Fault::new(header.number, None, "a quote is not closed")];
+        plan.faults =
+            vec![Kind::OpenQuote.because("a quote is not closed").at(header.number, None)];
     }
     if plan.faults.is_empty() && !unknown.is_empty() {
         let lacks = if left_out.is_empty() { "" } else { "; the file lacks " };
         let left_out = names(left_out.into_iter());
-        plan.warn(
-            header.number,
-            format!("unknown columns are ignored: {ignored}{lacks}{left_out}"),
-        );
+        let reason = format!("unknown columns are ignored: {ignored}{lacks}{left_out}");
+        let warning = Kind::UnknownColumns.because(reason).quoting(unknown.iter().take(NAMED_MAX));
+        plan.warnings.push(warning.at(header.number, None));
     }
     plan.faults.is_empty().then_some(columns)
 }

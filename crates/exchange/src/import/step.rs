@@ -2,21 +2,21 @@
 
 use std::fmt;
 
-use custos_core::records::{AnyCommand, Case, CreateCase, Record, SetCaseParties, UpdateCase};
+use custos_core::records::{Case, CreateCase, Record, RecordsCommand, SetCaseParties, UpdateCase};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Fault, Planned, damage};
+use super::{Fault, FaultKind, Planned, damage};
 
 /// What to do for one line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
     /// Create the record.
-    Add(Box<AnyCommand>),
+    Add(Box<RecordsCommand>),
     /// Change the columns that differ.
     Change {
         /// One command, or two if a case loses a party and changes otherwise too.
-        commands: Vec<AnyCommand>,
+        commands: Vec<RecordsCommand>,
         /// The columns that differ.
         differences: Vec<Difference>,
     },
@@ -28,7 +28,7 @@ pub enum Step {
 
 impl Step {
     /// Returns the commands in the order of their execution.
-    pub fn commands(&self) -> &[AnyCommand] {
+    pub fn commands(&self) -> &[RecordsCommand] {
         match self {
             Self::Add(command) => std::slice::from_ref(&**command),
             Self::Change { commands, .. } => commands,
@@ -86,18 +86,18 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
     let mut command = line.command.clone();
     let Some(existing) = existing else { return Step::Add(command.into()) };
     let differences = match (&mut command, existing) {
-        (AnyCommand::UpdateOrgUnit(wanted), Record::OrgUnit(it)) => {
+        (RecordsCommand::UpdateOrgUnit(wanted), Record::OrgUnit(it)) => {
             if !compare!(line, it, wanted.org_unit, parent).is_empty() {
                 let current = match &it.parent {
                     Some(parent) => format!("the parent is {parent}"),
                     None => "the unit is an agency".to_owned(),
                 };
                 let reason = format!("{current}, which cannot change");
-                return Step::Cannot(Fault::new(line.line, Some("parent"), reason));
+                return cannot(line, "parent", FaultKind::Immutable.because(reason));
             }
             compare!(line, it, wanted.org_unit, title, active)
         }
-        (AnyCommand::UpdatePerson(wanted), Record::Person(it)) => {
+        (RecordsCommand::UpdatePerson(wanted), Record::Person(it)) => {
             compare!(
                 line,
                 it,
@@ -110,7 +110,7 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
                 active
             )
         }
-        (AnyCommand::UpdateRecorder(wanted), Record::Recorder(it)) => {
+        (RecordsCommand::UpdateRecorder(wanted), Record::Recorder(it)) => {
             compare!(
                 line,
                 it,
@@ -122,15 +122,15 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
                 active
             )
         }
-        (AnyCommand::UpdateStation(wanted), Record::Station(it)) => {
+        (RecordsCommand::UpdateStation(wanted), Record::Station(it)) => {
             compare!(line, it, wanted.station, org_unit = "unit", active)
         }
-        (AnyCommand::CreateCase(wanted), Record::Case(it)) => {
+        (RecordsCommand::CreateCase(wanted), Record::Case(it)) => {
             return case_step(line, wanted, it, reason);
         }
         (_, other) => {
             let reason = format!("the record is a {}", other.kind());
-            return Step::Cannot(Fault::new(line.line, Some("id"), reason));
+            return cannot(line, "id", FaultKind::Other.because(reason));
         }
     };
     match differences.is_empty() {
@@ -139,24 +139,30 @@ pub fn step(line: &Planned, existing: Option<&Record>, reason: &str) -> Step {
     }
 }
 
+fn cannot(line: &Planned, column: &str, fault: Fault) -> Step {
+    Step::Cannot(fault.at(line.line, Some(column)))
+}
+
 /// Changes the fields of a case that can change.
 fn case_step(line: &Planned, wanted: &mut CreateCase, existing: &Case, reason: &str) -> Step {
-    let cannot = |column, reason: &str| Step::Cannot(Fault::new(line.line, Some(column), reason));
     let fixed = compare!(line, existing, wanted, case_type, org_unit = "unit", classification);
     if let Some(Difference { column, old, .. }) = fixed.first() {
         let current = old.as_str().unwrap_or_default();
-        return cannot(*column, &format!("the case is {current}, which an import cannot change"));
+        let reason = format!("the case is {current}, which an import cannot change");
+        return cannot(line, column, FaultKind::Immutable.because(reason));
     }
     keep_order(&mut wanted.officers, &existing.officers);
     keep_order(&mut wanted.parties, &existing.parties);
     let differences =
         compare!(line, existing, wanted, title, location, custodian, officers, parties);
     if let Some(removed) = differences.iter().find(|it| it.new.is_null()) {
-        return cannot(removed.column, "the case has one, which cannot be removed");
+        let fault = FaultKind::NotRemovable.because("the case has one, which cannot be removed");
+        return cannot(line, removed.column, fault);
     }
     // A cell that was left empty by mistake must not remove them all.
     if wanted.parties.is_empty() && !existing.parties.is_empty() {
-        return cannot("parties", "is empty, but the case has parties");
+        let fault = FaultKind::Empty.because("is empty, but the case has parties");
+        return cannot(line, "parties", fault);
     }
     if differences.is_empty() {
         return Step::Same;

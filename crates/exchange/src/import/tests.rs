@@ -233,11 +233,11 @@ fn a_long_cycle_of_units_is_abbreviated() {
     );
 }
 
-fn planned(command: impl Into<AnyCommand>, id: &str) -> Planned {
+fn planned(command: impl Into<RecordsCommand>, id: &str) -> Planned {
     Planned { line: 7, id: id.to_owned(), command: command.into(), left_out: Vec::new() }
 }
 
-fn change(step: Step) -> (Vec<AnyCommand>, Vec<&'static str>) {
+fn change(step: Step) -> (Vec<RecordsCommand>, Vec<&'static str>) {
     let Step::Change { commands, differences } = step else { panic!("{step:?}") };
     (commands, differences.iter().map(|it| it.column).collect())
 }
@@ -255,7 +255,8 @@ fn a_unit_changes_only_if_the_line_differs() {
         )),
         (vec![row.command.clone()], vec!["title", "active"])
     );
-    let fault = Fault::new(7, Some("parent"), "the parent is x, which cannot change");
+    let fault =
+        FaultKind::Immutable.because("the parent is x, which cannot change").at(7, Some("parent"));
     assert_eq!(
         step(&row, Some(&Record::OrgUnit(org_unit("a", "A", Some("x")))), "why"),
         Step::Cannot(fault)
@@ -375,7 +376,7 @@ proptest! {
         prop_assert_eq!(commands.len(), units.len());
         let mut seen = std::collections::HashSet::new();
         for planned in &commands {
-            let AnyCommand::UpdateOrgUnit(UpdateOrgUnit { org_unit }) = &planned.command else { panic!("a unit") };
+            let RecordsCommand::UpdateOrgUnit(UpdateOrgUnit { org_unit }) = &planned.command else { panic!("a unit") };
             prop_assert_eq!(org_unit, &units[usize::try_from(planned.line).unwrap() - 2]);
             prop_assert!(org_unit.parent.as_ref().is_none_or(|parent| seen.contains(parent)));
             prop_assert!(seen.insert(org_unit.id.clone()));

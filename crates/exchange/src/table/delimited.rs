@@ -1,13 +1,13 @@
 //! CSV (RFC 4180), also with other separators and with spaces around quoted cells.
 
-use super::{CELLS_MAX, HEADER_ROWS_MAX, Row, TOO_LARGE};
+use super::{CELLS_MAX, HEADER_ROWS_MAX, Row, TooLarge};
 
 const SEPARATORS: [char; 6] = [',', ';', '\t', '，', '；', '|'];
 /// The separator is chosen by the start of the file.
 const SAMPLE_BYTES_MAX: usize = 1 << 20;
 
 /// Reads a text whose lines end with `\n`.
-pub(super) fn read(text: &str, rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Row>, String> {
+pub(super) fn read(text: &str, rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Row>, TooLarge> {
     let sample = &text[..text.floor_char_boundary(SAMPLE_BYTES_MAX)];
     let rating = |separator: &char| {
         let rows = Rows { rest: sample, separator: *separator, line: 1 };
@@ -20,7 +20,7 @@ pub(super) fn read(text: &str, rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Row>,
     let mut cells = 0;
     let counted = |row: Row| {
         cells += row.cells.len();
-        if cells > CELLS_MAX { Err(TOO_LARGE.to_owned()) } else { Ok(row) }
+        if cells > CELLS_MAX { Err(TooLarge) } else { Ok(row) }
     };
     Rows { rest: text, separator, line: 1 }.map(counted).collect()
 }

@@ -2,17 +2,24 @@
 //! columns mean.
 
 mod delimited;
+mod fault;
 mod number_format;
 mod workbook;
 mod xml;
 
 use custos_core::text::{self, TwoReadings, quoted};
 
+pub(crate) use fault::Damage;
+pub use fault::{Fault, FaultKind};
+
 /// The header is one of the first rows.
 pub(crate) const HEADER_ROWS_MAX: usize = 50;
 /// Most cells of a file that are not empty.
 const CELLS_MAX: usize = 5_000_000;
-const TOO_LARGE: &str = "has more than 5,000,000 cells or 256 MiB of text; divide it";
+
+#[derive(Debug, thiserror::Error)]
+#[error("has more than 5,000,000 cells or 256 MiB of text; divide it")]
+struct TooLarge;
 
 /// A text file, or one sheet of a workbook.
 #[derive(Debug, Default)]
@@ -22,7 +29,7 @@ pub(crate) struct Table {
     /// The rows that are not empty.
     pub(crate) rows: Vec<Row>,
     /// What the user should check.
-    pub(crate) warnings: Vec<String>,
+    pub(crate) warnings: Vec<Fault>,
 }
 
 #[derive(Debug, Default)]
@@ -43,9 +50,9 @@ pub(crate) struct Cell {
     pub(crate) column: usize,
     pub(crate) text: String,
     /// Why the text may not be what was typed.
-    pub(crate) damage: Option<&'static str>,
+    pub(crate) damage: Option<Damage>,
     /// Like `damage`, but the text can also be right.
-    pub(crate) doubt: Option<&'static str>,
+    pub(crate) doubt: Option<Damage>,
     /// What a cell of a workbook means if it is formatted as a date or time: `2026-04-17 08:30:00`.
     pub(crate) date: Option<String>,
 }
@@ -61,8 +68,8 @@ impl Row {
         &mut self,
         column: usize,
         text: &str,
-        damage: Option<&'static str>,
-        doubt: Option<&'static str>,
+        damage: Option<Damage>,
+        doubt: Option<Damage>,
         date: Option<String>,
     ) {
         let text = text.trim_matches(|c: char| {
@@ -83,7 +90,7 @@ impl Row {
 
 /// Reads all tables of a file. `rate` tells how much a row looks like the header, which decides the
 /// separator. The error says what to do.
-pub(crate) fn read(bytes: &[u8], rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Table>, String> {
+pub(crate) fn read(bytes: &[u8], rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Table>, Fault> {
     // The format has this name in Excel.
     const ADVICE: &str = "save the file as `CSV UTF-8` or as .xlsx without a password";
     if bytes.starts_with(b"PK\x03\x04") {
@@ -93,24 +100,27 @@ pub(crate) fn read(bytes: &[u8], rate: &dyn Fn(&Row) -> usize) -> Result<Vec<Tab
     let warning = readings.as_ref().map(encoding_warning);
     let corrected = readings.and_then(|it| it.corrected);
     let text = text::decode(corrected.as_ref().map_or(bytes, String::as_bytes));
-    let text = text.map_err(|error| format!("{error}; {ADVICE}"))?;
+    let text = text.map_err(|error| FaultKind::Unreadable.because(format!("{error}; {ADVICE}")))?;
     let start: String = text.trim_start().chars().take(5).collect();
     if ["<html", "<!doc", "<?xml", "<tabl"].contains(&&*start.to_ascii_lowercase()) {
-        return Err(format!("is HTML or XML; open it in a spreadsheet, and {ADVICE}"));
+        let reason = format!("is HTML or XML; open it in a spreadsheet, and {ADVICE}");
+        return Err(FaultKind::Unreadable.because(reason));
     }
-    let rows = delimited::read(&text, rate)?;
+    let rows = delimited::read(&text, rate).map_err(|it| FaultKind::TooLarge.because(it))?;
     Ok(vec![Table { name: String::new(), rows, warnings: Vec::from_iter(warning) }])
 }
 
-fn encoding_warning(readings: &TwoReadings) -> String {
-    let (as_utf8, as_gbk) = (quoted(&readings.as_utf8), quoted(&readings.as_gbk));
-    let (encoding, taken, other) = match readings.corrected {
+fn encoding_warning(TwoReadings { as_utf8, as_gbk, corrected, .. }: &TwoReadings) -> Fault {
+    let (encoding, taken, other) = match corrected {
         Some(_) => ("GBK", as_gbk, as_utf8),
         None => ("UTF-8", as_utf8, as_gbk),
     };
-    format!(
-        "was read as {encoding}, which gives {taken} and not {other}; if that is wrong, save the file as .xlsx"
-    )
+    let reason = format!(
+        "was read as {encoding}, which gives {} and not {}; if that is wrong, save the file as .xlsx",
+        quoted(taken),
+        quoted(other)
+    );
+    FaultKind::Encoding.because(reason).quoting([taken, other])
 }
 
 /// Joins the lines of a cell, for a field that has only one.

@@ -5,14 +5,14 @@ use jiff::{
     civil::{Date, DateTime, date},
 };
 
+use super::Damage;
+
 /// The day from which a workbook counts, and that of workbooks from older Macs.
 pub(super) const DAY_ZERO: Date = date(1899, 12, 30);
 pub(super) const DAY_ZERO_1904: Date = date(1904, 1, 1);
 /// Spreadsheets keep 15 digits of a number.
 const EXACT_BELOW: f64 = 1e15;
 const DIGITS_MAX: usize = 64;
-
-pub(super) const DATE: &str = "was turned into a date by the spreadsheet";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum NumberFormat {
@@ -49,13 +49,15 @@ impl NumberFormat {
     }
 
     /// Returns the text of a stored number, and why it may not be what was typed.
-    pub(super) fn show(self, stored: &str) -> (String, Option<&'static str>) {
+    pub(super) fn show(self, stored: &str) -> (String, Option<Damage>) {
         let Ok(number) = stored.trim().parse::<f64>() else { return (stored.to_owned(), None) };
         let damage = match self {
-            _ if number.abs() >= EXACT_BELOW => "was rounded to 15 digits by the spreadsheet",
+            _ if number.abs() >= EXACT_BELOW => {
+                Damage::Altered("was rounded to 15 digits by the spreadsheet")
+            }
             Self::Digits(width) => return (format!("{number:0width$}"), None),
-            Self::Date => DATE,
-            Self::Other => "is a number that the spreadsheet shows as other text",
+            Self::Date => Damage::Date,
+            Self::Other => Damage::Altered("is a number that the spreadsheet shows as other text"),
         };
         (stored.to_owned(), Some(damage))
     }

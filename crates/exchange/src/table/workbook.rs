@@ -12,8 +12,8 @@ use jiff::civil::Date;
 use zip::ZipArchive;
 
 use super::{
-    CELLS_MAX, Row, TOO_LARGE, Table,
-    number_format::{DATE, DAY_ZERO, DAY_ZERO_1904, NumberFormat, date_of},
+    CELLS_MAX, Damage, Fault, FaultKind, Row, Table, TooLarge,
+    number_format::{DAY_ZERO, DAY_ZERO_1904, NumberFormat, date_of},
     xml::{self, Result, Tag},
 };
 
@@ -22,19 +22,22 @@ const SHEETS_MAX: usize = 1000;
 const WORKBOOK: &str = "xl/workbook.xml";
 const RELATIONSHIPS: &str = "xl/_rels/workbook.xml.rels";
 
-pub(super) fn read(bytes: &[u8]) -> std::result::Result<Vec<Table>, String> {
+pub(super) fn read(bytes: &[u8]) -> std::result::Result<Vec<Table>, Fault> {
     let archive = ZipArchive::new(Cursor::new(bytes));
-    let archive =
-        archive.map_err(|error| format!("is a workbook that is cut off or damaged: {error}"))?;
+    let archive = archive.map_err(|error| {
+        FaultKind::Other.because(format!("is a workbook that is cut off or damaged: {error}"))
+    })?;
     if archive.index_for_name(WORKBOOK).is_none() {
-        return Err(
-            "is a ZIP archive, but not an Excel workbook; save the table as .xlsx".to_owned()
-        );
+        let reason = "is a ZIP archive, but not an Excel workbook; save the table as .xlsx";
+        return Err(FaultKind::Other.because(reason));
     }
     let budget = Budget { bytes: TEXT_BYTES_MAX, cells: CELLS_MAX };
     let workbook =
         Workbook { archive, budget, strings: Vec::new(), formats: Vec::new(), day_zero: DAY_ZERO };
-    workbook.tables().map_err(|error| format!("cannot read the workbook: {error}"))
+    workbook.tables().map_err(|error| {
+        let kind = if error.is::<TooLarge>() { FaultKind::TooLarge } else { FaultKind::Other };
+        kind.because(format!("cannot read the workbook: {error}"))
+    })
 }
 
 /// What can still be read.
@@ -45,8 +48,8 @@ struct Budget {
 
 impl Budget {
     fn spend(&mut self, cells: usize, bytes: usize) -> Result<()> {
-        self.cells = self.cells.checked_sub(cells).ok_or(TOO_LARGE)?;
-        self.bytes = self.bytes.checked_sub(bytes).ok_or(TOO_LARGE)?;
+        self.cells = self.cells.checked_sub(cells).ok_or(TooLarge)?;
+        self.bytes = self.bytes.checked_sub(bytes).ok_or(TooLarge)?;
         Ok(())
     }
 }
@@ -80,13 +83,16 @@ impl Content {
     }
 
     /// Returns why a number may not be what its cell shows.
-    fn doubt(&self, kind: &str) -> Option<&'static str> {
+    fn doubt(&self, kind: &str) -> Option<Damage> {
         let number: f64 = self.text.trim().parse().ok().filter(|_| matches!(kind, "" | "n"))?;
         if self.has_formula && number == 0.0 {
-            Some("comes from a formula that may not be calculated, or may refer to an empty cell")
+            Some(Damage::Formula(
+                "comes from a formula that may not be calculated, or may refer to an empty cell",
+            ))
         } else {
-            (number.fract() != 0.0)
-                .then_some("is a decimal number, which the spreadsheet may show with other digits")
+            (number.fract() != 0.0).then_some(Damage::Altered(
+                "is a decimal number, which the spreadsheet may show with other digits",
+            ))
         }
     }
 
@@ -163,7 +169,7 @@ impl Workbook<'_> {
             if let Tag::End(b"si", _) = tag {
                 self.strings.push(mem::take(&mut content).text);
             }
-            if self.strings.len() > CELLS_MAX { Err(TOO_LARGE.into()) } else { Ok(()) }
+            if self.strings.len() > CELLS_MAX { Err(TooLarge.into()) } else { Ok(()) }
         })
     }
 
@@ -211,7 +217,8 @@ impl Workbook<'_> {
                     let doubt = content.doubt(&kind);
                     let (text, damage) = self.shown(mem::take(&mut content), &kind, style)?;
                     self.budget.spend((!text.is_empty() || damage.is_some()).into(), text.len())?;
-                    let date = (damage == Some(DATE)).then(|| date_of(&text, self.day_zero));
+                    let date =
+                        (damage == Some(Damage::Date)).then(|| date_of(&text, self.day_zero));
                     row.push(column, &text, damage, doubt, date.flatten());
                     column += 1;
                 }
@@ -226,7 +233,7 @@ impl Workbook<'_> {
             Ok(())
         })?;
         let hidden = |line| format!("hidden rows are read too; the first is line {line}");
-        table.warnings.extend(first_hidden.map(hidden));
+        table.warnings.extend(first_hidden.map(|line| FaultKind::Other.because(hidden(line))));
         Ok(table)
     }
 
@@ -236,20 +243,25 @@ impl Workbook<'_> {
         content: Content,
         kind: &str,
         style: usize,
-    ) -> Result<(String, Option<&'static str>)> {
+    ) -> Result<(String, Option<Damage>)> {
         let Content { text, has_formula, .. } = content;
         Ok(match kind {
             _ if text.is_empty() => {
                 let is_pending = has_formula && kind != "str";
-                (text, is_pending.then_some("is a formula that no spreadsheet has calculated"))
+                (
+                    text,
+                    is_pending.then_some(Damage::Formula(
+                        "is a formula that no spreadsheet has calculated",
+                    )),
+                )
             }
             "s" => {
                 let shared = text.trim().parse().ok().and_then(|at: usize| self.strings.get(at));
                 (shared.ok_or("the text of a cell is missing")?.clone(), None)
             }
             "b" => (matches!(text.trim(), "1" | "true").to_string(), None),
-            "d" => (text, Some(DATE)),
-            "e" => (text, Some("is an error value of a spreadsheet")),
+            "d" => (text, Some(Damage::Date)),
+            "e" => (text, Some(Damage::Altered("is an error value of a spreadsheet"))),
             "" | "n" => self.formats.get(style).unwrap_or(&NumberFormat::GENERAL).show(&text),
             _ => (text, None),
         })

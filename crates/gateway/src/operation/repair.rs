@@ -11,7 +11,6 @@ use custos_ledger::{
     Command, GetRepairCounts,
     repair::{DrainDisks, RemoveNode, RepairCommand, SetMaintenance},
 };
-use custos_ports::VERSION_LEFT;
 use custos_repair::{Controller, Observations, RepairDeps};
 use tokio::time::sleep;
 use tracing::warn;
@@ -189,7 +188,7 @@ impl Gateway {
             let kind = seen.serving.get(disk).and_then(|report| report.kind);
             if matches!(kind, Some(DiskKind::S3 | DiskKind::Tiered))
                 && let Some(first) = self.store(*disk).quarantine(1).await?.pop()
-                && first.reason.starts_with(VERSION_LEFT)
+                && first.is_version_left
             {
                 return Ok(Some(first.reason));
             }

@@ -3,8 +3,8 @@
 //! Unlike other rejected commands, these count their failure and use their proof up.
 
 use custos_core::{
-    Actor, CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
-    Timestamp, accounts::AccountStatus, records::Person,
+    Actor, CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, RejectionDetail, Role,
+    Rule, Timestamp, accounts::AccountStatus, records::Person,
 };
 use custos_verify::note::is_signature;
 use custos_wire::{ProtoField, v1};
@@ -231,8 +231,10 @@ fn identify(
 }
 
 fn awaits_approval<T>(credentials: &Credentials) -> Result<T, Rejection> {
-    let reason = format!("is pending, with the check code {}", check_code(&credentials.key));
-    reject(RejectionCode::InvalidState, Rule::I8, "approval", reason)
+    let check_code = check_code(&credentials.key);
+    let reason = format!("is pending, with the check code {check_code}");
+    let detail = RejectionDetail::EnrolmentPending { check_code };
+    Err(Rejection::detailed(detail, Rule::I8, "approval", reason))
 }
 
 /// Returns the digits by which an administrator and a person agree on an enrolment.
@@ -311,7 +313,7 @@ fn change(
         .with(ParameterKey::Command, command)
         .with(ParameterKey::Person, name)
         .with(ParameterKey::Source, &browser.address);
-    let log_index = context.enter(kv, CustodyAction::DirectoryChanged, None, None, parameters, 0);
+    let log_index = context.enter(kv, CustodyEvent::DirectoryChanged, None, None, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 

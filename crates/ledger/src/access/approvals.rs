@@ -2,9 +2,9 @@
 //! ADR 28).
 
 use custos_core::{
-    Rejection, RejectionCode, Role, Rule,
+    Rejection, RejectionCode, RejectionDetail, Role, Rule,
     records::{
-        AnyCommand, ClockState, ClusterMode, GrantScope, Setting, SigningContext, SigningQuery,
+        ClockState, ClusterMode, GrantScope, RecordsCommand, Setting, SigningContext, SigningQuery,
     },
 };
 use custos_verify::approval::{self, Approval};
@@ -122,7 +122,7 @@ impl Command {
         self.records().is_some_and(|it| it.rules().signature.depends_on_policy())
     }
 
-    fn records(&self) -> Option<&AnyCommand> {
+    fn records(&self) -> Option<&RecordsCommand> {
         match self {
             Self::Records { command, .. } => Some(command),
             _ => None,
@@ -148,7 +148,7 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     let Envelope { actor, signature, command, .. } = envelope;
     let credential = match (command, command.records()) {
         // The recovery key or the provider vouches for the actor's key.
-        (_, Some(AnyCommand::RecoverKey(_))) => Credential::Certificate,
+        (_, Some(RecordsCommand::RecoverKey(_))) => Credential::Certificate,
         (Command::Token(TokenCommand::SignOn(_)), _) => Credential::Session,
         _ => keys::check(kv, actor)?,
     };
@@ -165,13 +165,15 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
     let Some(signature) = signature else {
         match command.records() {
             // Only their handler knows whether they lower the classification.
-            Some(AnyCommand::ClassifyCase(_) | AnyCommand::ClassifyEvidence(_)) => return Ok(()),
+            Some(RecordsCommand::ClassifyCase(_) | RecordsCommand::ClassifyEvidence(_)) => {
+                return Ok(());
+            }
             _ if command.is_signed_by_policy() => return check_policy(kv, envelope),
             _ => {}
         }
         // Their handlers check that the grace period has ended, or that the upload has expired.
         let is_due = actor.role == Role::System
-            && (matches!(command.records(), Some(AnyCommand::ExecuteDisposition(_)))
+            && (matches!(command.records(), Some(RecordsCommand::ExecuteDisposition(_)))
                 || matches!(command, Command::AbortUpload { .. }));
         let reason = "is required in the metadata `custos-signature`";
         return if is_development || is_due { Ok(()) } else { required(reason) };
@@ -196,7 +198,9 @@ pub(crate) fn check(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) -> Res
         if Some(&approval.request) != approval::digest(&statement).as_ref() {
             let mut expected = statement.to_string();
             expected.truncate(expected.floor_char_boundary(1024));
-            return Err(invalid(format!("is for another request than {expected}")));
+            let reason = format!("is for another request than {expected}");
+            let detail = RejectionDetail::SignedOtherRequest;
+            return Err(Rejection::detailed(detail, Rule::I8, "signature", reason));
         }
         if cluster::protocol(kv) < PROTOCOL_2 {
             let reason = "can cover more than 24 KiB only when all servers are upgraded";

@@ -1,12 +1,12 @@
 //! Limits and records failed sign-ins. Only passwords are blocked, so nobody can lock a passkey out.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule, Timestamp,
+    CustodyEvent, ParameterKey, Parameters, Rejection, RejectionDetail, Rule, Timestamp,
 };
 
 use crate::{
     Kv, KvRead,
-    apply::{checks::reject, context::CommandContext},
+    apply::context::CommandContext,
     stored::{
         access::accounts::{self, Failures, Handle},
         apply::rejections,
@@ -41,12 +41,8 @@ pub(super) fn check(kv: &impl KvRead, name_tag: u64, now: Timestamp) -> Result<(
     if until <= now {
         return Ok(());
     }
-    reject(
-        RejectionCode::LimitExceeded,
-        Rule::I10,
-        "attempts",
-        format!("are blocked until {until}"),
-    )
+    let detail = RejectionDetail::AttemptsBlocked { until };
+    Err(Rejection::detailed(detail, Rule::I10, "attempts", format!("are blocked until {until}")))
 }
 
 pub(super) fn count(kv: &mut impl Kv, name_tag: u64, now: Timestamp) {
@@ -71,5 +67,5 @@ pub(super) fn record(
         .with_all(ParameterKey::Person, person)
         .with(ParameterKey::Source, &browser.address)
         .with_all(ParameterKey::Count, Some(count).filter(|it| *it > 1));
-    context.enter(kv, CustodyAction::Rejected, None, None, parameters, 0);
+    context.enter(kv, CustodyEvent::Rejected, None, None, parameters, 0);
 }

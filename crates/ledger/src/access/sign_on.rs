@@ -3,7 +3,9 @@
 
 mod advice;
 
-use custos_core::{Rejection, RejectionCode, Role, Rule, Timestamp, records::SignOnPolicy};
+use custos_core::{
+    Rejection, RejectionCode, RejectionDetail, Role, Rule, Timestamp, records::SignOnPolicy,
+};
 use custos_verify::jws::{Algorithm, Jws, PublicKey, decode};
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::Value;
@@ -215,8 +217,11 @@ impl Claims<'_> {
     pub(crate) fn check_role(&self, role: Role) -> Result<(), Rejection> {
         let SignOnPolicy { role_claim, roles, .. } = self.policy;
         let groups = texts(&self.claims[role_claim]);
-        let is_mapped = roles.iter().any(|it| it.role == role && groups.contains(&&*it.group));
-        ensure(is_mapped, &format!("has no group in `{role_claim}` that the policy maps to {role}"))
+        if roles.iter().any(|it| it.role == role && groups.contains(&&*it.group)) {
+            return Ok(());
+        }
+        let reason = format!("has no group in `{role_claim}` that the policy maps to {role}");
+        Err(Rejection::detailed(RejectionDetail::GroupNotMapped, Rule::R26, "token", reason))
     }
 
     /// Checks that it is a logout token (OpenID Connect Back-Channel Logout 1.0).

@@ -1,6 +1,6 @@
 //! Validation of text and counts in commands.
 
-use custos_core::{Actor, Rejection, RejectionCode, Rule};
+use custos_core::{Actor, Rejection, RejectionCode, RejectionDetail, Rule};
 
 use crate::ACTOR_NAME_BYTES_MAX;
 
@@ -43,7 +43,12 @@ pub(crate) fn check_len(field: &str, text: &str, bytes_max: usize) -> Result<(),
         return Ok(());
     }
     let reason = format!("is {} bytes; must be at most {bytes_max}", text.len());
-    reject(RejectionCode::FieldTooLong, Rule::I10, field, reason)
+    Err(Rejection::detailed(
+        RejectionDetail::TooManyBytes { max: bytes_max },
+        Rule::I10,
+        field,
+        reason,
+    ))
 }
 
 /// Rejects text that is blank or not a valid line.
@@ -99,5 +104,5 @@ pub(crate) fn check_count(field: &str, count: usize, items_max: usize) -> Result
 
 /// Turns the rejection of a nested field into one of `field`: "parties: role is empty".
 pub(crate) fn within(field: &str) -> impl FnOnce(Rejection) -> Rejection {
-    move |it| Rejection::new(it.code, it.rule, field, format!("{} {}", it.field, it.reason))
+    move |it| Rejection { field: field.into(), reason: format!("{} {}", it.field, it.reason), ..it }
 }

@@ -209,7 +209,10 @@ fn check(
                     new.push(line);
                 }
             }
-            Err(it) => verdict.problem = Some(format!("{}: {}", it.field, it.reason)),
+            Err(it) => {
+                verdict.problem = Some(format!("{}: {}", it.field, it.reason));
+                verdict.problem_field = Some(it.field);
+            }
         }
         verdicts.push(verdict);
     }

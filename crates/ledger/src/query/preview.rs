@@ -2,8 +2,8 @@
 //! then thrown away, so no rule has a second implementation.
 
 use custos_core::{
-    Actor, Rejection,
-    records::{AnyCommand, Record, RecordsPolicy},
+    Actor, Rejection, RejectionDetail,
+    records::{Record, RecordsCommand, RecordsPolicy},
 };
 use custos_wire::{
     FieldError, ProtoField, proto_message,
@@ -24,7 +24,7 @@ pub const COMMANDS_MAX: usize = 1000;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PreviewImport {
     /// Commands that `custos.v1.ImportCommand` can hold.
-    pub commands: Vec<AnyCommand>,
+    pub commands: Vec<RecordsCommand>,
 }
 
 /// What a command would do.
@@ -54,7 +54,7 @@ pub(crate) fn respond(
         return Err(Rejection::new(code, rule, "cluster", "is not initialized"));
     };
     let [mut executed, mut approved] = [kv; 2].map(Overlay::new);
-    let mut judge = |command: &AnyCommand| {
+    let mut judge = |command: &RecordsCommand| {
         let envelope = Envelope {
             request_id: [0; 16],
             actor: actor.clone(),
@@ -91,7 +91,7 @@ macro_rules! import_commands {
         impl ProtoField<v1::PreviewImportRequest> for PreviewImport {
             fn to_proto(&self) -> v1::PreviewImportRequest {
                 let sent = self.commands.iter().map(|command| match command {
-                    $(AnyCommand::$name(it) => Some(Sent::$name(it.to_proto())),)+
+                    $(RecordsCommand::$name(it) => Some(Sent::$name(it.to_proto())),)+
                     // The receiver rejects it.
                     _ => None,
                 });
@@ -101,7 +101,7 @@ macro_rules! import_commands {
 
             fn from_proto(sent: v1::PreviewImportRequest) -> Result<Self, FieldError> {
                 let parsed = sent.commands.into_iter().map(|sent| match sent.command {
-                    $(Some(Sent::$name(it)) => ProtoField::from_proto(it).map(AnyCommand::$name),)+
+                    $(Some(Sent::$name(it)) => ProtoField::from_proto(it).map(RecordsCommand::$name),)+
                     None => Err(FieldError::required()),
                 });
                 let commands = parsed.collect::<Result<_, _>>();
@@ -129,13 +129,17 @@ impl ProtoField<v1::ImportVerdict> for Verdict {
             rule: it.rule.to_string(),
             field: it.field,
             message: it.reason,
+            metadata: RejectionDetail::to_metadata(it.detail.as_deref()),
         });
         v1::ImportVerdict { proposed: self.proposed, rejection }
     }
 
     fn from_proto(sent: v1::ImportVerdict) -> Result<Self, FieldError> {
         let parse = |it: v1::ImportRejection| match (it.reason.parse(), it.rule.parse()) {
-            (Ok(code), Ok(rule)) => Ok(Rejection::new(code, rule, it.field, it.message)),
+            (Ok(code), Ok(rule)) => {
+                let detail = RejectionDetail::from_metadata(&it.metadata);
+                Ok(Rejection { code, rule, field: it.field, reason: it.message, detail })
+            }
             _ => Err(FieldError::new("has an unknown reason or rule").in_field("rejection")),
         };
         Ok(Self { proposed: sent.proposed, rejection: sent.rejection.map(parse).transpose()? })

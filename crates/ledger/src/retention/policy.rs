@@ -3,8 +3,11 @@
 use std::{cell::RefCell, sync::Arc};
 
 use custos_core::{
-    CalendarUnit, EvidenceKind, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    Stage,
+    CalendarUnit, EvidenceKind, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
+    RejectionDetail::{
+        self, PolicyLacksStage, PolicyMaximum, PolicyMinimum, PolicyRange, PolicyRepeatsEntry,
+    },
+    Rule, Stage,
     records::{
         CaseType, CaseTypePolicy, Record, RecordKind, RecordsPolicy, ReportInvalidPolicy, Revision,
         SupervisionPolicy, UpdatePolicy,
@@ -154,7 +157,7 @@ fn report_invalid(
     let parameters = Parameters::default()
         .with(ParameterKey::Command, "update_policy")
         .with(ParameterKey::Reason, error);
-    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.event, None, None, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 
@@ -163,7 +166,7 @@ pub(crate) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
     let min = policy.min_retention_days;
     if min < least {
         let reason = format!("is {min}; must be at least {least}");
-        return not_allowed(Rule::R10, "min_retention_days", reason);
+        return fails(PolicyMinimum { min: least }, Rule::R10, "min_retention_days", reason);
     }
     for kind in EvidenceKind::ALL {
         let count = policy.kinds.iter().filter(|entry| entry.kind == *kind).count();
@@ -181,7 +184,7 @@ pub(crate) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
     for (field, days) in kinds.chain(classifications).chain(case_types) {
         if days < min {
             let reason = format!("has a retention of {days} days; must be at least {min}");
-            return not_allowed(Rule::R10, field, reason);
+            return fails(PolicyMinimum { min }, Rule::R10, field, reason);
         }
         check_days_max(field, days)?;
     }
@@ -190,7 +193,7 @@ pub(crate) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
         let classification = entry.classification;
         if policy.classifications[..index].iter().any(|it| it.classification == classification) {
             let reason = format!("has two entries for {classification}");
-            return not_allowed(Rule::R10, "classifications", reason);
+            return fails(PolicyRepeatsEntry, Rule::R10, "classifications", reason);
         }
     }
     let limits = [
@@ -213,11 +216,11 @@ pub(crate) fn check(policy: &RecordsPolicy, least: u32) -> Result<(), Rejection>
     ];
     for (rule, field, value, max) in limits {
         if value == 0 || value > max {
-            let reason = match max {
-                u32::MAX => "is 0; must be at least 1".to_owned(),
-                _ => format!("is {value}; must be 1 to {max}"),
+            let (detail, reason) = match max {
+                u32::MAX => (PolicyMinimum { min: 1 }, "is 0; must be at least 1".to_owned()),
+                _ => (PolicyRange { min: 1, max }, format!("is {value}; must be 1 to {max}")),
             };
-            return not_allowed(rule, field, reason);
+            return fails(detail, rule, field, reason);
         }
     }
     check_days_max("recorder_silent_days", policy.recorder_silent_days)?;
@@ -253,13 +256,14 @@ fn check_case_files(policy: &RecordsPolicy) -> Result<(), Rejection> {
         check_id("name", name, ID_BYTES_MAX).map_err(within(FIELD))?;
         check_count(FIELD, types.len(), CaseType::ALL.len())?;
         if files.documents[..index].iter().any(|it| (&it.name, it.stage) == (name, stage)) {
-            return not_allowed(Rule::R29, FIELD, format!("has two entries for {name} at {stage}"));
+            let reason = format!("has two entries for {name} at {stage}");
+            return fails(PolicyRepeatsEntry, Rule::R29, FIELD, reason);
         }
     }
     check_count("case_files.major_case_types", files.major_case_types.len(), CaseType::ALL.len())?;
     if let Some(case_type) = without(Stage::Review, &files.major_case_types) {
         let reason = format!("{case_type} has no stage review");
-        return not_allowed(Rule::R28, "case_files.major_case_types", reason);
+        return fails(PolicyLacksStage, Rule::R28, "case_files.major_case_types", reason);
     }
     if files.volume_period == CalendarUnit::Day {
         let reason = "is day; must be month, quarter or year".to_owned();
@@ -270,9 +274,11 @@ fn check_case_files(policy: &RecordsPolicy) -> Result<(), Rejection> {
 
 fn check_supervision(policy: &SupervisionPolicy) -> Result<(), Rejection> {
     const SAMPLE: &str = "supervision.sample_weights";
+    const ASSESSMENT: &str = "supervision.assessment_weights";
     if !(-720..=840).contains(&policy.utc_offset_minutes) {
         let reason = format!("is {}; must be -720 to 840", policy.utc_offset_minutes);
-        return not_allowed(Rule::R15, "supervision.utc_offset_minutes", reason);
+        let detail = PolicyRange { min: -720, max: 840 };
+        return fails(detail, Rule::R15, "supervision.utc_offset_minutes", reason);
     }
     check_count(SAMPLE, policy.sample_weights.len(), SAMPLE_WEIGHTS_MAX)?;
     for entry in &policy.sample_weights {
@@ -280,21 +286,27 @@ fn check_supervision(policy: &SupervisionPolicy) -> Result<(), Rejection> {
         if !(1..=SAMPLE_WEIGHT_MAX).contains(&entry.weight) {
             let reason =
                 format!("has a weight of {}; must be 1 to {SAMPLE_WEIGHT_MAX}", entry.weight);
-            return not_allowed(Rule::R16, SAMPLE, reason);
+            return fails(
+                PolicyRange { min: 1, max: SAMPLE_WEIGHT_MAX },
+                Rule::R16,
+                SAMPLE,
+                reason,
+            );
         }
     }
     for (index, entry) in policy.assessment_weights.iter().enumerate() {
         let figure = entry.figure;
-        let reason = if figure.sources().is_none() {
-            format!("{figure} is not a rate")
+        let (detail, reason) = if figure.sources().is_none() {
+            return not_allowed(Rule::R17, ASSESSMENT, format!("{figure} is not a rate"));
         } else if policy.assessment_weights[..index].iter().any(|it| it.figure == figure) {
-            format!("has two entries for {figure}")
+            (PolicyRepeatsEntry, format!("has two entries for {figure}"))
         } else if !(1..=100).contains(&entry.weight) {
-            format!("has a weight of {} for {figure}; must be 1 to 100", entry.weight)
+            let reason = format!("has a weight of {} for {figure}; must be 1 to 100", entry.weight);
+            (PolicyRange { min: 1, max: 100 }, reason)
         } else {
             continue;
         };
-        return not_allowed(Rule::R17, "supervision.assessment_weights", reason);
+        return fails(detail, Rule::R17, ASSESSMENT, reason);
     }
     Ok(())
 }
@@ -303,27 +315,38 @@ fn not_allowed(rule: Rule, field: &str, reason: String) -> Result<(), Rejection>
     reject(RejectionCode::PolicyNotAllowed, rule, field, reason)
 }
 
+fn fails(
+    detail: RejectionDetail,
+    rule: Rule,
+    field: &str,
+    reason: String,
+) -> Result<(), Rejection> {
+    Err(Rejection::detailed(detail, rule, field, reason))
+}
+
 fn check_days_max(field: &str, days: u32) -> Result<(), Rejection> {
     if days <= DAYS_MAX {
         return Ok(());
     }
-    not_allowed(Rule::I10, field, format!("is {days} days; must be at most {DAYS_MAX}"))
+    let reason = format!("is {days} days; must be at most {DAYS_MAX}");
+    fails(PolicyMaximum { max: DAYS_MAX }, Rule::I10, field, reason)
 }
 
 fn check_case_types(case_types: &[CaseTypePolicy]) -> Result<(), Rejection> {
     for (index, entry) in case_types.iter().enumerate() {
         let name = entry.case_type;
-        let (rule, reason) = if case_types[..index].iter().any(|it| it.case_type == name) {
-            (Rule::R1, format!("has two entries for {name}"))
+        let (detail, rule, reason) = if case_types[..index].iter().any(|it| it.case_type == name) {
+            (PolicyRepeatsEntry, Rule::R1, format!("has two entries for {name}"))
         } else if entry.stages.is_empty() || !entry.stages.is_sorted_by(|one, next| one < next) {
-            (Rule::R1, format!("{name} must have one or more stages, each once and in order"))
+            let reason = format!("{name} must have one or more stages, each once and in order");
+            (PolicyLacksStage, Rule::R1, reason)
         } else if let Some(stage) = entry.audio_visual.iter().find(|it| !entry.stages.contains(it))
         {
-            (Rule::R9, format!("{name} has no stage {stage}"))
+            (PolicyLacksStage, Rule::R9, format!("{name} has no stage {stage}"))
         } else {
             continue;
         };
-        return not_allowed(rule, "case_types", reason);
+        return fails(detail, rule, "case_types", reason);
     }
     Ok(())
 }

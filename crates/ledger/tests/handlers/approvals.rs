@@ -2,7 +2,7 @@
 //! other attacks.
 
 use custos_core::{
-    Actor, RejectionCode,
+    Actor, RejectionCode, RejectionDetail,
     records::{AddKey, RecoverKey, UpdatePerson},
 };
 use custos_ledger::Command;
@@ -35,6 +35,18 @@ fn i8_a_withheld_signature_expires_and_does_not_survive_a_restore() {
     let lost = cluster.sign(&ann, unit("north"));
     cluster.by_system(Command::RestoreLedger { token: [1; 16], source: "backup".to_owned() });
     assert!(cluster.apply(&lost).expect_err("of the old log").reason.contains("`aud`"));
+}
+
+#[test]
+fn i8_a_signature_for_another_request_is_named_also_in_a_retry() {
+    let (mut cluster, ann) = (in_production(), Administrator::new("ann", 1));
+    let [mut sent, other] = ["east", "west"].map(|id| cluster.sign(&ann, unit(id)));
+    sent.command = other.command;
+    for _ in 0..2 {
+        let rejection = cluster.apply(&sent).expect_err("replaced");
+        assert_eq!(rejection.code, RejectionCode::SignatureInvalid);
+        assert_eq!(rejection.detail.as_deref(), Some(&RejectionDetail::SignedOtherRequest));
+    }
 }
 
 #[test]

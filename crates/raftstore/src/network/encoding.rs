@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use crc_fast::crc32_iscsi as crc32c;
-use custos_core::{LedgerMemberId, Rejection};
+use custos_core::{LedgerMemberId, Rejection, RejectionDetail};
 use custos_ledger::Outcome;
 use custos_ports::{LedgerError, RaftPeer};
 use custos_wire::{FieldError, ProtoField, proto_message, proto_oneof};
@@ -65,7 +65,21 @@ proto_message!(RaftPeer => group::RaftPeer { id, name, endpoint });
 proto_message!(MemberList => group::RaftPeers { index, peers });
 proto_oneof!(MemberChange => member_change::Change { AddLearner, Promote, Remove, Lead });
 
-proto_message!(Rejection => group::LedgerRejection { code, rule, field, reason });
+impl ProtoField<group::LedgerRejection> for Rejection {
+    fn to_proto(&self) -> group::LedgerRejection {
+        let Self { code, rule, field, reason, detail } = self.clone();
+        let (code, rule) = (code.to_proto(), rule.to_proto());
+        let metadata = RejectionDetail::to_metadata(detail.as_deref());
+        group::LedgerRejection { code, rule, field, reason, metadata }
+    }
+
+    fn from_proto(message: group::LedgerRejection) -> Result<Self, FieldError> {
+        let group::LedgerRejection { code, rule, field, reason, metadata } = message;
+        let (code, rule) = (required("code", Some(code))?, required("rule", Some(rule))?);
+        let detail = RejectionDetail::from_metadata(&metadata);
+        Ok(Self { code, rule, field, reason, detail }.with_recovered_detail())
+    }
+}
 
 fn required<M, T: ProtoField<M>>(field: &str, message: Option<M>) -> Result<T, FieldError> {
     let value = message.ok_or_else(FieldError::required).and_then(T::from_proto);

@@ -15,9 +15,8 @@ use crate::{FieldError, ProtoField, proto_message, v1};
 open_enums!(Doubt, StationState, Unattributed);
 open_messages! {
     AttributionReport { person, officer, conflicting, pending, decisions }
-    DispatchVerdict { problem, rule, matching, filed, doubtful }
+    DispatchVerdict { problem, problem_field, rule, matching, filed, doubtful }
     Filing { attributed_to, officer, unattributed, rule, doubt, candidates, hold_undecided }
-    StationProblem { kind, subject, detail, since }
     StationReport {
         version, time, interval_seconds, waiting_files, waiting_bytes, oldest_waiting_since,
         free_bytes, total_bytes, cameras, problems, omitted_problems
@@ -26,6 +25,7 @@ open_messages! {
         id, org_unit, state, reported_at, report, clock_ahead_ms, oldest_waiting_seconds, problems
     }
 }
+proto_message!(StationProblem => v1::StationProblem { kind, subject, detail, since });
 proto_message!(DispatchLine => v1::DispatchLine { officer, case, stage, reference } required { from, until });
 proto_message!(PendingAttribution => v1::PendingAttribution { person } required { requested });
 proto_message!(AttributionDecision => v1::AttributionDecision {

@@ -61,9 +61,18 @@ proto_message!(LedgerMemberStatus => v1::LedgerMember {
 proto_message!(LedgerMemberReport => v1::LedgerMemberReport {
     role, term, leader, last_log, applied, snapshot,
 } required { clock });
-proto_message!(Quarantined => v1::QuarantinedItem {
-    location, reason,
-} renamed { len as size });
+impl crate::ProtoField<v1::QuarantinedItem> for Quarantined {
+    fn to_proto(&self) -> v1::QuarantinedItem {
+        let Self { location, len: size, reason, is_version_left: _ } = self.clone();
+        v1::QuarantinedItem { location, size, reason }
+    }
+
+    fn from_proto(item: v1::QuarantinedItem) -> Result<Self, crate::FieldError> {
+        let is_version_left = item.reason.starts_with(Self::VERSION_LEFT);
+        Ok(Self { location: item.location, len: item.size, reason: item.reason, is_version_left })
+    }
+}
+
 proto_message!(ClockState => v1::ClockStatus {
     unconfirmed_ms, proposed_time, restored, confirmed_by,
 } required { time, compliance_time });

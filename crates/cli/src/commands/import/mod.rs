@@ -24,7 +24,7 @@ pub(super) async fn run<'a>(
     let Plan { commands, faults, warnings } = import::plan(args.kind, &file, args.sheet.as_deref())
         .map_err(|error| input_file::invalid(&args.file, error.to_string()))?;
     let mut outcomes = Outcomes::new(args, console);
-    warnings.iter().for_each(|warning| outcomes.warn(warning));
+    warnings.iter().for_each(|warning| outcomes.warn(&warning.to_string()));
     if !faults.is_empty() {
         return outcomes.invalid(faults);
     }

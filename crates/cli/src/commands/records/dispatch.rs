@@ -248,8 +248,9 @@ async fn import(session: &Session<'_>, args: &DispatchImportArgs) -> Result<()> 
     let (mut added, mut same, mut rejected, mut filed, mut unknown) = (0, 0, 0, 0, BTreeSet::new());
     for ((number, content), verdict) in numbers.into_iter().zip(&lines).zip(&verdicts) {
         let (outcome, count) = match (&verdict.problem, &verdict.rule) {
-            (Some(problem), _) => {
-                unknown.extend(problem.starts_with("officer").then_some(&content.officer));
+            (Some(_), _) => {
+                let is_officer = verdict.problem_field.as_deref() == Some("officer");
+                unknown.extend(is_officer.then_some(&content.officer));
                 ("rejected", &mut rejected)
             }
             (_, Some(rule)) if !known.insert(rule.clone()) => ("same", &mut same),

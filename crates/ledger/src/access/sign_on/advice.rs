@@ -3,7 +3,7 @@
 //! Gateways add these texts to a rejection. `apply` must not use them, because every member must
 //! produce the same rejection in every release.
 
-use custos_core::{Rejection, Role};
+use custos_core::{Rejection, RejectionDetail, Role};
 
 use super::{Claims, texts};
 
@@ -12,7 +12,7 @@ const GROUPS_SHOWN_MAX: usize = 5;
 impl Claims<'_> {
     /// Adds the cause and the remedy to a rejection, if it is about the groups of this token.
     pub fn explain(&self, role: Role, rejection: &mut Rejection) {
-        if self.check_role(role).is_err_and(|own| own.reason == rejection.reason) {
+        if rejection.detail.as_deref() == Some(&RejectionDetail::GroupNotMapped) {
             rejection.reason = format!("{}: {}", rejection.reason, self.advice(role));
         }
     }

@@ -6,7 +6,7 @@
 //!   list needs no scan.
 
 use custos_core::{LogIndex, Rejection, records::RecordKind};
-use custos_wire::{FieldError, ProtoField, proto_message};
+use custos_wire::{FieldError, ProtoField};
 use prost::Message;
 
 use crate::{
@@ -33,8 +33,6 @@ pub(crate) enum RememberedResult {
     /// The custody log has this entry for a view. A retry continues it.
     View(LogIndex),
 }
-
-proto_message!(Rejection => proto::RememberedRejection { code, rule, field, reason });
 
 pub(crate) fn load(kv: &impl KvRead, request_id: &[u8; 16]) -> Option<RememberedRequest> {
     let stored: proto::RememberedRequest =
@@ -123,7 +121,12 @@ fn stored_result(result: &Result<Outcome, Rejection>) -> Option<Done> {
             })
         }
         Ok(Outcome::BackupRecorded(index)) => Done::BackupRecorded(index.0),
-        Err(rejection) => Done::Rejected(rejection.to_proto()),
+        Err(rejection) => Done::Rejected(proto::RememberedRejection {
+            code: rejection.code.to_proto(),
+            rule: rejection.rule.to_proto(),
+            field: rejection.field.clone(),
+            reason: rejection.reason.clone(),
+        }),
     })
 }
 
@@ -146,8 +149,10 @@ fn result_of(kv: &impl KvRead, done: Done) -> Result<RememberedResult, FieldErro
                 .and_then(|(kind, id)| revisions::version(kv, kind, &id, it.version).map(Box::new));
             Outcome::RecordsChanged { log_index: ProtoField::from_proto(it.log_index)?, record }
         }
-        Done::Rejected(rejection) => {
-            return Ok(RememberedResult::Final(Err(ProtoField::from_proto(rejection)?)));
+        Done::Rejected(it) => {
+            let (code, rule) = (field("code", it.code)?, field("rule", it.rule)?);
+            let rejection = Rejection::new(code, rule, it.field, it.reason);
+            return Ok(RememberedResult::Final(Err(rejection.with_recovered_detail())));
         }
     })))
 }
