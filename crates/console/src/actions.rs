@@ -10,16 +10,17 @@ use custos_core::{
     Actor, Calendar, Timestamp,
     media::Position,
     records::{
-        AnyCommand, ApproveDisposition, ApproveGrant, AssignVolume, CancelDisposition, Clip,
-        CloseFinding, ConfirmClock, CreateFinding, CreateGrant, CreateHold, CreateLegalReview,
-        CreateNote, CreateReview, CreateSample, DeclineHold, DenyGrant, DismissMatch,
-        EvidenceFilter, ExternalParty, GrantScope, MarkCaseMajor, Record, RecordGrantArrival,
+        ApproveDisposition, ApproveGrant, AssignVolume, CancelDisposition, Clip, CloseFinding,
+        ConfirmClock, CreateFinding, CreateGrant, CreateHold, CreateLegalReview, CreateNote,
+        CreateReview, CreateSample, DeclineHold, DenyGrant, DismissMatch, EvidenceFilter,
+        ExternalParty, GrantScope, MarkCaseMajor, Record, RecordGrantArrival, RecordsCommand,
         RejectChange, ReleaseHold, ReplyToFinding, RequestHoldRelease, ReviewHold, RevokeGrant,
     },
     search::{Search, SearchFilter},
     when::Direction,
 };
 use custos_ledger::tokens::{LinkTarget, RevokeLink, SignOut};
+use custos_texts::text;
 use custos_wire::{WireError, statement};
 use serde_json::json;
 
@@ -29,7 +30,7 @@ use crate::{
     form::{self, Form},
     links::to_json,
     page::Page,
-    pages::{case_url, package_contents::with_notes},
+    pages::{case_url, grants::package_contents::with_notes},
     session::Viewer,
     signing::{self, Submitted},
 };
@@ -69,7 +70,7 @@ pub(crate) async fn perform(
         }
         "revoke-link" => {
             gateway.change_token(&actor, RevokeLink { link: form.required("link")? }).await?;
-            json!({ "message": page.t("The link is revoked.", "链接已撤销。") })
+            json!({ "message": page.t("done-link-revoked") })
         }
         "sign-out" => {
             let session = (!form.has("everywhere")).then_some(session);
@@ -86,7 +87,8 @@ pub(crate) async fn perform(
             let special = records.first().and_then(|it| confirmation(&page, &name, it));
             let mut message = special.unwrap_or_else(|| signing::confirmation(&page, &records));
             if let ("hold", Some(hold)) = (name.as_str(), records.first()) {
-                message += &coverage(&console, &page, &actor, hold.id()).await;
+                let coverage = coverage(&console, &page, &actor, hold.id()).await;
+                message = page.sentences([message, coverage]);
             }
             // The dialogs of a case are made for one of its revisions.
             let case = records.first().filter(|it| matches!(it, Record::Case(_)));
@@ -101,20 +103,14 @@ async fn coverage(console: &Console, page: &Page, actor: &Actor, hold: &str) -> 
     let filter = SearchFilter { hold: Some(hold.to_owned()), ..SearchFilter::default() };
     let found =
         console.gateway.read_as(actor, Search { filter, limit: 1, ..Search::default() }).await;
-    let count = found.ok().and_then(|it| it.total_size);
-    let text = match count {
-        None => page.t(" Its items cannot be counted now.", "暂时无法统计其涵盖的证据。"),
-        Some(0) => page.t(
-            " Warning: so far it covers no evidence that you may read.",
-            "注意：目前未涵盖任何您有权查看的证据。",
-        ),
-        Some(1) => page.t(" It covers 1 item.", "涵盖 1 份证据。"),
-        Some(_) => page.t(" It covers {} items.", "涵盖 {} 份证据。"),
-    };
-    text.replace("{}", &count.unwrap_or_default().to_string())
+    match found.ok().and_then(|it| it.total_size) {
+        None => page.t("done-hold-uncounted").to_owned(),
+        Some(0) => page.t("done-hold-empty").to_owned(),
+        Some(count) => text!(page.language, "done-hold-covers", count),
+    }
 }
 
-fn sample(form: &Form, calendar: Calendar, now: Timestamp) -> Result<AnyCommand, Failure> {
+fn sample(form: &Form, calendar: Calendar, now: Timestamp) -> Result<RecordsCommand, Failure> {
     let period =
         calendar.parse(&form.text("since"), now).map_err(|it| WireError::invalid("since", it))?;
     let (size, is_count) = (Some(form.required("size")?), form.text("measure") == "count");
@@ -134,7 +130,7 @@ fn command(
     form: &Form,
     calendar: Calendar,
     now: Timestamp,
-) -> Result<AnyCommand, Failure> {
+) -> Result<RecordsCommand, Failure> {
     let (grant, reason) = (form.text("grant"), form.text("reason"));
     let position = |name| Ok::<_, Failure>(form.parse::<Position>(name)?.map(|it| it.0));
     // From the start of a minute, so that a prompt retry is the same request.
@@ -256,51 +252,29 @@ fn command(
 /// Says what a command has changed, and what happens next.
 fn confirmation(page: &Page, action: &str, record: &Record) -> Option<String> {
     let text = match record {
-        _ if action == "review-hold" => page.t("The review of hold {} is recorded.", "已记录保全 {} 的复核。"),
-        _ if action == "arrival" => page.t("The deadline of {} runs from its arrival.", "申请 {} 的期限已自收到时起算。"),
-        _ if action == "request-release" => page.t(
-            "The release of hold {} is requested. A unit head or an auditor decides under Approvals.",
-            "已申请解除保全 {}，等待部门负责人或审计员审批。",
-        ),
-        _ if action == "keep-hold" => page.t("Hold {} stays in place.", "保全 {} 继续有效。"),
-        Record::Disposition(it) if it.cancelled.is_some() => {
-            page.t("Destruction {} is cancelled.", "销毁 {} 已取消。")
+        _ if action == "review-hold" => "done-hold-reviewed",
+        _ if action == "arrival" => "done-arrival",
+        _ if action == "request-release" => "done-hold-release-requested",
+        _ if action == "keep-hold" => "done-hold-kept",
+        Record::Disposition(it) if it.cancelled.is_some() => "done-destruction-cancelled",
+        Record::Disposition(it) if it.grace_until.is_some() => "done-destruction-approved",
+        Record::Disposition(_) => "done-destruction-waits",
+        Record::Note(_) => "done-note-saved",
+        Record::Hold(it) if it.released.is_some() => "done-hold-released",
+        Record::Hold(it) if it.release_requested.is_some() => "done-hold-release-waits",
+        Record::Hold(_) => "done-hold-placed",
+        Record::Grant(it) if it.decided.is_none() && it.revoked.is_none() => {
+            "done-application-waits"
         }
-        Record::Disposition(it) if it.grace_until.is_some() => page.t(
-            "Destruction {} is approved. It can be cancelled until its grace period ends.",
-            "销毁 {} 已批准，宽限期内仍可取消。",
-        ),
-        Record::Disposition(_) => {
-            page.t("Destruction {} waits for its second approval.", "销毁 {} 等待第二人批准。")
-        }
-        Record::Note(_) => page.t("The note is saved.", "备注已保存。"),
-        Record::Hold(it) if it.released.is_some() => {
-            page.t("Hold {} is released.", "保全 {} 已解除。")
-        }
-        Record::Hold(it) if it.release_requested.is_some() => page.t(
-            "Your decision is recorded. Hold {} stays until its release is confirmed once more under Approvals; for reasons such as a lawsuit, by another unit head or auditor.",
-            "已记录您同意解除保全 {}。再经一次审批才会解除；诉讼等事由须由另一位部门负责人或审计员批准。",
-        ),
-        Record::Hold(_) => page.t("Hold {} is placed.", "已设置保全 {}。"),
-        Record::Grant(it) if it.decided.is_none() && it.revoked.is_none() => page.t(
-            "Application {} waits for the approval of the unit head.",
-            "申请 {} 已提交，等待部门负责人审批。",
-        ),
-        Record::Sample(_) => page.t("Sample {} is drawn.", "已抽取样本 {}。"),
+        Record::Sample(_) => "done-sample-drawn",
         Record::Review(it) => match &it.finding {
-            Some(id) => {
-                return Some(page.t("Finding {} is opened.", "已记录问题 {}。").replace("{}", id));
-            }
-            None => page.t("Recorded: no faults.", "已记录：无问题。"),
+            Some(id) => return Some(text!(page.language, "done-finding-opened", id)),
+            None => "done-recorded-no-faults",
         },
-        Record::Finding(it) if it.closed.is_some() => {
-            page.t("Finding {} is closed.", "问题 {} 已办结。")
-        }
-        Record::Finding(it) if it.replies.is_empty() => {
-            page.t("Finding {} is opened.", "已记录问题 {}。")
-        }
+        Record::Finding(it) if it.closed.is_some() => "done-finding-closed",
+        Record::Finding(it) if it.replies.is_empty() => "done-finding-opened",
         Record::Grant(it) => return Some(format!("{}: {}", it.id, page.name(it.state))),
         _ => return None,
     };
-    Some(text.replace("{}", record.id()))
+    Some(text!(page.language, text, id = record.id()))
 }

@@ -6,9 +6,10 @@ use axum::{
 };
 use custos_core::{
     Actor,
-    records::{AnyCommand, Classification},
+    records::{Classification, RecordsCommand},
 };
 use custos_ledger::standing::{Consequences, Obstacle, Standing};
+use custos_texts::text;
 use serde_json::json;
 
 use crate::{
@@ -28,7 +29,7 @@ impl Console {
     pub(crate) async fn warn(
         &self,
         actor: &Actor,
-        commands: Vec<AnyCommand>,
+        commands: Vec<RecordsCommand>,
     ) -> Result<Option<Response>, Failure> {
         let found = self.gateway.consequences(actor, commands).await?;
         Ok((found.grants + found.links > 0).then(|| Extension(found).into_response()))
@@ -45,11 +46,7 @@ impl Console {
         if !standings.iter().any(is_raised) {
             return Ok(());
         }
-        Err(Failure::said(
-            "seen",
-            "The classification was raised after you opened this page. Reload it, and decide again.",
-            "您打开本页后，密级已被提高。请刷新页面后重新审批。",
-        ))
+        Err(Failure::said("seen", "consequence-classification-changed"))
     }
 }
 
@@ -71,62 +68,43 @@ pub(crate) fn describe(page: &Page, mut response: Response) -> Response {
         [format!("{} · {holder}{party} · {}", it.grant.id, it.grant.purpose), page.obstacle(it)]
     });
     to_json(&json!({ "consequences": {
-        "title": page.t("This change stops grants or links", "此变更将中止调阅授权或链接"),
+        "title": page.t("consequence-title"),
         "summary": page.consequences(&found),
         "grants": Vec::from_iter(grants),
         "advice": page.t(
-            "A unit head can approve suspended grants again, under Grants.",
-            "被暂停的授权，可由部门负责人在“调阅”中重新批准。",
+            "consequence-approve-again",
         ),
-        "cancel": page.t("Cancel", "取消"),
-        "confirm": page.t("Go on", "仍要继续"),
+        "cancel": page.t("common-cancel"),
+        "confirm": page.t("consequence-go-on"),
     }}))
 }
 
 impl Page {
     /// Returns an empty text if there are none.
     pub(crate) fn consequences(&self, found: &Consequences) -> String {
-        let replaces = self.t(
-            "This replaces the person's existing account, with its password and passkeys. ",
-            "这将替换此人现有的账号，原密码和通行密钥随之失效。",
-        );
-        let stops = self.t(
-            "When it takes effect, it stops {grants} grant(s) and {links} link(s).",
-            "生效后，将中止 {grants} 项调阅授权和 {links} 个链接。",
-        );
-        let parts = [(found.replaces_account, replaces), (found.grants + found.links > 0, stops)];
-        String::from_iter(parts.into_iter().filter(|it| it.0).map(|it| it.1))
-            .replace("{grants}", &found.grants.to_string())
-            .replace("{links}", &found.links.to_string())
+        let (grants, links) = (found.grants, found.links);
+        let replaces =
+            found.replaces_account.then(|| self.t("consequence-replaces-account").to_owned());
+        let stops =
+            (grants + links > 0).then(|| text!(self.language, "consequence-stops", grants, links));
+        self.sentences(replaces.into_iter().chain(stops))
     }
 
     /// Says why a grant does not work, or returns an empty text.
     pub(crate) fn obstacle(&self, standing: &Standing) -> String {
         let Some(obstacle) = standing.obstacle else { return String::new() };
-        let (english, chinese) = match obstacle {
-            Obstacle::RedactionGivenUp => ("Its redaction was given up.", "脱敏已放弃。"),
-            Obstacle::HolderLeft => (
-                "The applicant is inactive, or has another role or agency.",
-                "申请人已停用，或角色、单位已变更。",
-            ),
-            Obstacle::HolderNotCleared => {
-                ("The applicant lacks the clearance.", "密级超出申请人的涉密权限。")
-            }
-            Obstacle::ClassificationRaised => {
-                ("The classification is higher than approved.", "密级高于批准时的密级。")
-            }
-            Obstacle::EvidenceMoved => {
-                ("The evidence has moved to another unit.", "证据已转至其他部门。")
-            }
-            Obstacle::HolderMoved => {
-                ("The applicant has moved to another unit.", "申请人已调至其他部门。")
-            }
-            Obstacle::ApprovalWithdrawn => (
-                "The approver's account or key was replaced or revoked.",
-                "批准人的账号或密钥已更换或吊销。",
-            ),
+        let id = match obstacle {
+            Obstacle::RedactionGivenUp => "obstacle-redaction-given-up",
+            Obstacle::HolderLeft => "obstacle-holder-left",
+            Obstacle::HolderNotCleared => "obstacle-holder-not-cleared",
+            Obstacle::ClassificationRaised => "obstacle-classification-raised",
+            Obstacle::EvidenceMoved => "obstacle-evidence-moved",
+            Obstacle::HolderMoved => "obstacle-holder-moved",
+            Obstacle::ApprovalWithdrawn => "obstacle-approval-withdrawn",
         };
-        let extent = self.t("For some items: ", "部分证据：");
-        [if standing.is_partial { extent } else { "" }, self.t(english, chinese)].concat()
+        match standing.is_partial {
+            true => text!(self.language, "consequence-partial", obstacle = self.t(id)),
+            false => self.t(id).to_owned(),
+        }
     }
 }

@@ -15,7 +15,6 @@ mod failure;
 mod finding_texts;
 mod form;
 mod joining;
-mod language;
 mod links;
 mod names;
 mod page;
@@ -52,7 +51,7 @@ use custos_core::{
 use custos_gateway::Gateway;
 use custos_transport::WebClient;
 
-pub use crate::pages::precautions::{BackupPlace, Precautions};
+pub use crate::pages::start::precautions::{BackupPlace, Precautions};
 pub use crate::throttles::{ClientAddress, Throttles};
 use crate::{failure::Failure, page::Page, throughput::Throughput};
 
@@ -109,43 +108,52 @@ impl Console {
     /// Returns the handler of all requests. Each must have its [`ClientAddress`].
     pub fn router(self) -> Router {
         let signed_in = Router::new()
-            .route("/", get(pages::home::show))
-            .route("/first-steps", get(pages::first_steps::show))
-            .route("/agency", post(pages::units::save_agency))
-            .route("/units", get(pages::units::show).post(pages::units::save))
-            .route("/people", get(pages::people::show).post(pages::people::save))
-            .route("/people/invite", post(pages::people::invite))
-            .route("/people/uninvite", post(pages::people::uninvite))
-            .route("/people/block", post(pages::people::block))
-            .route("/upload", get(pages::upload::show).post(uploads::open).put(uploads::receive))
+            .route("/", get(pages::start::home::show))
+            .route("/first-steps", get(pages::start::first_steps::show))
+            .route("/agency", post(pages::directory::units::save_agency))
+            .route("/units", get(pages::directory::units::show).post(pages::directory::units::save))
+            .route(
+                "/people",
+                get(pages::directory::people::show).post(pages::directory::people::save),
+            )
+            .route("/people/invite", post(pages::directory::people::invite))
+            .route("/people/uninvite", post(pages::directory::people::uninvite))
+            .route("/people/block", post(pages::directory::people::block))
+            .route(
+                "/upload",
+                get(pages::evidence::upload::show).post(uploads::open).put(uploads::receive),
+            )
             .route("/upload/cancel", post(uploads::cancel))
-            .route("/tasks", get(pages::tasks::show))
-            .route("/search", get(pages::search::show))
+            .route("/tasks", get(pages::start::tasks::show))
+            .route("/search", get(pages::evidence::search::show))
             .route("/evidence/{id}", get(pages::evidence::show))
-            .route("/side-by-side", get(pages::side_by_side::show))
-            .route("/case", get(pages::case::show))
-            .route("/reviews", get(pages::reviews::show))
-            .route("/samples/{id}", get(pages::reviews::sample))
-            .route("/samples/{id}/next", get(pages::reviews::next))
-            .route("/review/{id}", get(pages::reviews::review))
-            .route("/findings/{id}", get(pages::findings::show))
-            .route("/statistics", get(pages::statistics::show))
-            .route("/statistics/records", get(pages::statistics::records))
-            .route("/assessment", get(pages::statistics::assessment))
-            .route("/stations", get(pages::stations::show).post(pages::stations::save))
-            .route("/stations/invite", post(pages::stations::invite))
+            .route("/side-by-side", get(pages::evidence::side_by_side::show))
+            .route("/case", get(pages::cases::case::show))
+            .route("/reviews", get(pages::supervision::reviews::show))
+            .route("/samples/{id}", get(pages::supervision::reviews::sample))
+            .route("/samples/{id}/next", get(pages::supervision::reviews::next))
+            .route("/review/{id}", get(pages::supervision::reviews::review))
+            .route("/findings/{id}", get(pages::supervision::findings::show))
+            .route("/statistics", get(pages::supervision::statistics::show))
+            .route("/statistics/records", get(pages::supervision::statistics::records))
+            .route("/assessment", get(pages::supervision::statistics::assessment))
+            .route(
+                "/stations",
+                get(pages::filing::stations::show).post(pages::filing::stations::save),
+            )
+            .route("/stations/invite", post(pages::filing::stations::invite))
             .route("/cluster", get(pages::cluster::show))
             .merge(pages::administration::routes())
             .merge(pages::approvals::routes())
-            .merge(pages::transcript::routes())
+            .merge(pages::evidence::transcript::routes())
             .merge(viewing::signed_in_routes())
             .merge(pages::cases::routes())
-            .merge(pages::grant::routes())
+            .merge(pages::grants::grant::routes())
             .merge(pages::grants::routes())
             .merge(pages::redaction::routes())
-            .merge(pages::holds::routes())
-            .merge(pages::expiring::routes())
-            .merge(pages::dispositions::routes())
+            .merge(pages::retention::holds::routes())
+            .merge(pages::retention::expiring::routes())
+            .merge(pages::retention::dispositions::routes())
             .route("/actions/{name}", post(actions::perform))
             .merge(account::signed_in_routes())
             .route_layer(from_fn_with_state(self.clone(), session::require));
@@ -153,15 +161,18 @@ impl Console {
             .route("/sign-in", get(session::sign_in_page).post(session::sign_in))
             .route("/sign-on", get(sign_on::authorization))
             .route("/sign-on/logout", post(sign_on::logout))
-            .route("/share/{secret}", get(pages::share::show).post(pages::share::enter_code))
+            .route(
+                "/share/{secret}",
+                get(pages::grants::share::show).post(pages::grants::share::enter_code),
+            )
             .route("/links/{secret}/{resource}", get(links::serve))
             .route("/assets/{version}/{name}", get(assets::serve))
             .route("/worker.js", get(assets::worker))
-            .route("/help", get(pages::help::start))
-            .route("/help/{name}", get(pages::help::show))
-            .route("/help/pictures/{name}", get(pages::help::serve_picture))
-            .route("/trust", get(pages::trust::show))
-            .route("/trust/custos-ca.crt", get(pages::trust::download))
+            .route("/help", get(pages::start::help::start))
+            .route("/help/{name}", get(pages::start::help::show))
+            .route("/help/pictures/{name}", get(pages::start::help::serve_picture))
+            .route("/trust", get(account::trust::show))
+            .route("/trust/custos-ca.crt", get(account::trust::download))
             .route("/stations/authority", get(joining::authority))
             .route("/stations/certificate", post(joining::certificate))
             .merge(account::public_routes())

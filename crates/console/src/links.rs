@@ -18,7 +18,7 @@ use axum::{
 use custos_core::{
     Descriptor, EvidenceRecord, RejectionCode,
     derived::{DerivedFile, DerivedKind},
-    media::Container,
+    media::Format,
     text::printable,
 };
 use custos_gateway::{
@@ -204,7 +204,7 @@ pub(crate) fn to_json(value: &Value) -> Response {
 async fn layout(file: &LinkFile, derived: Option<&DerivedFile>) -> Result<Value, Failure> {
     let layout = file.layout();
     let media = file.record().parts.media.as_deref();
-    let keeps_times = media.is_some_and(|it| it.container == Container::Matroska);
+    let keeps_times = media.is_some_and(|it| it.container == Format::Matroska);
     let codecs: Vec<_> =
         media.iter().flat_map(|it| it.video_codec.iter().chain(&it.audio_codec)).collect();
     let playlist = file.playlist().await?.map(|it| {
@@ -381,16 +381,17 @@ fn media_type_of(record: &EvidenceRecord) -> &'static str {
             .map_or(BINARY, |it| it.0);
     };
     match (media.container, media.video_codec.as_deref(), media.audio_codec.as_deref()) {
-        (Container::Mp4, None, Some(_)) => "audio/mp4",
-        (Container::Mp4, ..) if is_claimed("video/quicktime", &["mov"]) => "video/quicktime",
-        (Container::Mp4, ..) => "video/mp4",
-        (Container::Matroska, None, Some("opus" | "vorbis")) => "audio/webm",
-        (Container::Matroska, Some("vp8" | "vp9" | "av1"), None | Some("opus" | "vorbis")) => {
+        (Format::Mp4, None, Some(_)) => "audio/mp4",
+        (Format::Mp4, ..) if is_claimed("video/quicktime", &["mov"]) => "video/quicktime",
+        (Format::Mp4, ..) => "video/mp4",
+        (Format::Matroska, None, Some("opus" | "vorbis")) => "audio/webm",
+        (Format::Matroska, Some("vp8" | "vp9" | "av1"), None | Some("opus" | "vorbis")) => {
             "video/webm"
         }
-        (Container::Matroska, ..) => "video/x-matroska",
-        (Container::MpegTs, ..) => "video/mp2t",
-        (Container::Avi, ..) => "video/x-msvideo",
+        (Format::Matroska, ..) => "video/x-matroska",
+        (Format::MpegTs, ..) => "video/mp2t",
+        (Format::Avi, ..) => "video/x-msvideo",
+        _ => "application/octet-stream",
     }
 }
 

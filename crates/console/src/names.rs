@@ -21,20 +21,29 @@ use custos_core::{
     records::{Record, RecordKind},
     text::printable,
 };
-use custos_ledger::{accounts::ListAccounts, finding::FindRecords};
+use custos_ledger::{
+    accounts::{FIRST_UNIT, ListAccounts},
+    finding::FindRecords,
+};
+use custos_texts::Language;
 use parking_lot::Mutex;
 
 use crate::{Console, failure::Failure, page::Page};
 
-const WORKER: [&str; 2] = ["Media worker", "媒体处理服务"];
-const SETUP: [&str; 2] = ["Setup", "安装程序"];
-const OPERATOR: [&str; 2] = ["Operator", "运维账号"];
+/// What the ledger stores as the title of the first unit until an administrator names it.
+pub(crate) const UNNAMED_AGENCY: &str = "Agency";
+
+const WORKER: &str = "actor-media-worker";
+const SETUP: &str = "actor-setup";
+const OPERATOR: &str = "actor-operator";
 
 /// Adds the user name to a full name that reads like a part of Custos.
 fn distinct(title: String, id: &str) -> String {
     let letters = |text: &str| text.to_lowercase().replace(|it: char| !it.is_alphanumeric(), "");
-    let (own, labels) = (letters(&title), [WORKER, SETUP, OPERATOR, ["System", "系统"]]);
-    match labels.as_flattened().iter().any(|it| letters(it) == own) {
+    let labels =
+        |language: Language| [WORKER, SETUP, OPERATOR, "name-system"].map(|id| language.t(id));
+    let own = letters(&title);
+    match Language::all().flat_map(labels).any(|label| letters(label) == own) {
         true => format!("{id} (“{title}”)"),
         false => title,
     }
@@ -108,7 +117,7 @@ impl Page {
     /// Takes an ID, or an actor of the custody log such as `li.na (custodian)`.
     pub(crate) fn person(&self, id: impl Display) -> String {
         let id = id.to_string();
-        let [english, chinese] = match id.rsplit_once(" (").unwrap_or((&id, "")) {
+        let label = match id.rsplit_once(" (").unwrap_or((&id, "")) {
             (id, "system)" | "playback)") if id.starts_with(WORKER_PREFIX) => WORKER,
             (_, "system)") => return self.name("system"),
             // `custosd init` makes these two identities.
@@ -116,17 +125,25 @@ impl Page {
             ("operator", "operator)") => OPERATOR,
             (id, _) => return self.placeholders.add(Subject::Person, id),
         };
-        self.t(english, chinese).to_owned()
+        self.t(label).to_owned()
     }
 
     pub(crate) fn unit(&self, id: impl Display) -> String {
         self.placeholders.add(Subject::Unit, &id.to_string())
     }
 
+    /// Translates the title that the ledger gives the first unit. All others are people's own words.
+    pub(crate) fn unit_title<'a>(&self, id: &str, title: &'a str) -> &'a str {
+        if (id, title) == (FIRST_UNIT, UNNAMED_AGENCY) {
+            self.t("unit-unnamed-agency")
+        } else {
+            title
+        }
+    }
+
     /// Takes certificate numbers, and writes each after its name.
     pub(crate) fn officers(&self, numbers: &[String]) -> String {
-        let names = numbers.iter().map(|it| self.placeholders.add(Subject::Officer, it));
-        Vec::from_iter(names).join(self.t(", ", "、"))
+        self.list(numbers.iter().map(|it| self.placeholders.add(Subject::Officer, it)))
     }
 }
 
@@ -197,7 +214,7 @@ impl Console {
         }
         for record in &mut records {
             if let Record::OrgUnit(unit) = record {
-                unit.title = page.language.unit_title(&unit.id, &unit.title).to_owned();
+                unit.title = page.unit_title(&unit.id, &unit.title).to_owned();
             }
         }
         Ok(page.placeholders.resolve(records))

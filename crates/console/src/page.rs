@@ -1,6 +1,10 @@
 //! What all templates use: language, viewer, and the formats of values.
 
-use std::{fmt::Display, sync::Arc};
+use std::{
+    borrow::Borrow,
+    fmt::{self, Display},
+    sync::Arc,
+};
 
 use askama::{Template, filters::Safe};
 use axum::{
@@ -11,13 +15,12 @@ use custos_core::{
     LogIndex, Role, Rule, Timestamp,
     media::Position,
     records::{DoubtfulTimes, MissingItem, Requirement},
-    text,
 };
 use custos_ledger::tokens::Permission;
+use custos_texts::{Language, text};
 
 use crate::{
     Console, assets,
-    language::Language,
     names::Placeholders,
     session::{self, Viewer},
 };
@@ -59,8 +62,21 @@ impl Page {
         }
     }
 
-    pub(crate) fn t(&self, english: &'static str, chinese: &'static str) -> &'static str {
-        self.language.choose(english, chinese)
+    pub(crate) fn t(&self, id: &str) -> &'static str {
+        self.language.t(id)
+    }
+
+    /// Starts a text with arguments in a template, which cannot use [`text!`].
+    pub(crate) fn text<'a>(&self, id: &'a str) -> Text<'a> {
+        Text { language: self.language, id, arguments: Vec::new() }
+    }
+
+    pub(crate) fn list(&self, items: impl IntoIterator<Item: Borrow<str>>) -> String {
+        Vec::from_iter(items).join(self.t("list-separator"))
+    }
+
+    pub(crate) fn sentences(&self, all: impl IntoIterator<Item: Borrow<str>>) -> String {
+        Vec::from_iter(all).join(self.t("sentence-separator"))
     }
 
     pub(crate) fn name(&self, value: impl Display) -> String {
@@ -92,47 +108,38 @@ impl Page {
     /// Says what a rule demands, for the rules that reviewers apply.
     pub(crate) fn rule(&self, rule: &Rule) -> &'static str {
         match rule {
-            Rule::R1 => self.t("Every stage must be recorded", "须全环节记录"),
-            Rule::R3 => self.t("Records must be made in real time", "须实时记录"),
-            Rule::R4 => self.t("Records must show time, place and people", "记录要素须齐全"),
-            Rule::R5 => self.t("Recording must not be interrupted", "记录不得中断"),
-            Rule::R6 => self.t("Records must be true and complete", "须客观、真实、完整"),
-            Rule::R7 => self.t("Two officers must show their certificates", "须两人执法并出示证件"),
-            Rule::R8 => self.t("The party must be told of the recording", "须告知当事人"),
-            Rule::R9 => self.t("The scene needs video or audio", "须有音像记录"),
-            Rule::R13 => self.t("Cases must be archived in time", "须按期归档"),
-            Rule::R16 => self.t("Conduct must be lawful", "执法行为须合法规范"),
-            Rule::R28 => self.t("Major decisions need a legal review", "重大决定须经法制审核"),
-            Rule::R29 => self.t("The file needs its written records", "文书须齐全"),
-            Rule::R31 => self.t("Electronic notices must be complete", "电子告知记录须完整"),
-            Rule::R32 => self.t("Records must not be copied or faked", "记录不得雷同、造假"),
-            Rule::R33 => self.t(
-                "Landmarks, signatures and receipts are required",
-                "须有现场标志、签名和送达回证",
-            ),
-            _ => self.t("The records rules must be kept", "须遵守记录管理规定"),
+            Rule::R1 => self.t("rule-r1"),
+            Rule::R3 => self.t("rule-r3"),
+            Rule::R4 => self.t("rule-r4"),
+            Rule::R5 => self.t("rule-r5"),
+            Rule::R6 => self.t("rule-r6"),
+            Rule::R7 => self.t("rule-r7"),
+            Rule::R8 => self.t("rule-r8"),
+            Rule::R9 => self.t("rule-r9"),
+            Rule::R13 => self.t("rule-r13"),
+            Rule::R16 => self.t("rule-r16"),
+            Rule::R28 => self.t("rule-r28"),
+            Rule::R29 => self.t("rule-r29"),
+            Rule::R31 => self.t("rule-r31"),
+            Rule::R32 => self.t("rule-r32"),
+            Rule::R33 => self.t("rule-r33"),
+            _ => self.t("rule-other"),
         }
     }
 
     pub(crate) fn missing(&self, item: &MissingItem) -> String {
-        let text = match item.requirement {
-            Requirement::Evidence => self.t("Needs a record", "须有至少一份材料"),
-            Requirement::AudioVisual if !item.names.is_empty() => {
-                self.t("Open gap in a recording: ", "录制有未说明的中断：")
-            }
-            Requirement::AudioVisual => self.t("Needs video or audio", "须有音像记录"),
-            Requirement::Document => self.t("Document: ", "缺少文书："),
-            Requirement::Signature => self.t("Signature on: ", "缺少签名："),
-            Requirement::LegalReview if !item.names.is_empty() => {
-                return self
-                    .t("A legal review of the new decision", "新的决定须重新法制审核")
-                    .to_owned();
-            }
-            Requirement::LegalReview => self.t("A favourable legal review", "须经法制审核通过"),
-            Requirement::NoticeDetails => self.t("In an electronic notice: ", "电子告知缺少："),
+        let id = match item.requirement {
+            Requirement::Evidence => "missing-record",
+            Requirement::AudioVisual if !item.names.is_empty() => "missing-gap",
+            Requirement::AudioVisual => "missing-audio-visual",
+            Requirement::Document => "missing-document",
+            Requirement::Signature => "missing-signature",
+            Requirement::LegalReview if !item.names.is_empty() => "missing-new-legal-review",
+            Requirement::LegalReview => "missing-legal-review",
+            Requirement::NoticeDetails => "missing-notice-details",
         };
-        let names: Vec<_> = item.names.iter().map(|it| self.name(it.replace('_', "-"))).collect();
-        format!("{text}{}", names.join(self.t(", ", "、")))
+        let names = self.list(item.names.iter().map(|name| self.name(name.replace('_', "-"))));
+        text!(self.language, id, names)
     }
 
     /// Names a volume such as `traffic/inspection/2026-03`.
@@ -152,7 +159,12 @@ impl Page {
         let offset_ms = i64::from(self.utc_offset_minutes.unwrap_or(0)) * 60_000;
         let text = Timestamp::from_millis(time.as_millis().saturating_add(offset_ms)).to_string();
         let zone = if offset_ms == 0 { " UTC" } else { "" };
-        let shown = text.get(..19).unwrap_or(&text).replace('T', " ");
+        let shown = match [0..4, 5..7, 8..10, 11..19].map(|part| text.get(part)) {
+            [Some(year), Some(month), Some(day), Some(clock)] if text.find('T') == Some(10) => {
+                text!(self.language, "page-time", year, month, day, clock)
+            }
+            _ => text.clone(),
+        };
         Safe(format!("<time datetime=\"{time}\">{shown}{zone}</time>"))
     }
 
@@ -161,11 +173,8 @@ impl Page {
         if !self.doubtful.contains(*index) {
             return Safe(String::new());
         }
-        let text = self.t("Doubtful time", "时间存疑");
-        let reason = self.t(
-            "The clock of the server was wrong or unconfirmed.",
-            "当时服务器时钟有误或未经确认。",
-        );
+        let text = self.t("page-doubtful-time");
+        let reason = self.t("page-doubtful-time-reason");
         Safe(format!(" <span class=\"tag alert doubt\" title=\"{reason}\">{text}</span>"))
     }
 
@@ -186,15 +195,37 @@ impl Page {
         video: &Option<String>,
         audio: &Option<String>,
     ) -> String {
-        let tracks = [(self.t("video", "视频"), video), (self.t("sound", "音频"), audio)];
-        let tracks = tracks.into_iter().filter_map(|(kind, codec)| {
-            Some(format!(" · {kind} {}", codec.as_ref()?.to_uppercase().replace("H26", "H.26")))
+        let tracks = [("page-video-track", video), ("page-sound-track", audio)];
+        let tracks = tracks.into_iter().filter_map(|(id, codec)| {
+            let codec = codec.as_ref()?.to_uppercase().replace("H26", "H.26");
+            Some(format!(" · {}", text!(self.language, id, codec)))
         });
         container.to_string().to_uppercase() + &String::from_iter(tracks)
     }
 
     pub(crate) fn size(&self, bytes: &u64) -> String {
-        text::size(*bytes)
+        custos_core::text::size(*bytes)
+    }
+}
+
+/// A text and its arguments: `page.text("picker-matches").with("count", 3)`.
+pub(crate) struct Text<'a> {
+    language: Language,
+    id: &'a str,
+    arguments: Vec<(&'a str, String)>,
+}
+
+impl<'a> Text<'a> {
+    pub(crate) fn with(mut self, name: &'a str, value: impl Display) -> Self {
+        self.arguments.push((name, value.to_string()));
+        self
+    }
+}
+
+impl Display for Text<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let arguments = self.arguments.iter().map(|(name, value)| (*name, value as &dyn Display));
+        f.write_str(&self.language.format(self.id, &Vec::from_iter(arguments)))
     }
 }
 
@@ -205,4 +236,42 @@ pub(crate) fn render(template: &impl Template) -> Response {
 /// Renders a page. No value in it can reverse the text around it.
 pub(crate) fn html(template: &impl Template) -> String {
     custos_core::text::printable::lines(&template.render().expect("writing to a string succeeds"))
+}
+
+#[cfg(test)]
+mod tests {
+    use custos_core::{
+        CustodyEvent, DiskState, EvidenceKind, RaftRole, Role, Stage,
+        continuity::FindingKind,
+        records::{
+            CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState,
+            HoldReason, LegalOpinion, ReviewTag, SampleItemState,
+        },
+        statistics::{Dimension, Figure},
+    };
+
+    use super::*;
+
+    #[test]
+    fn all_shown_values_have_a_chinese_name() {
+        let chinese = Language::first_of("zh");
+        macro_rules! check {
+            ($($kind:ty),+) => {$(
+                for value in <$kind>::ALL {
+                    assert!(!chinese.name(value.name()).is_ascii(), "{value}");
+                }
+            )+};
+        }
+        check!(CustodyEvent, DiskState, EvidenceKind, RaftRole, Role, Stage, FindingKind);
+        check!(CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState);
+        check!(HoldReason, LegalOpinion, ReviewTag, SampleItemState, Dimension, Figure);
+        assert_eq!(Language::ENGLISH.name("unit-head"), "Unit head");
+        assert_eq!(chinese.name("询问笔录"), "询问笔录");
+    }
+
+    #[test]
+    fn the_first_known_language_is_used() {
+        assert_eq!(Language::first_of("de, zh-CN;q=0.9, en;q=0.8").tag(), "zh-CN");
+        assert_eq!(Language::first_of("é,"), Language::ENGLISH);
+    }
 }

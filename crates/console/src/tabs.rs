@@ -58,49 +58,49 @@ impl Page {
     pub(crate) fn tabs(&self) -> Vec<TabGroup> {
         let (registers, keeps) = (self.may(Permission::Register), self.may(Permission::ReviewHold));
         let daily = [
-            ("/", "0", self.t("Home", "首页"), true),
-            ("/search", "1", self.t("Search", "检索"), true),
-            ("/cases", "", self.t("Cases", "案件"), !self.is_for_administrator()),
-            ("/upload", "8", self.t("Upload", "上传"), self.may_upload()),
-            ("/tasks", "2", self.t("Tasks", "待办"), true),
-            ("/grants", "3", self.t("Grants", "调阅"), self.may(Permission::Apply)),
-            ("/approvals", "9", self.t("Approvals", "审批"), self.approves()),
+            ("/", "0", self.t("tab-home"), true),
+            ("/search", "1", self.t("common-search"), true),
+            ("/cases", "", self.t("common-cases"), !self.is_for_administrator()),
+            ("/upload", "8", self.t("common-upload"), self.may_upload()),
+            ("/tasks", "2", self.t("tab-tasks"), true),
+            ("/grants", "3", self.t("tab-grants"), self.may(Permission::Apply)),
+            ("/approvals", "9", self.t("common-approvals"), self.approves()),
         ];
         let custody = [
-            ("/holds", "", self.t("Holds", "保全"), keeps),
-            ("/expiring", "", self.t("Expiring", "到期证据"), keeps),
+            ("/holds", "", self.t("tab-holds"), keeps),
+            ("/expiring", "", self.t("tab-expiring"), keeps),
             (
                 "/dispositions",
                 "",
-                self.t("Dispositions", "销毁"),
+                self.t("tab-dispositions"),
                 self.may(Permission::CancelDisposition),
             ),
         ];
         let supervision = [
-            ("/reviews", "4", self.t("Reviews", "抽查"), self.supervises()),
-            ("/statistics", "5", self.t("Statistics", "统计"), self.supervises()),
-            ("/log", "", self.t("Custody log", "保管记录"), self.looks_after_system()),
+            ("/reviews", "4", self.t("tab-reviews"), self.supervises()),
+            ("/statistics", "5", self.t("tab-statistics"), self.supervises()),
+            ("/log", "", self.t("common-custody-log"), self.looks_after_system()),
         ];
         let administration = [
-            ("/people", "", self.t("People", "人员"), registers),
-            ("/units", "", self.t("Units", "部门"), registers),
-            ("/recorders", "", self.t("Recorders", "记录仪"), self.may(Permission::Issue)),
-            ("/stations", "7", self.t("Stations", "采集站"), self.looks_after_system()),
-            ("/import", "", self.t("Import", "导入"), self.may(Permission::Issue)),
+            ("/people", "", self.t("tab-people"), registers),
+            ("/units", "", self.t("tab-units"), registers),
+            ("/recorders", "", self.t("tab-recorders"), self.may(Permission::Issue)),
+            ("/stations", "7", self.t("tab-stations"), self.looks_after_system()),
+            ("/import", "", self.t("tab-import"), self.may(Permission::Issue)),
             (
                 "/policy",
                 "",
-                self.t("Policy", "管理规则"),
+                self.t("common-policy"),
                 registers || self.role() == Some(Role::Auditor),
             ),
-            ("/cluster", "6", self.t("System status", "系统状态"), self.looks_after_system()),
-            ("/first-steps", "", self.t("First steps", "初始设置"), self.is_for_administrator()),
+            ("/cluster", "6", self.t("tab-system-status"), self.looks_after_system()),
+            ("/first-steps", "", self.t("tab-first-steps"), self.is_for_administrator()),
         ];
         let mut groups = vec![
             self.tab_group("", &daily),
-            self.tab_group(self.t("Custody", "保管"), &custody),
-            self.tab_group(self.t("Supervision", "监督"), &supervision),
-            self.tab_group(self.t("Manage", "管理"), &administration),
+            self.tab_group(self.t("tab-custody"), &custody),
+            self.tab_group(self.t("tab-supervision"), &supervision),
+            self.tab_group(self.t("tab-manage"), &administration),
         ];
         let all_fit = groups.iter().map(|it| it.tabs.len()).sum::<usize>() <= TABS_IN_A_ROW_MAX;
         for group in groups.iter_mut().filter(|it| all_fit || it.tabs.len() < 2) {

@@ -43,8 +43,7 @@ impl File {
     async fn of(console: &Console, actor: &Actor, form: &Form) -> Result<Self, Failure> {
         let size = form.required("size")?;
         if !(1..=EVIDENCE_BYTES_MAX).contains(&size) {
-            let english = "The file is empty or larger than 1 TiB. Choose another.";
-            return Err(Failure::said("size", english, "文件为空或超过 1 TiB，请另选文件。"));
+            return Err(Failure::said("size", "upload-wrong-size"));
         }
         let descriptor = describe(console, actor, form).await?;
         Ok(Self {
@@ -69,8 +68,7 @@ impl File {
                 opened => return opened,
             }
         }
-        let english = "This upload was cancelled too often. Change its description.";
-        Err(Failure::said("note", english, "此上传取消次数过多，请修改说明后再试。"))
+        Err(Failure::said("note", "upload-cancelled-too-often"))
     }
 }
 
@@ -97,11 +95,7 @@ async fn describe(console: &Console, actor: &Actor, form: &Form) -> Result<Descr
         let found = console.gateway.record(actor, RecordKind::Case, &id).await;
         let found = Failure::unless_rejected(found.map_err(Failure::from))?;
         let Some(Record::Case(case)) = found.map(|it| it.record) else {
-            return Err(Failure::said(
-                "case",
-                "No case that you may read has this number. Correct it, or leave it empty and assign the files later.",
-                "您有权查看的案件中没有此案号。请更正，或先留空、以后再归入案件。",
-            ));
+            return Err(Failure::said("case", "upload-unknown-case"));
         };
         descriptor.stage = Some(form.parse("stage")?.unwrap_or(case.stage));
         descriptor.case = Some(case.id);
@@ -131,11 +125,7 @@ pub(crate) async fn officers(
         });
         match (meant.next(), meant.next()) {
             (Some(only), None) => Ok(only.id.clone()),
-            _ => Err(Failure::said(
-                "officers",
-                "An officer is not registered, or several have this name. Type the full name or the certificate number.",
-                "有执法人员未登记或存在重名，请填写完整姓名或执法证号。",
-            )),
+            _ => Err(Failure::said("officers", "upload-unknown-officer")),
         }
     };
     let (mut numbers, mut seen) =

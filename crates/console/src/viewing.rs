@@ -89,8 +89,7 @@ impl Progress {
             Self::Running { percent } => json!({ "state": "running", "percent": percent }),
             Self::Sealed(file) => describe(file),
             Self::Failed { code } => {
-                let (english, chinese) = reason(code);
-                json!({ "state": "failed", "code": code, "reason": page.t(english, chinese) })
+                json!({ "state": "failed", "code": code, "reason": page.t(reason(code)) })
             }
         }
     }
@@ -106,64 +105,27 @@ pub(crate) fn describe(file: &DerivedFile) -> Value {
     })
 }
 
-/// Says why there is no viewing copy, in English and in Chinese.
-pub(crate) fn reason(code: &str) -> (&'static str, &'static str) {
+/// Returns the ID of the text that says why there is no viewing copy.
+pub(crate) fn reason(code: &str) -> &'static str {
     match code {
-        "no-worker" | "missing-program" | "unconfined" => (
-            "No server can convert it now. An administrator must start the media worker, which needs ffmpeg.",
-            "目前没有可用的转码服务，请联系管理员安装并启动。",
-        ),
-        "tool-fault" => (
-            "The software on the server lacks a part that this file needs, or has a fault. Ask an administrator to replace it, and try again.",
-            "服务器上的处理软件缺少该文件所需的组件，或发生故障。请联系管理员更换后重试。",
-        ),
-        "classification" | "turned-off" => (
-            "The policy does not let the server convert evidence of this classification. Two administrators can change that.",
-            "管理规则不允许为该密级的证据生成播放副本，须由两名管理员修改规则。",
-        ),
-        "unavailable" => (
-            "This access does not include a viewing copy. Ask for a new clip, or for the whole recording.",
-            "本次授权不含播放副本，请重新申请片段或完整记录。",
-        ),
-        "no-index" | "unrecoverable" => (
-            "The recording was cut off and has no index. Upload a complete recording of the same recorder with the same settings, and try again.",
-            "录制意外中断，文件缺少索引。请上传同一记录仪以相同设置拍摄的完整录像，然后重试。",
-        ),
-        "unrecognized" => (
-            "The server does not know this format either. It may need the player of its maker.",
-            "服务器也无法识别该格式，可能需要厂商的专用播放器。",
-        ),
-        "damaged" => (
-            "The file was damaged before it was sealed, and cannot be decoded.",
-            "文件在封存前已损坏，无法解码。",
-        ),
-        "unmappable" => (
-            "Its picture and sound cannot be put on one timeline, because its time stamps are out of order, it joins different recordings, a track begins very late, or it has more than eight sound tracks. Export it again from its recorder.",
-            "文件的时间戳错乱、由不同录像拼接而成、某条轨道开始得过晚，或音轨超过八条，无法对齐画面和声音。请从录制设备重新导出。",
-        ),
-        "upgrading" => (
-            "The copy for the editor can be made when all servers are upgraded.",
-            "所有服务器升级完成后，才能生成供脱敏使用的播放副本。",
-        ),
-        "no-picture" | "no-sound" => {
-            ("The file has neither picture nor sound.", "文件中没有画面和声音。")
-        }
-        "too-large" => ("Its picture is too large to convert.", "画面尺寸过大，无法转码。"),
-        "too-long" => ("It is too long to convert.", "记录时长过长，无法转码。"),
-        "crashed" => ("The decoder crashed on this file.", "解码程序处理该文件时崩溃。"),
-        "stalled" => {
-            ("The decoder made no progress on this file.", "解码程序处理该文件时停止响应。")
-        }
-        "out-of-memory" => ("Decoding it needs too much memory.", "解码该文件所需内存超出限制。"),
-        "worker-lost" => (
-            "The media worker stopped each time it converted this file.",
-            "转码服务在处理该文件时多次中断。",
-        ),
-        "destroyed" => ("The evidence was destroyed.", "该证据已销毁。"),
-        _ => (
-            "The server could not read the original or store the copy. If that happens again, tell your administrator.",
-            "服务器未能读取原件或保存副本。如再次出现，请报告管理员。",
-        ),
+        "no-worker" | "missing-program" | "unconfined" => "viewing-no-worker",
+        "tool-fault" => "viewing-tool-fault",
+        "classification" | "turned-off" => "viewing-classification",
+        "unavailable" => "viewing-unavailable",
+        "no-index" | "unrecoverable" => "viewing-no-index",
+        "unrecognized" => "viewing-unrecognized",
+        "damaged" => "viewing-damaged",
+        "unmappable" => "viewing-unmappable",
+        "upgrading" => "viewing-upgrading",
+        "no-picture" | "no-sound" => "viewing-no-picture",
+        "too-large" => "viewing-too-large",
+        "too-long" => "viewing-too-long",
+        "crashed" => "viewing-crashed",
+        "stalled" => "viewing-stalled",
+        "out-of-memory" => "viewing-out-of-memory",
+        "worker-lost" => "viewing-worker-lost",
+        "destroyed" => "viewing-destroyed",
+        _ => "viewing-failed",
     }
 }
 
@@ -208,10 +170,7 @@ impl Console {
         loop {
             match Progress::of_link(&access, &Form::default()) {
                 Progress::Sealed(_) => return Ok(access),
-                Progress::Failed { code } => {
-                    let (english, chinese) = reason(&code);
-                    return Err(Failure::said("link", english, chinese));
-                }
+                Progress::Failed { code } => return Err(Failure::said("link", reason(&code))),
                 _ if Instant::now() >= deadline => {
                     let message = "the viewing copy is still being made";
                     return Err(WireError::new(ErrorKind::Unavailable, message).into());

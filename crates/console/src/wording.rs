@@ -1,12 +1,13 @@
-//! Signed requests in plain words. The words come from the approval page, so that a person reads the
-//! same there and in the console.
+//! Signed requests in plain words. The approval page has the same words and their order, so that a
+//! person reads the same there and in the console.
 
 use std::sync::LazyLock;
 
 use custos_core::media::UtcOffset;
+use custos_texts::Language;
 use serde_json::Value;
 
-use crate::{language::Language, page::Page};
+use crate::page::Page;
 
 static WORDS: LazyLock<Value> = LazyLock::new(|| {
     let page = include_str!("../../../docs/verifiers/approve.html");
@@ -19,23 +20,6 @@ const TECHNICAL: [&str; 5] = ["command", "etag", "blake3", "code_key", "invitati
 
 /// The ledger puts this in place of the reasons in a record that is classified above its reader.
 pub(crate) const WITHHELD: &str = "(classified)";
-
-/// Words that the console has instead, because its forms use them: table, name, English and Chinese.
-const OWN_WORDS: [[&str; 4]; 8] = [
-    ["fields", "full_name", "Full name", "姓名"],
-    ["fields", "user_name", "User name", "用户名"],
-    ["fields", "id", "ID", "编号"],
-    ["fields", "clearance", "May read up to", "可查阅的最高密级"],
-    ["fields", "utc_offset_minutes", "Time zone", "时区"],
-    ["fields", "mib_per_day", "MiB a day", "每日上限（MiB）"],
-    [
-        "reasons",
-        "touches liberty or major property",
-        "Touches liberty or major property",
-        "涉及人身自由或重大财产",
-    ],
-    ["reasons", "no case file accounts for it", "No case file accounts for it", "没有对应的案卷"],
-];
 
 /// Replaces the IDs of the people and units that a request refers to with their names.
 pub(crate) fn with_names(page: &Page, mut value: Value) -> Value {
@@ -88,9 +72,9 @@ pub(crate) struct Wording(pub(crate) Language);
 
 impl Wording {
     fn find(self, table: &str, name: &str) -> Option<&'static str> {
-        let own = OWN_WORDS.iter().find(|it| it[..2] == [table, name]);
-        let own = own.map(|it| self.0.choose(it[2], it[3]));
-        own.or_else(|| WORDS[table][name][self.0.choose(0, 1)].as_str())
+        let separator = if table == "reasons" { ' ' } else { '_' };
+        let id = format!("signed-{table}-{}", name.replace(separator, "-"));
+        self.0.has(&id).then(|| self.0.t(&id))
     }
 
     fn word(self, table: &str, name: &str) -> String {
@@ -160,7 +144,8 @@ impl Wording {
     }
 
     pub(crate) fn text(self, name: &str, value: &Value) -> String {
-        let [comma, colon, semicolon] = self.0.choose([", ", ": ", "; "], ["、", "：", "；"]);
+        let [comma, colon, semicolon] =
+            ["list-separator", "label-separator", "clause-separator"].map(|id| self.0.t(id));
         match value {
             Value::Array(items) => {
                 Vec::from_iter(items.iter().map(|it| self.text(name, it))).join(comma)
@@ -169,9 +154,7 @@ impl Wording {
                 let member = |(name, it)| self.word("fields", name) + colon + &self.text(name, it);
                 Vec::from_iter(members(value).map(member)).join(semicolon)
             }
-            Value::String(text) if text == WITHHELD => {
-                self.0.choose(WITHHELD, "（涉密）").to_owned()
-            }
+            Value::String(text) if text == WITHHELD => self.0.t("reason-withheld").to_owned(),
             Value::String(text) if is_listed("choices", name) => self.word("values", text),
             // The approval page asks for the key, and must get it from its holder.
             Value::String(text) if name == "key" => text.chars().take(15).chain(['…']).collect(),
@@ -214,7 +197,21 @@ mod tests {
 
     use super::*;
 
-    const CHINESE: Wording = Wording(Language::Chinese);
+    fn chinese() -> Wording {
+        Wording(Language::first_of("zh"))
+    }
+
+    #[test]
+    fn the_approval_page_has_the_same_words() {
+        // For these, the console has the labels of its forms.
+        let own = ["id", "clearance", "utc_offset_minutes", "mib_per_day"];
+        for table in ["commands", "warnings", "fields", "values"] {
+            for (name, words) in WORDS[table].as_object().expect("a table") {
+                let found = [Wording(Language::ENGLISH), chinese()].map(|it| it.find(table, name));
+                assert!(json!(found) == *words || own.contains(&&**name), "{name}: {found:?}");
+            }
+        }
+    }
 
     /// A test of the ledger keeps that table of the manual complete.
     #[test]
@@ -226,8 +223,7 @@ mod tests {
         assert!(rows.len() > 30);
         let names = rows.iter().flat_map(|it| it.split('`').skip(1).step_by(2).enumerate());
         let table = |at| if at == 0 { "commands" } else { "fields" };
-        let missing: Vec<_> =
-            names.filter(|it| CHINESE.find(table(it.0), it.1).is_none()).collect();
+        let missing: Vec<_> = names.filter(|it| WORDS[table(it.0)][it.1].is_null()).collect();
         assert_eq!(missing, [], "add them to docs/verifiers/approve.html");
     }
 
@@ -235,7 +231,8 @@ mod tests {
     fn the_policy_has_chinese_words() {
         let policy = RecordsPolicy::standard();
         let request = json!({ "policy": policy, "settings": PolicySettings::standard() });
-        let lines = CHINESE.lines(&request, &Value::Null).into_iter().map(|it| it.label + &it.text);
+        let lines =
+            chinese().lines(&request, &Value::Null).into_iter().map(|it| it.label + &it.text);
         let english: Vec<_> =
             lines.filter(|it| it.contains(|c: char| c.is_ascii_lowercase())).collect();
         assert!(english.is_empty(), "{english:#?}");
@@ -246,7 +243,7 @@ mod tests {
         let old =
             json!({ "person": { "id": "auditor", "role": "officer", "certificate_no": "7" } });
         let new = json!({ "person": { "id": "auditor", "role": "auditor", "title": "李娜" } });
-        let lines = CHINESE.lines(&new, &old);
+        let lines = chinese().lines(&new, &old);
         assert_eq!(
             Vec::from_iter(lines.iter().map(|it| (&*it.text, it.before.as_deref()))),
             [

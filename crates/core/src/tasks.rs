@@ -6,57 +6,23 @@ use serde::Serialize;
 
 use crate::{EvidenceId, Timestamp, named::named_enum};
 
-macro_rules! work_lists {
-    ($($name:ident = $text:literal, $title:expr, $time_title:expr;)+) => {
-        named_enum!(
-            /// A list of tasks.
-            #[non_exhaustive]
-            WorkList { $($name = $text),+ }
-        );
-
-        impl WorkList {
-            /// Returns its title in English and Chinese.
-            #[must_use]
-            pub fn title(self) -> [&'static str; 2] {
-                match self { $(Self::$name => $title),+ }
-            }
-
-            /// Returns what [`Task::time`] means, in English and Chinese.
-            #[must_use]
-            pub fn time_title(self) -> [&'static str; 2] {
-                match self { $(Self::$name => $time_title),+ }
-            }
-        }
-    };
-}
-
-const SEALED: [&str; 2] = ["Sealed", "封存时间"];
-const REQUESTED: [&str; 2] = ["Requested", "申请时间"];
-
-work_lists! {
-    Undescribed = "undescribed",
-        ["Evidence in a case without time, place or officers", "缺少时间、地点或执法人员的案件证据"], SEALED;
-    DoubtfulMatches = "doubtful-matches",
-        ["Doubtful matches with dispatch lists", "派警记录匹配待确认"], SEALED;
-    Important = "important",
-        ["Marked as important: decide on a hold", "重点标记：待决定是否保全"], SEALED;
-    HeldWithoutCopy = "held-without-copy",
-        ["Held evidence without a good copy", "尚无完好副本的保全证据"], SEALED;
-    MediaToCheck = "media-to-check",
-        ["Media to check or replace", "待检测或更换的介质"], ["Due", "处理期限"];
-    EvidenceToDeclassify = "evidence-to-declassify",
-        ["Evidence whose lower classification waits for approval", "待批准降低密级的证据"], REQUESTED;
-    CasesToDeclassify = "cases-to-declassify",
-        ["Cases whose lower classification waits for approval", "待批准降低密级的案件"], REQUESTED;
-    Redactions = "redactions",
-        ["Redacted copies to make, release or deliver", "待制作、复核或交付的脱敏副本"], ["Answer due", "答复期限"];
-    RedactionsToCheck = "redactions-to-check",
-        ["Older redactions whose masks can be misplaced", "遮挡可能错位、须重新核对的脱敏事项"], ["Released", "放行时间"];
-    OfficerConflicts = "officer-conflicts",
-        ["Files that name another officer than the camera's holder", "文件所记人员与记录仪领用人不符"], SEALED;
-    AttributionsToApprove = "attributions-to-approve",
-        ["Attributions that wait for a second person", "待第二人批准的归属认定"], REQUESTED;
-}
+named_enum!(
+    /// A list of tasks. The catalogues have its title as `work-list-NAME`, and the meaning of
+    /// [`Task::time`] as `work-list-NAME-time`.
+    WorkList {
+        Undescribed = "undescribed",
+        DoubtfulMatches = "doubtful-matches",
+        Important = "important",
+        HeldWithoutCopy = "held-without-copy",
+        MediaToCheck = "media-to-check",
+        EvidenceToDeclassify = "evidence-to-declassify",
+        CasesToDeclassify = "cases-to-declassify",
+        Redactions = "redactions",
+        RedactionsToCheck = "redactions-to-check",
+        OfficerConflicts = "officer-conflicts",
+        AttributionsToApprove = "attributions-to-approve",
+    }
+);
 
 /// Something that a person must do. It ends with its cause.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]

@@ -24,11 +24,7 @@ impl Attempts {
         }
         let count = counts.entry(address.network()).or_default();
         if *count >= FAILURES_PER_MINUTE_MAX {
-            return Err(Failure::said(
-                "address",
-                "Too many attempts have come from this computer. Wait a minute.",
-                "此计算机尝试次数过多，请一分钟后再试。",
-            ));
+            return Err(Failure::said("address", "sign-in-too-many-attempts"));
         }
         *count += 1;
         Ok(())

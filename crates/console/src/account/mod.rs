@@ -3,6 +3,7 @@
 
 mod attempts;
 mod password;
+pub(crate) mod trust;
 
 use std::fmt::Write;
 
@@ -91,12 +92,7 @@ async fn account_page(
 
 async fn open_invitation(console: &Console, form: &Form) -> Result<Invited, Failure> {
     let invited = console.gateway.invitation(&form.text("secret")).await?;
-    Some(invited).filter(|it| it.is_open).ok_or(Failure::said(
-        "secret",
-        "This invitation was used, has expired or was cancelled. Check that the link is complete. If it \
-         is, and you have not used it, tell an administrator, and ask for a new one.",
-        "此邀请已被使用、已过期或已被取消。请先核对链接是否完整。如果链接完整且不是您本人使用的，请告知管理员并索取新的邀请。",
-    ))
+    Some(invited).filter(|it| it.is_open).ok_or(Failure::said("secret", "account-invitation-ended"))
 }
 
 async fn describe_invitation(
@@ -278,6 +274,6 @@ async fn change(
     let proof = proof(&console, &form, name, Purpose::Change, &browser).await?;
     let command = AccountCommand::ChangeCredentials(ChangeCredentials { proof, change });
     console.gateway.submit_for_browser(&viewer.actor, browser, command).await?;
-    let message = page.t("Saved. Your other sessions have ended.", "已保存，您的其他会话已退出。");
+    let message = page.t("account-saved-sessions-ended");
     Ok(to_json(&json!({ "message": message })))
 }

@@ -53,20 +53,16 @@ pub(super) fn check(password: &str, repeated: &str, name: &str) -> Result<(), Fa
     let password = normalized(password);
     let rest = password.to_lowercase().replace(&name.to_lowercase(), "");
     let rest = COMMON.iter().fold(rest, |rest, common| rest.replace(common, ""));
-    let (field, english, chinese) = if !CHARS.contains(&password.chars().count()) {
-        ("new_password", "The password needs 12 to 256 characters.", "密码须为 12 至 256 个字符。")
+    let (field, id) = if !CHARS.contains(&password.chars().count()) {
+        ("new_password", "password-wrong-length")
     } else if rest.chars().collect::<BTreeSet<_>>().len() < DIFFERENT_CHARS_MIN {
-        (
-            "new_password",
-            "This password is easy to guess. Take several unrelated words.",
-            "此密码太容易被猜到，建议使用几个互不相关的词。",
-        )
+        ("new_password", "password-guessable")
     } else if password != normalized(repeated) {
-        ("repeated", "The two passwords differ.", "两次输入的密码不一致。")
+        ("repeated", "password-mistyped")
     } else {
         return Ok(());
     };
-    Err(Failure::said(field, english, chinese))
+    Err(Failure::said(field, id))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use axum::{
     routing::{get, post},
 };
 
-use super::{import, log, policy, recorders};
+use super::{directory::recorders, import, log, policy};
 use crate::Console;
 
 pub(crate) fn routes() -> Router<Console> {

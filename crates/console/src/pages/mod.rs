@@ -1,53 +1,22 @@
-//! The screens: one handler and one template for each.
+//! The screens: one handler and one template for each, in folders by topic, as in `templates/`.
 
 pub(crate) mod administration;
-mod agency;
-mod approval_keys;
 pub(crate) mod approvals;
-mod attribution;
-mod bulk;
-pub(crate) mod case;
-mod case_forms;
 pub(crate) mod cases;
 pub(crate) mod cluster;
-mod copies;
-mod corrections;
-mod directory;
-pub(crate) mod dispositions;
-mod entry;
+pub(crate) mod directory;
 pub(crate) mod evidence;
-pub(crate) mod expiring;
-pub(crate) mod findings;
-pub(crate) mod first_steps;
-pub(crate) mod grant;
+pub(crate) mod filing;
 pub(crate) mod grants;
-pub(crate) mod help;
-pub(crate) mod holds;
-pub(crate) mod home;
 mod import;
-mod item;
 mod log;
-pub(crate) mod package_contents;
-pub(crate) mod people;
 mod picker;
 mod policy;
-pub(crate) mod precautions;
-mod recorders;
 pub(crate) mod redaction;
-pub(crate) mod reviews;
-mod roles;
-pub(crate) mod search;
-pub(crate) mod share;
-pub(crate) mod side_by_side;
-mod spoken;
-pub(crate) mod stations;
-pub(crate) mod statistics;
+pub(crate) mod retention;
+pub(crate) mod start;
 mod submission;
-pub(crate) mod tasks;
-pub(crate) mod transcript;
-pub(crate) mod trust;
-pub(crate) mod units;
-pub(crate) mod upload;
+pub(crate) mod supervision;
 
 use axum::{extract::FromRequestParts, http::request::Parts};
 use custos_core::{
@@ -115,7 +84,7 @@ impl Visit {
 
 /// What the viewer may do with a record. A screen has buttons only for that.
 #[derive(Clone)]
-struct Permissions(Vec<Permission>);
+pub(crate) struct Permissions(Vec<Permission>);
 
 impl Permissions {
     fn has(&self, permission: Permission) -> bool {

@@ -10,6 +10,7 @@ use custos_core::{
     reference::{ReferenceKind, is_alike},
 };
 use custos_ledger::finding::{FindRecords, FoundRecords};
+use custos_texts::text;
 use serde_json::{Value, json};
 
 use super::Visit;
@@ -18,12 +19,12 @@ use crate::{failure::Failure, links::to_json, page::Page};
 const CHOICES_MAX: usize = 20;
 
 impl Visit {
-    pub(super) async fn find_records(&self, query: FindRecords) -> Result<FoundRecords, Failure> {
+    pub(crate) async fn find_records(&self, query: FindRecords) -> Result<FoundRecords, Failure> {
         Ok(self.console.gateway.find_records(&self.actor, query).await?)
     }
 
     /// Returns the custodians of a unit and of those above it who fit a text, the nearest first.
-    pub(super) async fn custodians_for(
+    pub(crate) async fn custodians_for(
         &self,
         unit: &str,
         text: &str,
@@ -51,7 +52,7 @@ impl Visit {
     }
 
     /// A developer, and an administrator during the setup, have no record.
-    pub(super) async fn own_record(&self) -> Result<Option<Person>, Failure> {
+    pub(crate) async fn own_record(&self) -> Result<Option<Person>, Failure> {
         let name = RecordName { kind: RecordKind::Person, id: self.actor.name.clone() };
         Ok(match self.read(name).await?.map(|it| it.record) {
             Some(Record::Person(person)) => Some(person),
@@ -60,7 +61,7 @@ impl Visit {
     }
 }
 
-pub(super) async fn suggest(visit: Visit) -> Result<Response, Failure> {
+pub(crate) async fn suggest(visit: Visit) -> Result<Response, Failure> {
     let Visit { page, query, .. } = &visit;
     let kind = ReferenceKind::from_name(&query.text("kind")).ok_or_else(Failure::not_found)?;
     let mut wanted = FindRecords::of(kind.record_kind().unwrap_or(RecordKind::Person));
@@ -72,17 +73,12 @@ pub(super) async fn suggest(visit: Visit) -> Result<Response, Failure> {
     let text = query.text("text");
     let choices = found.items.iter().filter_map(|it| choice(page, kind, &it.record, &text));
     let summary = match found.total {
-        0 if query.has("org_unit") && text.is_empty() => page.t(
-            "This unit has no custodian, and neither has any above it. Ask an administrator to add one.",
-            "该部门及其上级都没有保管员，请联系管理员添加。",
-        ),
-        0 => page.t("Nothing matches.", "没有匹配项。"),
-        total if total > found.items.len() as u64 => {
-            page.t("Matches: {}. Type more to narrow them.", "共 {} 项，继续输入可缩小范围。")
-        }
-        _ => page.t("Matches: {}", "共 {} 项"),
+        0 if query.has("org_unit") && text.is_empty() => "picker-no-custodian",
+        0 => "picker-nothing-matches",
+        total if total > found.items.len() as u64 => "picker-many-matches",
+        _ => "picker-matches",
     };
-    let summary = summary.replace("{}", &found.total.to_string());
+    let summary = text!(page.language, summary, count = found.total);
     Ok(to_json(&json!({ "choices": Vec::from_iter(choices), "summary": summary })))
 }
 
@@ -142,7 +138,7 @@ fn choice(page: &Page, kind: ReferenceKind, record: &Record, typed: &str) -> Opt
             (Some(name.clone()), [it.certificate_no.clone(), Some(role), Some(unit)])
         }
         Record::OrgUnit(it) => {
-            let title = page.language.unit_title(&it.id, &it.title).to_owned();
+            let title = page.unit_title(&it.id, &it.title).to_owned();
             (Some(title), [it.parent.as_ref().map(|it| page.unit(it)), None, None])
         }
         Record::Recorder(it) => {

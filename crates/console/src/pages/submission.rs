@@ -5,7 +5,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
-use custos_core::records::{AnyCommand, Record, RecordKind, RecordName};
+use custos_core::records::{Record, RecordKind, RecordName, RecordsCommand};
 use serde_json::{Value, json};
 
 use super::Visit;
@@ -22,8 +22,8 @@ const SECRET_CHARS_MIN: usize = 22;
 
 /// Its handler runs twice, before and after the browser signs, and must build the same commands.
 pub(crate) struct Submission {
-    pub(super) visit: Visit,
-    pub(super) form: Form,
+    pub(crate) visit: Visit,
+    pub(crate) form: Form,
 }
 
 impl FromRequest<Console> for Submission {
@@ -40,22 +40,25 @@ impl FromRequest<Console> for Submission {
 
 impl Submission {
     /// Executes a command on the `revision` that the form shows, and says what has happened.
-    pub(super) async fn save(&self, command: impl Into<AnyCommand>) -> Result<Response, Failure> {
+    pub(crate) async fn save(
+        &self,
+        command: impl Into<RecordsCommand>,
+    ) -> Result<Response, Failure> {
         self.save_all(vec![(command.into(), self.form.parse("revision")?)]).await
     }
 
-    pub(super) async fn save_all(
+    pub(crate) async fn save_all(
         &self,
-        commands: Vec<(AnyCommand, Option<u32>)>,
+        commands: Vec<(RecordsCommand, Option<u32>)>,
     ) -> Result<Response, Failure> {
         let page = &self.visit.page;
         self.send(commands, |it| json!({ "message": signing::confirmation(page, it) })).await
     }
 
     /// Executes commands, each on its revision. `respond` gets the records that they have changed.
-    pub(super) async fn send(
+    pub(crate) async fn send(
         &self,
-        commands: Vec<(AnyCommand, Option<u32>)>,
+        commands: Vec<(RecordsCommand, Option<u32>)>,
         respond: impl FnOnce(&[Record]) -> Value,
     ) -> Result<Response, Failure> {
         let viewer = self.visit.page.viewer.as_ref().ok_or(Failure::SignedOut)?;
@@ -66,12 +69,12 @@ impl Submission {
     }
 
     /// Returns the random field `secret`, which the browser has filled.
-    pub(super) fn secret(&self) -> Result<String, Failure> {
+    pub(crate) fn secret(&self) -> Result<String, Failure> {
         let secret = self.form.optional("secret").filter(|it| it.len() >= SECRET_CHARS_MIN);
         secret.ok_or(Failure::CrossSite)
     }
 
-    pub(super) async fn existing(
+    pub(crate) async fn existing(
         &self,
         kind: RecordKind,
         id: &str,

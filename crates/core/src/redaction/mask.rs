@@ -24,17 +24,6 @@ impl MaskKind {
     pub fn has_key_frames(self) -> bool {
         matches!(self, Self::Face | Self::Area)
     }
-
-    /// Returns what it withholds, in English and Chinese.
-    #[must_use]
-    pub fn title(self) -> [&'static str; 2] {
-        match self {
-            Self::Face => ["Face", "人脸"],
-            Self::Area => ["Part of the picture", "局部画面"],
-            Self::Picture => ["Whole picture", "整个画面"],
-            Self::Mute => ["Sound", "声音"],
-        }
-    }
 }
 
 named_enum!(
@@ -61,19 +50,6 @@ impl MaskReason {
             Self::TradeSecret => Setting::RedactForTradeSecret,
             Self::StateSecret => Setting::RedactForStateSecret,
             Self::Enforcement => Setting::RedactForEnforcement,
-        }
-    }
-
-    /// Returns what the recipient reads, in English and Chinese.
-    #[must_use]
-    pub fn title(self) -> [&'static str; 2] {
-        match self {
-            Self::Privacy => ["Privacy of another person", "他人个人隐私"],
-            Self::Minor => ["Protection of a minor", "保护未成年人"],
-            Self::Witness => ["Protection of a witness or informant", "保护证人或举报人"],
-            Self::TradeSecret => ["Trade secret", "商业秘密"],
-            Self::StateSecret => ["State secret", "国家秘密"],
-            Self::Enforcement => ["Confidential enforcement work", "执法工作秘密"],
         }
     }
 }

@@ -9,6 +9,7 @@ use custos_core::{
     tasks::{Task, WorkList},
 };
 use custos_gateway_client::{Client, ClientError, Pages};
+use custos_texts::Language;
 use custos_wire::v1::{
     ArchiveFilter, ListCasesRequest, ListDispositionsRequest, ListEvidenceRequest,
     ListFindingsRequest, ListGrantsRequest, ListHoldsRequest, ListRecordersRequest,
@@ -72,7 +73,8 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
                     page
                 });
                 let items = unless_skipped(console, args, list, printer.read(pages.boxed()).await)?;
-                printer.print(list, tasks.title()[0], &items, |it| task_row(tasks, it))?;
+                let title = Language::ENGLISH.t(&format!("work-list-{tasks}"));
+                printer.print(list, title, &items, |it| task_row(tasks, it))?;
             }
             TaskList::Tasks(_) if args.list.is_none() => {}
             TaskList::Tasks(tasks) => {
@@ -82,7 +84,7 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
             TaskList::Findings => {
                 let filter = SearchFilter {
                     org_unit,
-                    findings: FindingKind::ALL.to_vec(),
+                    findings: FindingKind::all_general(),
                     ..SearchFilter::default()
                 };
                 let items = printer.read(find::findings(client, &filter, page_size)).await;
@@ -110,6 +112,7 @@ pub(super) async fn run(session: &Session<'_>, args: &TasksArgs) -> Result<()> {
 }
 
 fn task_row(list: WorkList, task: &Task) -> Row {
+    let time_title = Language::ENGLISH.t(&format!("work-list-{list}-time"));
     let mut row = vec![
         left(task.kind.to_uppercase(), &task.id),
         left("UNIT", task.org_unit.as_ref().or_dash()),
@@ -117,7 +120,7 @@ fn task_row(list: WorkList, task: &Task) -> Row {
     row.extend((task.kind != "case").then(|| left("CASE", task.case.as_ref().or_dash())));
     row.extend([
         left("PERSON", task.person.as_ref().or_dash()),
-        left(list.time_title()[0].to_uppercase(), task.time.or_dash()),
+        left(time_title.to_uppercase(), task.time.or_dash()),
         left("CAUSE", table::joined(&task.causes, ", ")),
         left("DETAIL", &task.detail),
     ]);

@@ -4,8 +4,9 @@ use bytes::Bytes;
 use custos_core::{Calendar, Timestamp, filing::LINES_MAX};
 use custos_exchange::{dispatch, import::Fault};
 use custos_ledger::{LedgerQuery, filing::CheckLines};
+use custos_texts::text;
 
-use super::{Preview, Verdict, Visit};
+use super::{Preview, Verdict, Visit, reasons};
 use crate::failure::Failure;
 
 /// The ledger limits the evidence that one command can affect, so the browser sends few lines at once.
@@ -35,15 +36,16 @@ pub(super) async fn judge(
         let verdicts = visit.read(CheckLines { lines }).await?.verdicts;
         for ((number, line), verdict) in part.iter().zip(verdicts) {
             if let Some(reason) = verdict.problem {
-                let fault = Fault { line: *number, column: None, reason };
+                let kind = reasons::kind_of_field(verdict.problem_field.as_deref());
+                let fault = Fault { line: *number, ..kind.because(reason) };
                 preview.report(Verdict::Rejected, &line.case, fault);
             } else if verdict.rule.is_some() {
                 preview.add(Verdict::Same, *number, &line.case, String::new());
             } else {
                 let officer = page.officers(std::slice::from_ref(&line.officer));
                 let (from, until, count) = (local(line.from), local(line.until), verdict.matching);
-                let items = page.t("items in this period: ", "该时段已有证据：");
-                let text = format!("{officer} · {from} – {until} · {items}{count}");
+                let items = text!(page.language, "import-items-in-period", count);
+                let text = format!("{officer} · {from} – {until} · {items}");
                 preview.add(Verdict::Added, *number, &line.case, text);
                 new.push(line.clone());
             }

@@ -3,6 +3,7 @@
 //! what was shown.
 
 mod dispatch;
+mod reasons;
 mod records;
 mod words;
 
@@ -13,8 +14,9 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use custos_core::records::{CreateDispatchRules, Record};
-use custos_exchange::import::{Fault, ImportKind, NoTable};
+use custos_exchange::import::{Fault, FaultKind, ImportKind};
 use custos_ledger::{Query, filing::FilingQuery, tokens::Permission};
+use custos_texts::{Language, text};
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
@@ -123,11 +125,17 @@ impl Preview<'_> {
     }
 
     /// Line 0 stands for the whole file.
-    fn report(&mut self, verdict: Verdict, name: &str, Fault { line, column, reason }: Fault) {
+    fn report(&mut self, verdict: Verdict, name: &str, fault: Fault) {
         let page = self.page;
-        let column = column.map(|it| self.kind.column(page, &it).to_owned() + page.t(": ", "："));
-        let text = column.unwrap_or_default() + &words::reason(page.language, &reason);
-        self.add(verdict, line, name, text).detail = page.language.choose(String::new(), reason);
+        let reason = reasons::of_fault(page.language, &fault);
+        let text = match fault.column.as_ref().map(|name| self.kind.column(page, name)) {
+            Some(column) => text!(page.language, "import-fault-in-column", column, reason),
+            None => reason,
+        };
+        let row = self.add(verdict, fault.line, name, text);
+        if page.language != Language::ENGLISH {
+            row.detail = fault.reason;
+        }
     }
 
     /// Returns whether the file has no faults, so that its lines can be judged.
@@ -135,17 +143,12 @@ impl Preview<'_> {
         &mut self,
         lines: usize,
         faults: Vec<Fault>,
-        warnings: Vec<String>,
+        warnings: Vec<Fault>,
     ) -> Result<bool, Failure> {
         if lines + faults.len() > LINES_MAX {
             return Err(too_large());
         }
-        for warning in warnings {
-            let numbered = warning.strip_prefix("line ").and_then(|it| it.split_once(": "));
-            let (line, reason) = numbered.unwrap_or(("", &warning));
-            let (line, reason) = (line.parse().unwrap_or(0), reason.to_owned());
-            self.report(Verdict::Doubtful, "", Fault { line, column: None, reason });
-        }
+        warnings.into_iter().for_each(|it| self.report(Verdict::Doubtful, "", it));
         let is_sound = faults.is_empty();
         faults.into_iter().for_each(|it| self.report(Verdict::Faulty, "", it));
         Ok(is_sound)
@@ -154,17 +157,15 @@ impl Preview<'_> {
     /// Parses a file on another thread, or reports why it has no table.
     async fn parse<T: Send + 'static>(
         &mut self,
-        parse: impl FnOnce() -> Result<T, NoTable> + Send + 'static,
+        parse: impl FnOnce() -> Result<T, Fault> + Send + 'static,
     ) -> Option<T> {
         let turn = READING.acquire().await;
         let parsed = tokio::task::spawn_blocking(move || {
             let _turn = turn;
-            parse().map_err(|it| it.to_string())
+            parse()
         });
-        let parsed = parsed.await.unwrap_or_else(|it| Err(it.to_string()));
-        let report =
-            |reason| self.report(Verdict::Faulty, "", Fault { line: 0, column: None, reason });
-        parsed.map_err(report).ok()
+        let parsed = parsed.await.unwrap_or_else(|it| Err(FaultKind::Other.because(it)));
+        parsed.map_err(|fault| self.report(Verdict::Faulty, "", fault)).ok()
     }
 
     /// A batch travels as the query that previews it.
@@ -183,11 +184,7 @@ impl Preview<'_> {
 }
 
 fn too_large() -> Failure {
-    Failure::said(
-        "file",
-        "A file can have at most 4 MiB and 20,000 lines. Divide it.",
-        "文件不能超过 4 MiB 或 20000 行，请拆分后导入。",
-    )
+    Failure::said("file", "import-too-large")
 }
 
 #[derive(Template)]

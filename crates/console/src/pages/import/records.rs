@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use custos_core::{
     ErrorKind, LogIndex,
-    records::{AnyCommand, Record, RecordKind, RecordList, Revision},
+    records::{Record, RecordKind, RecordList, RecordsCommand, Revision},
 };
 use custos_exchange::import::{
     self, Difference, ImportKind, Importer, Mode, Outcome, Planned, Records, Step,
@@ -15,6 +15,7 @@ use custos_ledger::{
     Query,
     preview::{self, PreviewImport},
 };
+use custos_texts::text;
 use custos_wire::WireError;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -48,7 +49,7 @@ impl Records for Reading<'_> {
 
     async fn execute(
         &self,
-        _: AnyCommand,
+        _: RecordsCommand,
         _: Option<&Revision>,
     ) -> Result<(LogIndex, Option<Revision>), Failure> {
         Err(WireError::new(ErrorKind::Internal, "a preview executes nothing").into())
@@ -60,15 +61,15 @@ impl Records for Reading<'_> {
 }
 
 /// Returns the field with which a command names a unit or a person.
-fn reference(command: &mut AnyCommand, kind: RecordKind) -> Option<&mut String> {
+fn reference(command: &mut RecordsCommand, kind: RecordKind) -> Option<&mut String> {
     let (unit, person) = match command {
-        AnyCommand::UpdateOrgUnit(it) => (it.org_unit.parent.as_mut(), None),
-        AnyCommand::UpdatePerson(it) => (Some(&mut it.person.org_unit), None),
-        AnyCommand::UpdateStation(it) => (Some(&mut it.station.org_unit), None),
-        AnyCommand::UpdateRecorder(it) => {
+        RecordsCommand::UpdateOrgUnit(it) => (it.org_unit.parent.as_mut(), None),
+        RecordsCommand::UpdatePerson(it) => (Some(&mut it.person.org_unit), None),
+        RecordsCommand::UpdateStation(it) => (Some(&mut it.station.org_unit), None),
+        RecordsCommand::UpdateRecorder(it) => {
             (Some(&mut it.recorder.org_unit), it.recorder.issued_to.as_mut())
         }
-        AnyCommand::CreateCase(it) => (Some(&mut it.org_unit), Some(&mut it.custodian)),
+        RecordsCommand::CreateCase(it) => (Some(&mut it.org_unit), Some(&mut it.custodian)),
         _ => (None, None),
     };
     if kind == RecordKind::OrgUnit { unit } else { person }
@@ -83,7 +84,7 @@ async fn resolve_names(
     if lines.iter_mut().all(|it| reference(&mut it.command, kind).is_none()) {
         return Ok(());
     }
-    let units = lines.iter().filter(|it| matches!(it.command, AnyCommand::UpdateOrgUnit(_)));
+    let units = lines.iter().filter(|it| matches!(it.command, RecordsCommand::UpdateOrgUnit(_)));
     let mut ids: HashSet<_> = units.map(|it| it.id.clone()).collect();
     let mut named: HashMap<String, Vec<String>> = HashMap::new();
     for found in visit.every(kind).await? {
@@ -119,13 +120,13 @@ impl Preview<'_> {
         }
     }
 
-    fn describe_new(&self, kind: ImportKind, command: &AnyCommand) -> String {
+    fn describe_new(&self, kind: ImportKind, command: &RecordsCommand) -> String {
         let mut values = match command {
-            AnyCommand::UpdateOrgUnit(it) => json!(it.org_unit),
-            AnyCommand::UpdatePerson(it) => json!(it.person),
-            AnyCommand::UpdateStation(it) => json!(it.station),
-            AnyCommand::UpdateRecorder(it) => json!(it.recorder),
-            AnyCommand::CreateCase(it) => json!({
+            RecordsCommand::UpdateOrgUnit(it) => json!(it.org_unit),
+            RecordsCommand::UpdatePerson(it) => json!(it.person),
+            RecordsCommand::UpdateStation(it) => json!(it.station),
+            RecordsCommand::UpdateRecorder(it) => json!(it.recorder),
+            RecordsCommand::CreateCase(it) => json!({
                 "case_type": it.case_type, "org_unit": it.org_unit, "title": it.title,
                 "location": it.location, "officers": it.officers, "custodian": it.custodian,
                 "classification": it.classification,
@@ -135,7 +136,7 @@ impl Preview<'_> {
         values["unit"] = values["org_unit"].take();
         let texts = kind.columns()[1..].iter().filter_map(|column| match &values[*column] {
             Value::Null | Value::Bool(true) => None,
-            Value::Bool(false) => Some(self.page.t("Inactive", "停用").to_owned()),
+            Value::Bool(false) => Some(self.page.t("import-inactive").to_owned()),
             value => Some(self.value(column, value)),
         });
         Vec::from_iter(texts).join(" · ")
@@ -144,10 +145,8 @@ impl Preview<'_> {
     fn describe_change(&self, it: &Difference) -> String {
         let (page, [old, new]) =
             (self.page, [&it.old, &it.new].map(|one| self.value(it.column, one)));
-        let doubt = page
-            .t(" (a spreadsheet may have dropped the zeros)", "（开头的零可能被表格软件去掉了）");
-        let doubt = if it.has_lost_zeros() { doubt } else { "" };
-        format!("{}{}{old} → {new}{doubt}", self.kind.column(page, it.column), page.t(": ", "："))
+        let id = if it.has_lost_zeros() { "import-change-lost-zeros" } else { "import-change" };
+        text!(page.language, id, column = self.kind.column(page, it.column), old, new)
     }
 
     fn reject(&mut self, line: &Planned, failure: Failure) {
@@ -155,14 +154,8 @@ impl Preview<'_> {
         let is_unknown = error.kind == ErrorKind::NotFound
             || failure.is(custos_core::RejectionCode::InvalidReference);
         let text = match error.field.as_deref().filter(|_| is_unknown) {
-            Some("org_unit" | "parent") => self.page.t(
-                "No active unit has this name, or several have it. Add the unit first, or write its ID.",
-                "该部门不存在、已停用或有重名。请先添加部门，或填写部门编号。",
-            ),
-            Some("issued_to" | "custodian") => self.page.t(
-                "No suitable person has this name, or several have it. Write the user name.",
-                "没有符合条件的此人，或有重名。请填写其用户名。",
-            ),
+            Some("org_unit" | "parent") => self.page.t("import-unknown-unit"),
+            Some("issued_to" | "custodian") => self.page.t("import-unknown-person"),
             _ => failure.message(self.page.language),
         };
         let row = self.add(Verdict::Rejected, line.line, &line.id, text.to_owned());
@@ -186,7 +179,7 @@ pub(super) async fn judge(
         resolve_names(visit, named, &mut lines).await?;
     }
     let waiting = proposed(visit, kind.record_kind()).await?;
-    let reason = visit.page.t("Imported from a table", "从表格导入");
+    let reason = visit.page.t("import-imported-from-table");
     let (reading, mut commands) = (Reading { visit, seen: Mutex::default() }, Vec::new());
     let mut importer = Importer::new(&reading, kind, &lines, reason, Mode::Preview);
     while let Some((line, outcome)) = importer.next_line().await {
@@ -194,10 +187,7 @@ pub(super) async fn judge(
         match outcome? {
             Outcome::Same => _ = preview.add(Verdict::Same, line.line, &line.id, String::new()),
             _ if waiting.contains(&line.id) => {
-                let text = visit.page.t(
-                    "Left out, because an earlier change of it is not decided yet.",
-                    "此前的变更尚未审批，本次不导入。",
-                );
+                let text = visit.page.t("import-earlier-change-waits");
                 preview.add(Verdict::Waiting, line.line, &line.id, text.to_owned());
             }
             Outcome::Cannot(fault) => preview.report(Verdict::Rejected, &line.id, fault),

@@ -17,13 +17,14 @@ use custos_core::{
     text::printable::{self, is_disturbing},
 };
 use custos_ledger::audit::FindEntries;
+use custos_texts::text;
 use futures::{StreamExt, stream};
 
 use super::{Row, Visit};
-use crate::{failure::Failure, page::Page};
+use crate::{failure::Failure, links, page::Page};
 
 /// Without it, Excel does not read a file as UTF-8.
-pub(in crate::pages) const BYTE_ORDER_MARK: &str = "\u{feff}";
+pub(crate) const BYTE_ORDER_MARK: &str = "\u{feff}";
 const FORMULA_SIGNS: &str = "=+-@＝＋－＠";
 
 /// Quotes a text, and puts an apostrophe before each sign that can begin a formula. A spreadsheet that
@@ -46,24 +47,24 @@ fn line(cells: [impl AsRef<str>; 11]) -> String {
 
 fn headings(page: &Page, zone: UtcOffset) -> String {
     line([
-        page.t("Entry", "序号"),
-        &format!("{} ({zone})", page.t("Time", "时间")),
-        page.t("Action", "操作"),
-        page.t("By", "操作人"),
-        page.t("Role", "角色"),
-        page.t("About", "对象"),
-        page.t("Details", "详情"),
-        page.t("Doubtful time", "时间存疑"),
-        page.t("Account", "账号"),
-        page.t("Evidence ID", "证据编号"),
-        page.t("Technical details", "技术详情"),
+        page.t("common-entry"),
+        &text!(page.language, "log-csv-time", zone),
+        page.t("common-action"),
+        page.t("common-actor"),
+        page.t("log-role"),
+        page.t("log-about"),
+        page.t("common-details"),
+        page.t("log-doubtful-time"),
+        page.t("log-account"),
+        page.t("log-evidence-id"),
+        page.t("common-technical-details"),
     ])
 }
 
 fn cells(page: &Page, zone: UtcOffset, Row { entry, words, subject, .. }: Row) -> [String; 11] {
     let time = entry.corrected_time().unwrap_or(entry.time).as_millis();
     let local = Timestamp::from_millis(time + i64::from(zone.0) * 60_000).to_string();
-    let doubt = if page.doubtful.contains(entry.index) { page.t("Yes", "是") } else { "" };
+    let doubt = if page.doubtful.contains(entry.index) { page.t("log-yes") } else { "" };
     let technical = [Some(entry.action.to_string()), entry.record.clone(), entry.detail()];
     [
         entry.index.0.to_string(),
@@ -105,19 +106,14 @@ impl Export {
     }
 }
 
-pub(in crate::pages) async fn download(visit: Visit) -> Result<Response, Failure> {
+pub(crate) async fn download(visit: Visit) -> Result<Response, Failure> {
     let (filter, choices) = super::filter(&visit).await?;
     if !choices.is_empty() {
         return super::show(visit).await;
     }
     let zone = UtcOffset(super::calendar(&visit).await?.utc_offset_minutes);
-    let disposition = match visit.page.language.choose(None, Some("保管记录.csv")) {
-        Some(name) => {
-            let name = String::from_iter(form_urlencoded::byte_serialize(name.as_bytes()));
-            format!("attachment; filename*=UTF-8''{name}")
-        }
-        None => "attachment; filename=custody-log.csv".to_owned(),
-    };
+    let disposition =
+        links::disposition(visit.page.t("log-csv-file")).replacen("inline", "attachment", 1);
     let mut start = BYTE_ORDER_MARK.to_owned() + &headings(&visit.page, zone);
     let rest = Some(FindEntries { before: None, limit: PAGE_ITEMS_MAX, ..filter });
     let mut export = Export { visit, zone, rest };

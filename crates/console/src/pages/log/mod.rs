@@ -1,21 +1,24 @@
 //! The custody log by person, item, action and period.
 
 pub(super) mod csv;
+pub(crate) mod entry;
 
 use std::collections::{BTreeSet, HashMap};
 
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
-    Calendar, CustodyAction, CustodyEntry, EvidenceId, LogIndex, ParameterKey as Key,
+    Calendar, CustodyEntry, CustodyEvent, EvidenceId, LogIndex, ParameterKey as Key,
     derived::DerivedKind,
     records::{Record, RecordKind, RecordName},
     search::{Search, SearchFilter, SearchResult},
 };
 use custos_ledger::{EntryPage, GetEvidenceSummary, audit::FindEntries, finding::FindRecords};
+use custos_texts::text;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::{Visit, case_url, directory::link, entry::EntryRow};
+use self::entry::EntryRow;
+use super::{Visit, case_url, directory::link};
 use crate::{
     failure::{Failure, Problem},
     form::Form,
@@ -61,25 +64,23 @@ impl Row {
         let (subject, url) = match (entry.evidence_id, &entry.record) {
             (Some(id), _) => match files.get(&id) {
                 Some(name) => (name.clone(), Some(format!("/evidence/{id}"))),
-                None => (page.t("Evidence", "证据").to_owned(), None),
+                None => (page.t("common-evidence").to_owned(), None),
             },
             (_, None) if listed(&entry).next().is_some() => {
                 let first = listed(&entry).next().and_then(|it| files.get(&it));
-                let count = page
-                    .t("Items: {}", "共 {} 份证据")
-                    .replace("{}", &listed(&entry).count().to_string());
+                let count = text!(page.language, "log-item-count", count = listed(&entry).count());
                 (first.map_or(count.clone(), |name| format!("{name} · {count}")), None)
             }
             (_, Some(path)) => (record_name(page, path), path.strip_prefix("case/").map(case_url)),
             _ => (parameter(Key::Person).map(|it| page.person(it)).unwrap_or_default(), None),
         };
         let mut words = EntryRow::new(page, &entry);
-        if entry.action == CustodyAction::DirectoryChanged && parameter(Key::Active).is_some() {
+        if entry.action == CustodyEvent::DirectoryChanged && parameter(Key::Active).is_some() {
             words.detail = directory_values(page, &entry);
         }
-        let is_unspecific = entry.action == CustodyAction::Rejected
+        let is_unspecific = entry.action == CustodyEvent::Rejected
             || entry.record.as_ref().is_some_and(|it| it.starts_with("change/"))
-            || entry.action == CustodyAction::DirectoryChanged && words.detail.is_empty();
+            || entry.action == CustodyEvent::DirectoryChanged && words.detail.is_empty();
         let command = parameter(Key::Command).and_then(|it| Wording(page.language).known_title(it));
         if let Some(title) = command.filter(|_| is_unspecific) {
             let separator = if words.detail.is_empty() { "" } else { " · " };
@@ -101,11 +102,9 @@ fn listed(entry: &CustodyEntry) -> impl Iterator<Item = EvidenceId> {
 }
 
 fn is_about_thumbnails(entry: &CustodyEntry) -> bool {
-    let values =
-        |key| entry.parameters.0.iter().filter(move |it| it.0 == key).map(|it| it.1.as_str());
-    entry.action == CustodyAction::RecordsExported
-        && values(Key::Command).eq(["read_derived_files"])
-        && !values(Key::Kind).filter_map(DerivedKind::from_name).any(DerivedKind::is_text)
+    let kinds = entry.parameters.0.iter().filter(|it| it.0 == Key::Kind);
+    entry.event() == CustodyEvent::DerivedFilesShown
+        && !kinds.filter_map(|it| DerivedKind::from_name(&it.1)).any(DerivedKind::is_text)
 }
 
 fn record_name(page: &Page, path: &str) -> String {
@@ -113,8 +112,8 @@ fn record_name(page: &Page, path: &str) -> String {
     match RecordKind::from_name(kind) {
         Some(RecordKind::Person) => page.person(id),
         Some(RecordKind::OrgUnit) => page.unit(id),
-        Some(RecordKind::Policy) => page.t("Policy", "管理规则").to_owned(),
-        Some(RecordKind::Key) => page.t("Key or account", "密钥或账号").to_owned(),
+        Some(RecordKind::Policy) => page.t("common-policy").to_owned(),
+        Some(RecordKind::Key) => page.t("log-key-or-account").to_owned(),
         _ => id.to_owned(),
     }
 }
@@ -129,16 +128,16 @@ fn directory_values(page: &Page, entry: &CustodyEntry) -> String {
         None => page.person(name),
     };
     let values = parameters.iter().filter_map(|(key, value)| match key {
-        Key::Title => Some(page.language.unit_title(id, value).to_owned()),
+        Key::Title => Some(page.unit_title(id, value).to_owned()),
         Key::Role | Key::Clearance => Some(page.name(value)),
         Key::OrgUnit => Some(page.unit(value)),
-        Key::Holder => Some(format!("{} {}", page.t("held by", "持有人"), holder(value))),
-        Key::Active if value == "false" => Some(page.t("inactive", "停用").to_owned()),
+        Key::Holder => Some(text!(page.language, "log-held-by", holder = holder(value))),
+        Key::Active if value == "false" => Some(page.t("log-inactive").to_owned()),
         _ => None,
     });
     let is_in_store = entry.record.as_ref().is_some_and(|it| it.starts_with("recorder/"))
         && parameters.iter().all(|it| it.0 != Key::Holder);
-    let store = is_in_store.then(|| page.t("in store", "在库").to_owned());
+    let store = is_in_store.then(|| page.t("log-in-store").to_owned());
     Vec::from_iter(values.chain(store)).join(" · ")
 }
 
@@ -198,11 +197,7 @@ async fn actor(visit: &Visit) -> Result<Option<String>, Failure> {
     match &visit.find_page(similar).await?.0.items[..] {
         [] => Ok(Some(typed)),
         [only] => Ok(Some(only.record.id().to_owned())),
-        _ => Err(Failure::said(
-            "person",
-            "Several people match. Choose one from the list.",
-            "有多名人员符合，请从列表中选择。",
-        )),
+        _ => Err(Failure::said("person", "log-several-people")),
     }
 }
 
@@ -219,11 +214,7 @@ async fn item(visit: &Visit) -> Result<(Option<EvidenceId>, Vec<SearchResult>), 
     let filter = SearchFilter { text, ..SearchFilter::default() };
     let found = visit.read(Search { filter, limit: CHOICES_MAX, ..Search::default() }).await?;
     match &found.results[..] {
-        [] => Err(Failure::said(
-            "item",
-            "No evidence has these words. For a destroyed item, enter the ID from its certificate.",
-            "没有找到这样的证据。如已销毁，请输入销毁证明上的证据编号。",
-        )),
+        [] => Err(Failure::said("item", "log-unknown-evidence")),
         [only] => Ok((Some(only.evidence.evidence_id), Vec::new())),
         _ => Ok((None, found.results)),
     }
@@ -242,19 +233,15 @@ async fn filter(visit: &Visit) -> Result<(FindEntries, Vec<SearchResult>), Failu
     let query = &visit.query;
     let day = |field| {
         let day = query.optional(field).map(|it| calendar.parse(&it, visit.page.now)).transpose();
-        day.map_err(|_| {
-            Failure::said(field, "Choose a day from 1970 on.", "请选择 1970 年以后的日期。")
-        })
+        day.map_err(|_| Failure::said(field, "log-day-too-early"))
     };
     let (since, until) = (day("since")?.map(|it| it.since), day("until")?.map(|it| it.until));
     if until.is_some() && since >= until {
-        let english = "The last day is before the first. Choose a later one.";
-        return Err(Failure::said("until", english, "结束日期早于开始日期，请重新选择。"));
+        return Err(Failure::said("until", "log-days-reversed"));
     }
     let record = query.optional("case").map(|it| format!("case/{it}")).or(query.optional("record"));
     if record.is_some() && (evidence_id.is_some() || !choices.is_empty()) {
-        let english = "Name either an item or a case.";
-        return Err(Failure::said("case", english, "证据和案件只能指定其中一项。"));
+        return Err(Failure::said("case", "log-item-or-case"));
     }
     let (action, before) = (query.parse("kind")?, query.parse("before")?.map(LogIndex));
     let limit = PAGE_ITEMS;
@@ -282,7 +269,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Failure> {
         (wanted, choices) = filter(&visit).await?;
         if let Some(id) = wanted.evidence_id.filter(|_| visit.query.has("evidence")) {
             let name = file_names(&visit, [id].into()).await?.remove(&id);
-            subject = Some(name.unwrap_or_else(|| visit.page.t("Evidence", "证据").to_owned()));
+            subject = Some(name.unwrap_or_else(|| visit.page.t("common-evidence").to_owned()));
         }
         if !choices.is_empty() {
             return Ok((None, None));

@@ -9,12 +9,13 @@ use custos_core::{
     records::{CaseType, Classification, HoldReason, IncompleteDescriptor, RecordsPolicy},
     statistics::Figure,
 };
+use custos_texts::text;
 use serde_json::{Value, json};
 
 use crate::{
     form::Form,
     page::Page,
-    pages::{roles, units},
+    pages::directory::{roles, units},
     wording::Wording,
 };
 
@@ -119,19 +120,11 @@ impl<'a> Fields<'a> {
     pub(super) fn field(&self, path: &str, value: &Value) -> Field<'a> {
         let page = self.page;
         let label = match Vec::from_iter(path.split('.'))[..] {
-            ["station_quotas", _, "id"] => {
-                page.t("Station (* for each other one)", "采集站（* 表示其余各站）").into()
-            }
-            ["unit_quotas", _, "id"] => page.t("Unit", "部门").into(),
-            ["case_types", _, "retention_days"] => {
-                page.t("Days of retention (0: by kind)", "保存天数（0 表示按证据类型）").into()
-            }
-            [_, "documents", _, "case_types"] => {
-                page.t("Case types (none: all)", "执法类别（不选表示全部）").into()
-            }
-            [_, "issuer"] => page
-                .t("Address of the provider (empty: off)", "身份提供方地址（留空即关闭）")
-                .into(),
+            ["station_quotas", _, "id"] => page.t("policy-quota-station").into(),
+            ["unit_quotas", _, "id"] => page.t("common-unit").into(),
+            ["case_types", _, "retention_days"] => page.t("policy-classification-days").into(),
+            [_, "documents", _, "case_types"] => page.t("policy-case-types-none-all").into(),
+            [_, "issuer"] => page.t("policy-provider-address").into(),
             _ => self.wording().label(name_of(path)),
         };
         Field { page, path: path.to_owned(), label, control: self.control(path, value) }
@@ -146,8 +139,8 @@ impl<'a> Fields<'a> {
             }
             (Value::Array(kinds), ..) if path == "kinds" => {
                 let days = |(at, it): (usize, &Value)| {
-                    let label =
-                        self.wording().text("kind", &it["kind"]) + self.page.t(" (days)", "（天）");
+                    let kind = self.wording().text("kind", &it["kind"]);
+                    let label = text!(self.page.language, "policy-kind-days", kind);
                     let path = format!("kinds.{at}.retention_days");
                     Field { label, ..self.field(&path, &it["retention_days"]) }.to_string()
                 };
@@ -189,7 +182,7 @@ impl<'a> Fields<'a> {
             chosen.iter().filter(|it| !it.is_empty() && all.iter().all(|one| one.0 != **it));
         all.extend(Vec::from_iter(others.cloned().map(named)));
         if path.starts_with("supervision.sample_weights") {
-            all.insert(0, (String::new(), self.page.t("Any", "不限").to_owned()));
+            all.insert(0, (String::new(), self.page.t("common-any").to_owned()));
         }
         let choice = |(value, label)| Choice { is_chosen: chosen.contains(&value), value, label };
         Some(all.into_iter().map(choice).collect())

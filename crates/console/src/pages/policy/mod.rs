@@ -5,9 +5,9 @@ mod fields;
 use askama::Template;
 use axum::response::Response;
 use custos_core::{
-    Rejection, RejectionCode, Rule,
+    Rejection, RejectionCode, RejectionDetail, Rule,
     records::{
-        AnyCommand, PolicySettings, Record, RecordKind, RecordsPolicy, Revision, UpdatePolicy,
+        PolicySettings, Record, RecordKind, RecordsCommand, RecordsPolicy, Revision, UpdatePolicy,
         UpdatePolicySettings,
     },
 };
@@ -22,6 +22,7 @@ use super::{
     submission::Submission,
 };
 use crate::{
+    explanations,
     failure::Failure,
     form::Form,
     links::to_json,
@@ -34,15 +35,15 @@ const FIELDS_MAX: usize = 8192;
 
 /// The titles of the parts of the form, and their members. A last part has any others.
 #[rustfmt::skip]
-const PARTS: [(&str, &str, &str); 8] = [
-    ("Retention and destruction", "保存与销毁", "min_retention_days grace_days backup_days kinds classifications"),
-    ("Access and holds", "调阅与保全", "response_days max_grant_days hold_review_days dual_approval_reasons"),
-    ("Uploads", "上传", "late_after_hours clock_tolerance_seconds recorder_silent_days incomplete_descriptor station_quotas unit_quotas"),
-    ("Cases", "案件", "archive_days case_types"),
-    ("Case files", "案卷", "case_files"),
-    ("Supervision and time zone", "监督与时区", "supervision"),
-    ("Safeguards and features", "保护措施与功能", "settings"),
-    ("Single sign-on", "单点登录", "sign_on"),
+const PARTS: [(&str, &str); 8] = [
+    ("policy-retention-and-destruction", "min_retention_days grace_days backup_days kinds classifications"),
+    ("policy-access-and-holds", "response_days max_grant_days hold_review_days dual_approval_reasons"),
+    ("policy-uploads", "late_after_hours clock_tolerance_seconds recorder_silent_days incomplete_descriptor station_quotas unit_quotas"),
+    ("common-cases", "archive_days case_types"),
+    ("policy-case-files", "case_files"),
+    ("policy-supervision-and-time-zone", "supervision"),
+    ("policy-safeguards-and-features", "settings"),
+    ("policy-single-sign-on", "sign_on"),
 ];
 
 #[derive(Template)]
@@ -56,12 +57,7 @@ struct PolicyScreen {
 }
 
 #[derive(Template)]
-#[template(
-    ext = "html",
-    source = r#"{% for line in lines %}<li><strong>{{ line.label }}</strong>
-        <p class="quiet">{{ page.t("Until now: ", "原为：") }}{{ line.before.as_deref().unwrap_or_default() }}</p>
-        <p>{{ page.t("New: ", "改为：") }}{{ line.text }}</p></li>{% endfor %}"#
-)]
+#[template(path = "policy/changes.html")]
 struct Changes<'a> {
     page: &'a Page,
     lines: Vec<Line>,
@@ -88,7 +84,7 @@ impl Current {
     }
 
     /// Returns the values of the form in the field `values`, and the command that sets them.
-    fn change(&self, sent: &Submission) -> Result<(Value, AnyCommand), Rejection> {
+    fn change(&self, sent: &Submission) -> Result<(Value, RecordsCommand), Rejection> {
         let invalid = |field: &str, reason: String| {
             Rejection::new(RejectionCode::InvalidValue, Rule::R10, field, reason)
         };
@@ -101,8 +97,10 @@ impl Current {
             return Err(invalid("policy", format!("has more than {FIELDS_MAX} values")));
         }
         let (wording, form) = (Wording(sent.visit.page.language), Form::decode(encoded.as_bytes()));
-        let values = fields::read(wording, &form, "", &self.values)
-            .map_err(|path| invalid(&path, "must be a whole number".to_owned()))?;
+        let values = fields::read(wording, &form, "", &self.values).map_err(|path| {
+            let reason = "must be a whole number".to_owned();
+            Rejection::detailed(RejectionDetail::NotWholeNumber, Rule::R10, &path, reason)
+        })?;
         let policy: RecordsPolicy = serde_json::from_value(values.clone())
             .map_err(|it| invalid("policy", it.to_string()))?;
         check_policy(&policy, &self.policy)?;
@@ -129,30 +127,13 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Failure> {
     let fields = Fields { page: &visit.page, units: units.options() };
     let mut left = values.as_object_mut().map(std::mem::take).unwrap_or_default();
     let field = |(name, value): (String, Value)| fields.field(&name, &value).to_string();
-    let mut parts = Vec::from(PARTS.map(|(english, chinese, names)| {
+    let mut parts = Vec::from(PARTS.map(|(id, names)| {
         let members = names.split(' ').filter_map(|it| left.remove_entry(it));
-        (visit.page.t(english, chinese), String::from_iter(members.map(field)))
+        (visit.page.t(id), String::from_iter(members.map(field)))
     }));
-    parts.push((visit.page.t("Other", "其他"), left.into_iter().map(field).collect()));
+    parts.push((visit.page.t("policy-other"), left.into_iter().map(field).collect()));
     parts.retain(|it| !it.1.is_empty());
     Ok(render(&PolicyScreen { page: visit.page, revision, parts, pending }))
-}
-
-/// Says which value is wrong, and what it may be.
-fn explain(page: &Page, Rejection { field, reason, .. }: &Rejection) -> String {
-    let label = Wording(page.language).label(field.rsplit('.').next().unwrap_or(field));
-    let demand = reason.split_once("must be ").map_or("", |it| it.1);
-    let chinese = match Vec::from_iter(demand.split(' '))[..] {
-        ["at", "least", least] => format!("不能小于 {least}"),
-        ["at", "most", most] => format!("不能超过 {most}"),
-        [least, "to", most] => format!("须在 {least} 至 {most} 之间"),
-        [_, "whole", "number"] => "请填写不带符号和单位的整数".to_owned(),
-        _ if reason.contains("two entries") => "有重复的项，请删除其中一项".to_owned(),
-        _ if reason.contains("stage") => "请为该执法类别勾选所需的环节".to_owned(),
-        _ if reason.contains("https") => "请填写以 https 开头的完整地址".to_owned(),
-        _ => "未填写或格式有误，请检查".to_owned(),
-    };
-    page.language.choose(format!("{label}: {reason}."), format!("{label}：{chinese}。"))
 }
 
 pub(super) async fn preview(sent: Submission) -> Result<Response, Failure> {
@@ -163,16 +144,17 @@ pub(super) async fn preview(sent: Submission) -> Result<Response, Failure> {
         Err(it) if it.code == RejectionCode::RevisionMismatch => {
             return Err(WireError::from(it).into());
         }
-        Err(it) => return Ok(to_json(&json!({ "problem": explain(page, &it), "path": it.field }))),
+        Err(rejection) => {
+            let path = &rejection.field;
+            let label = Wording(page.language).label(path.rsplit('.').next().unwrap_or(path));
+            let problem = explanations::of_setting(page.language, &label, &rejection);
+            return Ok(to_json(&json!({ "problem": problem, "path": path })));
+        }
     };
     let [new, old] = [values, current.values].map(|it| with_names(page, it));
     let mut lines = Wording(page.language).changes(new, old);
     if lines.is_empty() {
-        return Err(Failure::said(
-            "",
-            "You have not changed anything yet.",
-            "您还没有作任何修改。",
-        ));
+        return Err(Failure::said("", "policy-unchanged"));
     }
     // Names must be escaped for HTML, although they are sent in JSON.
     let names = sent.visit.console.names(page).await?;

@@ -19,7 +19,7 @@ use crate::{
     page::{Page, render},
     pages::{
         Visit,
-        item::{Item, Screen},
+        evidence::item::{Item, Screen},
     },
 };
 

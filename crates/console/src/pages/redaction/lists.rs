@@ -7,6 +7,7 @@ use custos_core::{
     tasks::{Task, WorkList},
 };
 use custos_ledger::{tasks::ListTasks, tokens::Permission};
+use custos_texts::text;
 use futures::future::try_join_all;
 
 use super::url;
@@ -21,10 +22,7 @@ const WAITING_MAX: usize = 8;
 const TASKS_READ_MAX: usize = 100;
 
 /// Returns the table of the redactions of an item, if it has any.
-pub(in crate::pages) async fn of_item(
-    visit: &Visit,
-    id: EvidenceId,
-) -> Result<Option<Table>, Failure> {
+pub(crate) async fn of_item(visit: &Visit, id: EvidenceId) -> Result<Option<Table>, Failure> {
     let (page, after) = (&visit.page, visit.query.optional("redaction"));
     let found = visit.console.gateway.redactions(&visit.actor, Some(id), after).await;
     let found = Failure::unless_rejected(found.map_err(Failure::from))?.unwrap_or_default();
@@ -36,14 +34,15 @@ pub(in crate::pages) async fn of_item(
             let name = grant.external_party.map_or_else(|| page.person(grant.holder), |it| it.name);
             recipient = Cell::text(name).note(grant.purpose);
             if it.state.is_open() {
-                state = state.note(page.t("Answer by", "答复期限")).time(grant.response_due);
+                state = state.note(page.t("redaction-answer-by")).time(grant.response_due);
             }
         }
-        let name = format!("{} {}", page.t("Redaction", "脱敏"), it.id);
+        let name = text!(page.language, "editor-title", id = it.id);
         let name = Cell::text(name).link(url(&it.id)).note(page.redacted_part(&it));
         rows.push(([name, recipient, state], Vec::new()));
     }
-    let headings = [page.t("Number", "编号"), page.t("For", "接收人"), page.t("State", "状态")];
+    let headings =
+        [page.t("common-number"), page.t("common-for-recipient"), page.t("common-state")];
     let more = found.next.map(|it| visit.query.with("redaction", &it) + "#redactions");
     Ok((!rows.is_empty()).then(|| Table::new(page, headings, rows).more(more)))
 }
@@ -58,7 +57,7 @@ async fn application(visit: &Visit, id: Option<String>) -> Result<Option<Grant>,
 }
 
 /// Returns for each grant the redaction that it waits for, or whose copy it covers.
-pub(in crate::pages) async fn of_grants(
+pub(crate) async fn of_grants(
     visit: &Visit,
     grants: &[Grant],
 ) -> Result<Vec<Option<Redaction>>, Failure> {
@@ -76,7 +75,7 @@ async fn of_grant(visit: &Visit, grant: &Grant) -> Result<Option<Redaction>, Fai
 }
 
 /// Returns the table of the redactions whose next step is the viewer's, if there are any.
-pub(in crate::pages) async fn waiting(visit: &Visit, org_unit: Option<String>) -> Option<Table> {
+pub(crate) async fn waiting(visit: &Visit, org_unit: Option<String>) -> Option<Table> {
     let (page, mut rows, mut more) = (&visit.page, Vec::new(), None);
     for list in [WorkList::Redactions, WorkList::RedactionsToCheck] {
         let (org_unit, limit) = (org_unit.clone(), TASKS_READ_MAX);
@@ -87,7 +86,7 @@ pub(in crate::pages) async fn waiting(visit: &Visit, org_unit: Option<String>) -
         more = more.or(has_more.then(|| format!("/tasks?list={list}")));
     }
     let headings =
-        [page.t("Redaction", "事项"), page.t("State", "状态"), page.t("Answer by", "答复期限")];
+        [page.t("redaction-task-heading"), page.t("common-state"), page.t("redaction-answer-by")];
     let rows = Some(rows).filter(|it| !it.is_empty())?.into_iter().take(WAITING_MAX);
     Some(Table::new(page, headings, rows).more(more))
 }
@@ -98,20 +97,20 @@ fn row(visit: &Visit, list: WorkList, task: &Task) -> Option<([Cell; 3], Vec<But
     let is_own = task.person.as_ref() == Some(&visit.actor.name);
     let action = match cause.as_str() {
         "to-redact" if page.may(Permission::Redact) && (is_own || !decides) => {
-            page.t("Redact", "继续脱敏")
+            page.t("redaction-redact")
         }
-        "to-release" if decides => page.t("Check and release", "复核放行"),
-        "to-deliver" if is_own => page.t("Deliver", "交付"),
+        "to-release" if decides => page.t("redaction-check-and-release"),
+        "to-deliver" if is_own => page.t("redaction-deliver"),
         _ if list == WorkList::RedactionsToCheck && page.may(Permission::Redact) => {
-            page.t("Check again", "重新核对")
+            page.t("redaction-check-again")
         }
         _ => return None,
     };
     let state = match task.overdue {
-        true => Cell::tag(Tone::Alert, page.t("Overdue", "已逾期")).note(page.name(cause)),
+        true => Cell::tag(Tone::Alert, page.t("common-overdue")).note(page.name(cause)),
         false => Cell::tag(Tone::Plain, page.name(cause)),
     };
-    let name = format!("{} {}", page.t("Redaction", "脱敏"), task.id);
+    let name = text!(page.language, "editor-title", id = task.id);
     let name = Cell::text(name).link(url(&task.id)).note(&task.detail);
     let due = task.time.filter(|_| list == WorkList::Redactions).map(Cell::at).unwrap_or_default();
     Some(([name, state, due], vec![Button::link(url(&task.id), action)]))

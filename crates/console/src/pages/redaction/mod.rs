@@ -87,26 +87,16 @@ async fn advance(Path(id): Path<String>, sent: Submission) -> Result<Response, F
         "detect" => (RedactionStep::Detect, None),
         "render" => {
             if !form.has("by_hand") && lacks_detection(&visit.redaction(&id).await?.redaction) {
-                return Err(Failure::said(
-                    "by_hand",
-                    "The search for faces is not complete. Wait for it, or confirm that you have masked them yourself.",
-                    "人脸检测尚未完成。请等待，或确认已手动遮挡。",
-                ));
+                return Err(Failure::said("by_hand", "redaction-detection-incomplete"));
             }
             (RedactionStep::Render { revision }, None)
         }
         "submit" => (
             RedactionStep::Submit { grant: form.optional("grant"), revision },
-            Some(page.t("The copy is submitted for release.", "脱敏副本已提交复核。")),
+            Some(page.t("redaction-now-submitted")),
         ),
-        "return" => (
-            RedactionStep::Return { reason },
-            Some(page.t("The copy is sent back to its editors.", "已退回修改。")),
-        ),
-        "cancel" => (
-            RedactionStep::Cancel { reason },
-            Some(page.t("The redaction is given up.", "已放弃本次脱敏。")),
-        ),
+        "return" => (RedactionStep::Return { reason }, Some(page.t("redaction-now-returned"))),
+        "cancel" => (RedactionStep::Cancel { reason }, Some(page.t("redaction-now-cancelled"))),
         _ => return Err(Failure::not_found()),
     };
     let ends = matches!(step, RedactionStep::Cancel { .. }) && form.has("ends_application");

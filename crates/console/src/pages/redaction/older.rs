@@ -27,6 +27,6 @@ pub(super) async fn confirm(Path(id): Path<String>, sent: Submission) -> Result<
     let Submission { visit, form } = sent;
     let id = visit.redaction(&id).await?.redaction.id;
     visit.console.gateway.confirm_redaction(&visit.actor, &id, form.text("reason")).await?;
-    let message = visit.page.t("The check is recorded.", "核对结果已记录。");
+    let message = visit.page.t("redaction-check-recorded");
     Ok(to_json(&json!({ "message": message, "next": url(&id) })))
 }

@@ -18,8 +18,8 @@ use crate::{
     page::{Page, render},
     pages::{
         Visit,
+        evidence::item::{Item, Screen},
         grants::{self, GrantRow},
-        item::{Item, Screen},
         submission::Submission,
     },
 };
@@ -117,11 +117,8 @@ fn is_person(mask: &Mask) -> bool {
 fn names(page: &Page, draft: &Draft) -> HashMap<String, String> {
     let mut counts = BTreeMap::new();
     let named = draft.masks.iter().map(|mask| {
-        let title = if is_person(mask) {
-            page.t("Person", "人物")
-        } else {
-            page.either(mask.kind.title())
-        };
+        let title =
+            if is_person(mask) { page.t("editor-person") } else { page.mask_kind(mask.kind) };
         let number = counts.entry(title).and_modify(|it| *it += 1).or_insert(1_usize);
         (mask.id.clone(), format!("{title} {number}"))
     });
@@ -137,8 +134,7 @@ fn doubts(
     let mut all = details.draft.doubts(&details.redaction);
     all.retain(|it| it.at_ms + LAST_FRAME_MS < duration_ms);
     let moments = all.chunk_by(|a, b| a.at_ms / 1000 == b.at_ms / 1000).map(|doubts| {
-        let texts =
-            doubts.iter().map(|it| words::of_doubt(page, it).replace("{}", &names[&it.mask]));
+        let texts = doubts.iter().map(|it| words::of_doubt(page, it, &names[&it.mask]));
         let mut texts = Vec::from_iter(texts);
         texts.dedup();
         Moment { at_ms: doubts[0].at_ms, texts }
@@ -170,7 +166,7 @@ pub(super) async fn release(Path(id): Path<String>, sent: Submission) -> Result<
         valid_until: until.map(|it| it.until),
         max_uses: form.parse("max_uses")?.unwrap_or(0),
     };
-    let message = visit.page.t("The copy is released.", "脱敏副本已放行。");
+    let message = visit.page.t("redaction-copy-released");
     let result = json!({ "message": message, "next": url(&redaction.id) });
     sent.send(vec![(approval.into(), Some(form.required("revision")?))], |_| result).await
 }

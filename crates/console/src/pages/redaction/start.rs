@@ -5,28 +5,28 @@ use custos_core::{
     EvidenceId, EvidenceKind, EvidenceSummary, Timestamp,
     media::Position,
     records::{
-        AnyCommand, CreateGrant, ExternalParty, Grant, Record, RecordGrantArrival, RevokeGrant,
+        CreateGrant, ExternalParty, Grant, Record, RecordGrantArrival, RecordsCommand, RevokeGrant,
     },
     redaction::{Draft, LABEL_CHARS_MAX, RedactionStep},
     when::Direction,
 };
 use custos_ledger::tokens::Permission;
-use custos_wire::AnyCommandParts;
+use custos_wire::CommandParts;
 use serde_json::json;
 
-use super::{url, words};
+use super::url;
 use crate::{
     failure::Failure,
     form::Form,
     links::to_json,
-    pages::{Visit, grant, item::Screen, submission::Submission},
+    pages::{Visit, evidence::item::Screen, grants::grant, submission::Submission},
     signing::Submitted,
 };
 
 /// The start of a part of a recording, and its end.
 type Part = (u64, Option<u64>);
 
-pub(in crate::pages) fn is_possible(evidence: &EvidenceSummary) -> bool {
+pub(crate) fn is_possible(evidence: &EvidenceSummary) -> bool {
     let kind = Screen::new(evidence, None).kind();
     matches!(kind, EvidenceKind::Video | EvidenceKind::Audio | EvidenceKind::Photo)
 }
@@ -68,7 +68,7 @@ pub(super) async fn with_application(sent: Submission) -> Result<Response, Failu
     let result = started.await;
     // Its approval would disclose the whole original. After other failures, the form is sent again.
     if result.as_ref().is_err_and(Failure::is_rejection) {
-        let reason = visit.page.t("The redaction could not start.", "未能开始脱敏。");
+        let reason = visit.page.t("redaction-could-not-start");
         end_application(visit, &grant, reason.to_owned()).await?;
     }
     result
@@ -92,7 +92,7 @@ fn length_ms(evidence: &EvidenceSummary) -> u64 {
 }
 
 fn part(form: &Form, evidence: &EvidenceSummary) -> Result<Part, Failure> {
-    let wrong = |field| Failure::said(field, words::WRONG_PART.0, words::WRONG_PART.1);
+    let wrong = |field| Failure::said(field, "rejection-wrong-part");
     let position = |name| form.parse::<Position>(name).map_err(|_| wrong(name));
     let (start, end) = (position("start")?.map_or(0, |it| it.0), position("end")?.map(|it| it.0));
     let length = length_ms(evidence);
@@ -114,11 +114,7 @@ async fn arrival(visit: &Visit, form: &Form) -> Result<Option<Timestamp>, Failur
         return Ok(None);
     };
     if day.since > now || day.since.plus_days(custos_core::limits::ARRIVAL_DAYS_MAX) < now {
-        return Err(Failure::said(
-            "arrived_at",
-            "The day of arrival is in the future, or too long ago. Correct it.",
-            "收到日期晚于今天或过于久远，请修改。",
-        ));
+        return Err(Failure::said("arrived_at", "redaction-wrong-arrival"));
     }
     Ok((day.until <= now).then_some(day.since))
 }
@@ -132,11 +128,11 @@ pub(super) async fn end_application(
 }
 
 /// Executes a command that needs no signature.
-async fn execute_on(visit: &Visit, grant: &Grant, command: AnyCommand) -> Result<(), Failure> {
+async fn execute_on(visit: &Visit, grant: &Grant, command: RecordsCommand) -> Result<(), Failure> {
     // A form that is sent again makes the same request.
     let request = format!("{} {} {command:?}", visit.actor.name, grant.applied.at);
     let hash = blake3::hash(request.as_bytes());
-    let parts = AnyCommandParts {
+    let parts = CommandParts {
         request_id: *hash.as_bytes().first_chunk().expect("a hash has 32 bytes"),
         expected_revision: None,
         command,

@@ -8,12 +8,12 @@ use custos_core::{
     redaction::{Mask, Plan},
 };
 
-use crate::{Console, failure::Failure, page::Page, pages::item::Screen};
+use crate::{Console, failure::Failure, page::Page, pages::evidence::item::Screen};
 
 /// A template shows it with `{{ withheld|safe }}`.
 #[derive(Template)]
 #[template(path = "redaction/withheld.html")]
-pub(in crate::pages) struct Withheld {
+pub(crate) struct Withheld {
     page: Page,
     /// The times of the original, if the copy has only a part of it.
     part: Option<String>,
@@ -45,8 +45,8 @@ impl Withheld {
         let rows = counts.into_iter().map(|(((start, end), kind, reason), count)| Row {
             start_ms: start * 1000,
             end_ms: end * 1000,
-            kind: page.either(kind.title()),
-            reason: page.either(reason.title()),
+            kind: page.mask_kind(kind),
+            reason: page.mask_reason(reason),
             count,
         });
         let is_part = plan.start_ms > 0 || plan.end_ms.is_some();
@@ -55,7 +55,7 @@ impl Withheld {
     }
 
     /// Returns the list for a link of `owner`, and marks its screen, if that shows a redacted copy.
-    pub(in crate::pages) async fn of_link(
+    pub(crate) async fn of_link(
         console: &Console,
         page: &Page,
         owner: &Actor,
@@ -75,10 +75,10 @@ impl Screen {
     }
 
     /// Says what the player shows, if that is not the original.
-    pub(in crate::pages) fn copy_caption(&self, page: &Page) -> &'static str {
+    pub(crate) fn copy_caption(&self, page: &Page) -> &'static str {
         match self.is_redacted {
-            true => page.t("Redacted copy", "脱敏副本"),
-            false => page.t("Viewing copy, derived from the original", "播放副本（由原件生成）"),
+            true => page.t("redaction-redacted-copy"),
+            false => page.t("redaction-viewing-copy-caption"),
         }
     }
 }

@@ -1,0 +1,4 @@
+//! How evidence arrives and finds its officer: stations and attributions.
+
+pub(crate) mod attribution;
+pub(crate) mod stations;
