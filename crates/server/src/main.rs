@@ -23,7 +23,6 @@ mod error;
 mod growth;
 mod init;
 mod keys;
-mod language;
 mod metrics;
 mod restore;
 mod running;

@@ -1,4 +1,4 @@
-//! The page for the screen at the dock. It shows Chinese and English together, and changes nothing.
+//! The page for the screen at the dock. It shows two languages together, and changes nothing.
 
 use std::{net::SocketAddr, sync::Arc};
 
@@ -11,9 +11,10 @@ use axum::{
     routing::get,
 };
 use custos_core::{
-    station::{StationProblem, problem},
+    station::{ProblemKind, StationProblem},
     text,
 };
+use custos_texts::Bilingual;
 use serde::Serialize;
 use tokio::net::TcpListener;
 use tracing::info;
@@ -75,7 +76,7 @@ impl Page {
         }
     }
 
-    fn problems(&self) -> Vec<(&'static str, &StationProblem)> {
+    fn problems(&self) -> Vec<(Bilingual, &StationProblem)> {
         let all = self.board.problems.iter().chain(&self.board.cluster_problems);
         all.take(PROBLEMS_SHOWN).map(|it| (title(&it.kind), it)).collect()
     }
@@ -87,21 +88,20 @@ impl Page {
 }
 
 impl CameraStatus {
-    /// Returns the class of its tile, and what to do in Chinese and in English.
-    fn advice(&self) -> (&'static str, &'static str, &'static str) {
-        match (self.state, self.is_folder) {
-            (CameraState::Finished, true) => ("safe", "已全部上传", "All uploaded"),
-            (CameraState::Copied, true) => ("wait", "已暂存", "Copied to the station"),
-            (CameraState::Working, true) => ("busy", "正在上传", "Uploading"),
-            (CameraState::Waiting, true) => ("wait", "等待上传", "Waiting to upload"),
-            (CameraState::Finished, _) => ("safe", "可以取走", "Safe to remove"),
-            (CameraState::Copied, _) => {
-                ("safe", "可以取走（尚未清空）", "Safe to remove; not wiped yet")
-            }
-            (CameraState::Working, _) => ("busy", "请勿取走", "Do not remove"),
-            (CameraState::Waiting, _) => ("wait", "等待上传，请勿取走", "Waiting; leave it docked"),
-            (CameraState::Failed, _) => ("fault", "请联系管理员", "Call an administrator"),
-        }
+    /// Returns the class of its tile, and what to do.
+    fn advice(&self) -> (&'static str, Bilingual) {
+        let (class, id) = match (self.state, self.is_folder) {
+            (CameraState::Finished, true) => ("safe", "dock-folder-finished"),
+            (CameraState::Copied, true) => ("wait", "dock-folder-copied"),
+            (CameraState::Working, true) => ("busy", "dock-folder-working"),
+            (CameraState::Waiting, true) => ("wait", "dock-folder-waiting"),
+            (CameraState::Finished, _) => ("safe", "dock-camera-finished"),
+            (CameraState::Copied, _) => ("safe", "dock-camera-copied"),
+            (CameraState::Working, _) => ("busy", "dock-camera-working"),
+            (CameraState::Waiting, _) => ("wait", "dock-camera-waiting"),
+            (CameraState::Failed, _) => ("fault", "dock-failed"),
+        };
+        (class, Bilingual::text(id))
     }
 
     fn percent(&self) -> u64 {
@@ -113,26 +113,21 @@ impl CameraStatus {
     }
 }
 
-fn title(kind: &str) -> &'static str {
+fn title(kind: &ProblemKind) -> Bilingual {
     match kind {
-        problem::CAMERA_PULLED => "提前取走，请重新接入 Removed too early",
-        problem::CARD_FULL => "存储卡已满 Card full",
-        problem::CARD_READ_ONLY => "存储卡无法清空 Card cannot be wiped",
-        problem::CLOCK_WRONG => "时钟有误 Wrong clock",
-        problem::EVIDENCE_LOST => "服务器无法读取 Server cannot read it",
-        problem::FOOTAGE_HIDDEN => "音视频被隐藏 Hidden recording",
-        problem::NOT_DELETED => "未予删除 Not deleted",
-        problem::FILE_GROWING => "文件仍在写入 File still growing",
-        problem::NAME_COLLISION => "文件重名 Same file names",
-        problem::RENEWAL_FAILED => "证书无法续期 Certificate cannot be renewed",
-        problem::RECORDER_UNREGISTERED => "记录仪未登记 Recorder not registered",
-        problem::INTERRUPTED => "曾意外中断 Interrupted",
-        problem::WRONG_RECEIPT => "回执有误 Wrong receipt",
-        problem::UNREADABLE => "无法读写 Cannot read or write",
-        problem::NOT_UNDERSTOOD => "无法识别 Not understood",
-        problem::MOUNT_FAILED => "无法挂载 Not mounted",
-        problem::SPOOL_FULL => "暂存区已满 Spool full",
-        problem::GATEWAY_UNREACHABLE => "无法连接 No connection",
-        _ => "被拒绝 Rejected",
+        ProblemKind::Other(_) => Bilingual::text("dock-problem-rejected"),
+        _ => Bilingual::text(&format!("dock-problem-{kind}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_problem_has_a_title() {
+        for kind in ProblemKind::ALL {
+            assert!(!title(kind).english().starts_with("dock-"), "{kind}");
+        }
     }
 }

@@ -4,10 +4,12 @@
 //! values, which the console, the cover sheets and the alarms share. Texts are plain text, so a page
 //! escapes them like any other value. This crate must not know the product. Start at [`text!`].
 
+mod bilingual;
 mod catalogue;
 
 use std::{env, fmt::Display, str::FromStr};
 
+pub use self::bilingual::Bilingual;
 use self::catalogue::{Catalogue, SOURCES};
 
 /// Formats a text with its arguments: `text!(language, "units-count", count = 3, unit = title)`.

@@ -6,6 +6,7 @@ use custos_core::{
     details::CaseRecording,
     records::{CaseReport, MissingItem, Requirement, ReviewFinding},
 };
+use custos_texts::Bilingual;
 use custos_verify::{inventory::Inventory, text::format_time};
 
 use super::cover::label;
@@ -31,7 +32,7 @@ pub(super) struct CaseSheet<'a> {
 }
 
 pub(super) struct List {
-    pub(super) title: &'static str,
+    pub(super) title: Bilingual,
     /// Subject and text of each row.
     pub(super) rows: Option<Vec<(String, String)>>,
 }
@@ -41,33 +42,33 @@ impl<'a> CaseSheet<'a> {
     pub(super) fn new(inventory: &'a Inventory, status: &CaseStatus, items: &[&str]) -> Self {
         let position = |id: EvidenceId| items.iter().position(|it| *it == id.to_string());
         // The text of a finding describes its evidence, so it is withheld with that evidence.
-        let row = |evidence: Option<EvidenceId>, name: String, text: &str| match evidence
-            .map(position)
-        {
-            None => ("案件 Case".to_owned(), format!("{name}: {}", printable::lines(text))),
-            Some(Some(at)) => {
-                (format!("证据 Evidence {}", at + 1), format!("{name}: {}", printable::lines(text)))
-            }
-            Some(None) => ("未附证据 Item not in this package".to_owned(), name),
+        let row = |evidence: Option<EvidenceId>, name: String, text: &str| {
+            let subject = match evidence.map(position) {
+                None => Bilingual::text("sheet-case").to_string(),
+                Some(Some(at)) => format!("{} {}", Bilingual::text("sheet-evidence"), at + 1),
+                Some(None) => return (Bilingual::text("sheet-absent-item").to_string(), name),
+            };
+            (subject, format!("{name}: {}", printable::lines(text)))
         };
-        let automatic = |it: &Finding| row(Some(it.evidence), label(it.name()), it.description());
+        let automatic = |it: &Finding| row(Some(it.evidence), label(it.kind.name()), &it.text);
         let reviewed = |it: &ReviewFinding| {
             let is_own = it.case.as_ref() == Some(&inventory.case)
                 || it.evidence.and_then(position).is_some();
-            let name = format!("{}, {}, 期限 due {:.10}", it.id, it.rule, it.due.to_string());
+            let due = Bilingual::text("sheet-due");
+            let name = format!("{}, {}, {due} {:.10}", it.id, it.rule, it.due.to_string());
             is_own.then(|| row(it.evidence, name, &it.opened.reason))
         };
         let lists = [
             List {
-                title: "案卷缺项 Gaps in the case file",
+                title: Bilingual::text("sheet-gaps"),
                 rows: status.report.as_ref().map(|(report, recordings)| gaps(report, recordings)),
             },
             List {
-                title: "自动检查发现的问题 Open findings of the automatic checks",
+                title: Bilingual::text("sheet-automatic-findings"),
                 rows: status.automatic.as_ref().map(|it| it.iter().map(automatic).collect()),
             },
             List {
-                title: "评查发现且未办结的问题 Open findings of reviewers",
+                title: Bilingual::text("sheet-review-findings"),
                 rows: status.reviewed.as_ref().map(|it| it.iter().filter_map(reviewed).collect()),
             },
         ];
@@ -76,33 +77,35 @@ impl<'a> CaseSheet<'a> {
     }
 }
 
-fn in_chinese(missing: &MissingItem) -> &'static str {
+fn summary(missing: &MissingItem) -> &'static str {
     match missing.requirement {
-        Requirement::Evidence => "缺少证据",
-        Requirement::AudioVisual => "音像记录缺失或不完整",
-        Requirement::Document => "缺少文书",
-        Requirement::Signature => "文书未签名",
-        Requirement::LegalReview => "缺少有效的法制审核",
-        Requirement::NoticeDetails => "电子送达信息不全",
+        Requirement::Evidence => "sheet-lacks-evidence",
+        Requirement::AudioVisual => "sheet-lacks-recording",
+        Requirement::Document => "sheet-lacks-document",
+        Requirement::Signature => "sheet-lacks-signature",
+        Requirement::LegalReview => "sheet-lacks-legal-review",
+        Requirement::NoticeDetails => "sheet-lacks-notice-details",
     }
 }
 
 fn gaps(report: &CaseReport, recordings: &[CaseRecording]) -> Vec<(String, String)> {
+    let [local, _] = Bilingual::languages();
     let missing =
-        report.missing_items.iter().map(|it| (it.stage, format!("{} {it}", in_chinese(it))));
+        report.missing_items.iter().map(|it| (it.stage, format!("{} {it}", local.t(summary(it)))));
     let in_doubt = recordings.iter().filter(|it| it.is_in_doubt()).map(|it| {
         let doubts = [
-            (!it.ends.are_known()).then_some("录制起止不明"),
-            (it.unconfirmed > 0).then_some("文件损坏或格式未知"),
-            (it.outside_case > 0).then_some("部分片段未归入本案"),
+            (!it.ends.are_known()).then_some("sheet-unknown-ends"),
+            (it.unconfirmed > 0).then_some("sheet-unconfirmed-files"),
+            (it.outside_case > 0).then_some("sheet-outside-case"),
         ];
-        (it.stage, format!("{} {it}", Vec::from_iter(doubts.into_iter().flatten()).join("；")))
+        let doubts = Vec::from_iter(doubts.into_iter().flatten().map(|id| local.t(id)));
+        (it.stage, format!("{} {it}", doubts.join(local.t("sheet-separator"))))
     });
     let mut all = Vec::from_iter(missing.chain(in_doubt));
     all.sort_by_key(|(stage, _)| *stage);
     let cut = (
-        "案件 Case".to_owned(),
-        "案件过大，未全部检查。The case is too large to be checked in full.".to_owned(),
+        Bilingual::text("sheet-case").to_string(),
+        Bilingual::text("sheet-case-too-large").join(""),
     );
     let rows = all.iter().map(|it| (label(it.0.name()), printable::lines(&it.1)));
     rows.chain(report.truncated.then_some(cut)).collect()

@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, io};
 
 use askama::Template;
 use custos_core::{LogIndex, records::DoubtfulTimes, text::grouped};
+use custos_texts::Bilingual;
 use custos_verify::{
     bag::{self, Files},
     entry::{Entry, Private, action},
@@ -23,41 +24,25 @@ use crate::printable;
 /// Most entries of one history on the cover sheet.
 const ROWS_MAX: usize = 500;
 
-const CHINESE: &str = "\
-    genesis=系统建立 upload-opened=开始上传 sealed=封存 viewed=查阅 rejected=被拒绝的操作 \
-    cluster-changed=系统变更 damage-found=发现损坏 damage-repaired=修复损坏 directory-changed=名录变更 \
-    policy-set=设定规则 case-opened=立案 case-changed=案件变更 case-closed=结案 case-archived=归档 \
-    case-reopened=重新开启案件 assigned=归入案件 noted=添加备注 evidence-updated=更正信息 related=建立关联 \
-    classified=定密 retention-extended=延长保存期限 copy-registered=登记副本 hold-placed=保全 \
-    hold-release-requested=申请解除保全 hold-released=解除保全 grant-requested=申请调阅 \
-    grant-approved=批准调阅 grant-denied=驳回调阅 grant-revoked=撤销调阅 copied=复制 taken-out=调取原件 \
-    disposition-proposed=提议销毁 disposition-approved=批准销毁 disposition-cancelled=取消销毁 \
-    disposition-executed=执行销毁 link-created=创建链接 link-revoked=撤销链接 \
-    legal-review-recorded=法制审核 sample-ordered=发起抽查 sample-drawn=抽取样本 reviewed=评查 \
-    change-proposed=提出变更 change-approved=批准变更 change-rejected=驳回变更 \
-    read-back=回读校验 finding-opened=提出问题 finding-answered=答复问题 finding-escalated=问题上报 finding-closed=问题办结 \
-    kind=类别 captured-at=记录开始时间 captured-until=记录结束时间 recorder=记录仪 officers=执法人员 case=案件 \
-    stage=环节 location=地点 note=说明 file-name=文件名 media-type=媒体类型 recording=录制编号 sequence=分段序号 \
-    notice-at-ms=告知时刻 device-ahead-ms=设备时钟偏差 station-at=采集站时间 classification=密级 source=来源 \
-    document=文书 signed-by=签名人 landmark=现场标志 recipient=收件人 consent=事先同意 screenshot=截图 \
-    routine=日常监管 recorder-signature=记录仪签名 records-exported=生成案件证据清单 \
-    withheld=未予提供 reassigned=已改归他案 destroyed=已销毁 initiation=启动受理 investigation=调查取证 \
-    review=审查决定 service=送达执行 archiving=归档 \
-    gap=中断 overlap=重叠 repeated-number=编号重复 missing-number=编号缺失 \
-    clock-jump=时钟跳变 out-of-order=顺序错乱 late-upload=逾期上传 clock-offset=时钟偏差 \
-    no-capture-time=无拍摄时间 no-number=无编号 no-notice=未标记告知时间 equal-content=内容雷同 \
-    two-places=同时出现在两地 media-mismatch=文件与描述不符 damaged-media=文件损坏 missing-start=缺少开头 \
-    missing-end=缺少结尾 no-recording=非音像内容 invalid-signature=签名无效 missing-signature=缺少签名 \
-    failed-read-back=回读失败 hold-declined=决定不予保全 match-dismissed=匹配存疑，保持现状 \
-    properties-read=重新读取文件属性 hold-reviewed=复核保全 dispatch-rule-withdrawn=撤回派警归案规则 \
-    attribution-requested=申请认定归属 attribution-rejected=驳回归属申请 attribution-confirmed=确认归属 \
-    attribution-corrected=更正归属 \
-    arrival-recorded=登记收到时间 notes-chosen=选定随附备注 declassification-requested=申请降低密级";
-
-/// Returns a name in both languages.
+/// Returns the name of a value in the local language, and in the words of the verifier.
 pub(super) fn label(name: &str) -> String {
-    let chinese = CHINESE.split(' ').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='));
-    format!("{} {}", chinese.unwrap_or_default(), name.replace('-', " "))
+    let ids = [format!("sheet-name-{name}"), format!("name-{name}")];
+    let [local, _] = Bilingual::languages();
+    let translated = ids.iter().find(|id| local.has(id)).map_or("", |id| local.t(id));
+    format!("{translated} {}", name.replace('-', " "))
+}
+
+/// Marks the time of an entry if it is doubtful.
+pub(super) fn marked_time(time: &str, index: u64, doubtful: &DoubtfulTimes) -> String {
+    match doubtful.contains(LogIndex(index)) {
+        true => format!("{time} ({})", Bilingual::text("sheet-doubtful")),
+        false => time.to_owned(),
+    }
+}
+
+/// Returns `README.txt`, given the text that describes the files.
+pub(super) fn instructions(contents: &str) -> String {
+    [contents, "readme-verifying"].map(|id| Bilingual::text(id).join("\n\n") + "\n").join("\n")
 }
 
 /// Returns the record and the parameters of an entry in one line.
@@ -102,7 +87,7 @@ impl Histories {
     fn shown_time(&self, index: u64, time_ms: i64, private: Option<&Private>) -> String {
         let corrected = private.and_then(Private::corrected_time);
         let time = corrected.map_or_else(|| format_time(time_ms), str::to_owned);
-        if self.doubtful.contains(LogIndex(index)) { time + " (存疑 doubtful)" } else { time }
+        marked_time(&time, index, &self.doubtful)
     }
 
     pub(super) fn add(&mut self, id: &str, entry: &Entry) {
@@ -181,18 +166,17 @@ impl<'a> Sheet<'a> {
     }
 }
 
-/// Returns the cautions of an item in Chinese and in English.
+/// Returns the cautions of an item in the local language, and in the words of the verifier.
 fn cautions(item: &Item) -> Vec<(&'static str, String)> {
-    let in_chinese = |caution| match caution {
-        Caution::RecorderSignature(_) => "记录仪未对该文件作出有效签名。",
-        Caution::Changed(_) => "所列信息为上传时的信息，其后有更正、改案或定密，见保管记录。",
-        Caution::Recovered => {
-            "该证据系系统恢复后找回，此前的记录已丢失；上传人及所列信息仅为网关所述。"
-        }
-        Caution::ReadBackFailed => "回读校验未通过：有网关报告所存内容与封存内容不符，见保管记录。",
-        Caution::Clip(_) => "本证据包仅含该记录的片段；所列字节数与哈希值属于完整记录。",
+    let [local, _] = Bilingual::languages();
+    let summary = |caution| match caution {
+        Caution::RecorderSignature(_) => "sheet-caution-signature",
+        Caution::Changed(_) => "sheet-caution-changed",
+        Caution::Recovered => "sheet-caution-recovered",
+        Caution::ReadBackFailed => "sheet-caution-read-back",
+        Caution::Clip(_) => "sheet-caution-clip",
     };
-    item.cautions().into_iter().map(|it| (in_chinese(it), it.to_string())).collect()
+    item.cautions().into_iter().map(|it| (local.t(summary(it)), it.to_string())).collect()
 }
 
 struct Summary<'a> {
@@ -248,13 +232,9 @@ pub(super) fn files(
         package.exported_at,
         report.checkpoint.origin
     );
-    let instructions = concat!(
-        include_str!("../../templates/README.txt"),
-        include_str!("../../templates/verifying.txt")
-    );
     let [readme, bag_info, certification, cover] = bag::FOR_PEOPLE;
     [
-        (readme, instructions.to_owned()),
+        (readme, instructions("readme-package")),
         (bag_info, info),
         (certification, Certification { package }.render().expect("a string grows")),
         (cover, Cover { package }.render().expect("a string grows")),

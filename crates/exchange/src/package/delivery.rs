@@ -5,6 +5,7 @@ use std::{io, sync::Arc};
 use askama::Template;
 use bytes::Bytes;
 use custos_core::{Timestamp, text};
+use custos_texts::Language;
 use custos_verify::report::{Item, Verified};
 use tokio::sync::mpsc;
 use zip::DateTime;
@@ -28,8 +29,8 @@ pub struct Delivery {
     pub folder: String,
     /// The name of the agency.
     pub agency: String,
-    /// Whether the instructions are in Chinese instead of English.
-    pub is_chinese: bool,
+    /// The language of the instructions.
+    pub language: Language,
     /// The time of the files.
     pub time: Timestamp,
 }
@@ -56,7 +57,7 @@ pub async fn write_zip<S: Source<Error: ToString> + Send + 'static>(
 
 async fn complete(mut zip: Zip, instructions: Instructions<'_>) -> io::Result<()> {
     let page = printable::lines(&instructions.render().expect("a string grows"));
-    let name = instructions.t("READ-ME-FIRST.html", "请先阅读.html");
+    let name = instructions.delivery.language.t("instructions-file-name");
     for (name, text) in [VERIFIERS[0], VERIFIERS[1], (name, &page)] {
         zip.begin(name, text.len() as u64)?;
         zip.append(text.as_bytes()).await?;
@@ -80,12 +81,6 @@ struct Instructions<'a> {
     files: Vec<Listed<'a>>,
     /// Its path, if the package has that instead of evidence.
     redacted_copy: Option<&'a str>,
-}
-
-impl Instructions<'_> {
-    fn t(&self, english: &'static str, chinese: &'static str) -> &'static str {
-        if self.delivery.is_chinese { chinese } else { english }
-    }
 }
 
 /// A file of evidence, with the name that it had at its upload.

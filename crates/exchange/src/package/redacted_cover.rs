@@ -3,14 +3,16 @@
 
 use askama::Template;
 use custos_core::{LogIndex, records::DoubtfulTimes, text::grouped};
+use custos_texts::{Bilingual, Language};
 use custos_verify::{
     bag,
-    redacted::{Event, RedactedCopy},
+    redacted::{Event, RedactedCopy, Span, Withheld},
     report::Report,
     text::format_time,
 };
 use data_encoding::HEXLOWER;
 
+use super::cover::{instructions, marked_time};
 use crate::printable;
 
 struct Summary<'a> {
@@ -18,7 +20,7 @@ struct Summary<'a> {
     path: &'a str,
     has_doubtful: bool,
     /// Names and values.
-    facts: Vec<(&'static str, String)>,
+    facts: Vec<(Bilingual, String)>,
     /// The part of the original that the copy has.
     part: String,
     /// What, when and why, for each mask.
@@ -37,40 +39,56 @@ struct Certification<'a> {
     package: &'a Summary<'a>,
 }
 
-fn in_both([english, chinese]: [impl AsRef<str>; 2]) -> String {
-    format!("{}\n{}", chinese.as_ref(), english.as_ref())
+fn span(span: Span) -> String {
+    let clock = |ms: u64| format!("{}:{:02}.{:03}", ms / 60_000, ms / 1000 % 60, ms % 1000);
+    let text = match (clock(span.start_ms), span.end_ms.map(clock)) {
+        (_, None) if span.start_ms == 0 => Bilingual::text("sheet-span-all"),
+        (start, None) => Bilingual::text("sheet-span-from").with("start", start),
+        (start, Some(end)) => Bilingual::text("sheet-span").with("start", start).with("end", end),
+    };
+    text.join("\n")
+}
+
+fn row(Withheld { kind, reason, time, .. }: &Withheld) -> [String; 3] {
+    // A kind or reason of a later version stands for itself.
+    let title = |id: String, name: &str| match Language::ENGLISH.has(&id) {
+        true => Bilingual::text(&id).join("\n"),
+        false => name.to_owned(),
+    };
+    let what = title(format!("mask-kind-{kind}"), kind);
+    [what, span(*time), title(format!("mask-reason-{reason}"), reason)]
 }
 
 fn facts(
     report: &Report,
     copy: &RedactedCopy,
     doubtful: &DoubtfulTimes,
-) -> Vec<(&'static str, String)> {
+) -> Vec<(Bilingual, String)> {
     let time = |Event { index, time, .. }: &Event| {
-        let mark = if doubtful.contains(LogIndex(*index)) { " (存疑 doubtful)" } else { "" };
-        format!("{time}{mark} (#{index})")
+        format!("{} (#{index})", marked_time(time, *index, doubtful))
     };
-    let or_none = |it: Option<String>| it.unwrap_or_else(|| "无 none".to_owned());
+    let or_none =
+        |it: Option<String>| it.unwrap_or_else(|| Bilingual::text("sheet-none").to_string());
     let stamp = |it: &Event| or_none(it.time_stamp.map(|it| format_time(it.time_ms)));
     let facts = [
-        ("脱敏编号 Redaction", copy.redaction.clone()),
-        ("接收人 Recipient", or_none(copy.recipient.clone())),
-        ("画面标注 Text in the picture", or_none(copy.masks.label.clone())),
-        ("脱敏人 Redacted by", copy.editors.join(", ")),
-        ("复核放行人 Released by", copy.released_by.clone()),
-        ("放行时间 Released at (UTC)", time(&copy.release)),
-        ("放行时间戳 Time-stamp of the release", stamp(&copy.release)),
-        ("软件 Software", copy.software.clone()),
-        ("副本字节数 Bytes of the copy", grouped(copy.hashes.size)),
-        ("副本 Copy, SHA-256", HEXLOWER.encode(&copy.hashes.sha256)),
-        ("原件编号 ID of the original", copy.original_id.clone()),
-        ("原件 Original, SHA-256", HEXLOWER.encode(&copy.original.sha256)),
-        ("原件封存时间 Sealed at (UTC)", time(&copy.seal)),
-        ("封存时间戳 Time-stamp of the seal", stamp(&copy.seal)),
-        ("保管记录 Custody log", report.checkpoint.origin.clone()),
-        ("公钥文件 Key file, SHA-256", HEXLOWER.encode(&report.trust.keys.hash())),
+        ("sheet-redacted-id", copy.redaction.clone()),
+        ("sheet-redacted-recipient", or_none(copy.recipient.clone())),
+        ("sheet-redacted-label", or_none(copy.masks.label.clone())),
+        ("sheet-redacted-by", copy.editors.join(", ")),
+        ("sheet-redacted-released-by", copy.released_by.clone()),
+        ("sheet-redacted-released-at", time(&copy.release)),
+        ("sheet-redacted-release-stamp", stamp(&copy.release)),
+        ("sheet-redacted-software", copy.software.clone()),
+        ("sheet-redacted-bytes", grouped(copy.hashes.size)),
+        ("sheet-redacted-hash", HEXLOWER.encode(&copy.hashes.sha256)),
+        ("sheet-redacted-original", copy.original_id.clone()),
+        ("sheet-redacted-original-hash", HEXLOWER.encode(&copy.original.sha256)),
+        ("sheet-redacted-sealed-at", time(&copy.seal)),
+        ("sheet-redacted-seal-stamp", stamp(&copy.seal)),
+        ("sheet-log", report.checkpoint.origin.clone()),
+        ("sheet-key-file", HEXLOWER.encode(&report.trust.keys.hash())),
     ];
-    facts.map(|(name, value)| (name, printable::lines(&value))).into()
+    facts.map(|(id, value)| (Bilingual::text(id), printable::lines(&value))).into()
 }
 
 /// Returns names and contents of the files, given the bytes and the number of the others.
@@ -80,16 +98,14 @@ pub(super) fn files(
     doubtful: &DoubtfulTimes,
     (bytes, count): (u64, u64),
 ) -> [(&'static str, String); 4] {
-    let masks = copy.masks.withheld.iter();
-    let rows = masks.map(|it| [in_both(it.what()), in_both(it.time.title()), in_both(it.why())]);
     let entries = [copy.seal.index, copy.release.index];
     let package = &Summary {
         report,
         path: &copy.path,
         has_doubtful: entries.into_iter().any(|it| doubtful.contains(LogIndex(it))),
         facts: facts(report, copy, doubtful),
-        part: in_both(copy.masks.part.title()),
-        withheld: rows.collect(),
+        part: span(copy.masks.part),
+        withheld: copy.masks.withheld.iter().map(row).collect(),
     };
     let info = format!(
         "Bag-Software-Agent: custos {}\nExternal-Description: A redacted copy, released in the \
@@ -97,15 +113,26 @@ pub(super) fn files(
         env!("CARGO_PKG_VERSION"),
         report.checkpoint.origin
     );
-    let instructions = concat!(
-        include_str!("../../templates/redacted/README.txt"),
-        include_str!("../../templates/verifying.txt")
-    );
     let [readme, bag_info, certification, cover] = bag::FOR_PEOPLE;
     [
-        (readme, instructions.to_owned()),
+        (readme, instructions("readme-redacted")),
         (bag_info, info),
         (certification, Certification { package }.render().expect("a string grows")),
         (cover, Cover { package }.render().expect("a string grows")),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use custos_core::redaction::{MaskKind, MaskReason};
+
+    use super::*;
+
+    #[test]
+    fn each_kind_and_reason_of_a_mask_has_a_title() {
+        let kinds = MaskKind::ALL.iter().map(|kind| format!("mask-kind-{kind}"));
+        for id in kinds.chain(MaskReason::ALL.iter().map(|it| format!("mask-reason-{it}"))) {
+            assert!(Language::ENGLISH.has(&id), "{id}");
+        }
+    }
 }

@@ -13,8 +13,8 @@ use async_trait::async_trait;
 use custos_core::{
     Actor, CustodyEntry, ErasureProfile, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
     records::{
-        AnyCommand, ApproveGrant, Clip, CreateExport, CreateGrant, CreateNote, DoubtfulTimes,
-        GrantScope, IncludeNotes, ListPage, RecordKind, RecordList, Revision,
+        ApproveGrant, Clip, CreateExport, CreateGrant, CreateNote, DoubtfulTimes, GrantScope,
+        IncludeNotes, ListPage, RecordKind, RecordList, RecordsCommand, Revision,
     },
 };
 use custos_exchange::{
@@ -35,7 +35,7 @@ use custos_verify::{
     note::{Checkpoint, KeyType, SigningKey},
     package::{Trusted, verify},
 };
-use custos_wire::AnyCommandParts;
+use custos_wire::CommandParts;
 use futures::{
     StreamExt, TryStreamExt,
     stream::{self, BoxStream},
@@ -224,11 +224,11 @@ impl Records for Local {
 
     async fn execute(
         &self,
-        command: AnyCommand,
+        command: RecordsCommand,
         base: Option<&Revision>,
     ) -> Result<(LogIndex, Option<Revision>)> {
         let expected_revision = base.map(|it| it.version);
-        let parts = AnyCommandParts { request_id: self.request_id(), expected_revision, command };
+        let parts = CommandParts { request_id: self.request_id(), expected_revision, command };
         self.rig.gateway.execute(&self.actor, parts).await
     }
 
@@ -374,7 +374,8 @@ async fn i7_a_zip_file_gets_its_directory_only_if_what_was_sent_verifies() {
         let (local, _, request) = sealed(b"content", None).await;
         local.publish(Publication::KeySet, key_set().to_string()).await;
         let (folder, agency, time) = ("证据包".to_owned(), String::new(), local.rig.gateway.now());
-        let delivery = package::Delivery { folder, agency, is_chinese: true, time };
+        let language = "zh".parse().expect("a language");
+        let delivery = package::Delivery { folder, agency, language, time };
         let (sender, mut receiver) = tokio::sync::mpsc::channel(1);
         let (written, parts) = tokio::join!(
             package::write_zip(

@@ -7,9 +7,10 @@ use std::{
 
 use custos_core::{ChunkSize, ErasureProfile, Labels, NodeRole, records::RecordsPolicy};
 use custos_ledger_node::{Endorser, Witness};
+use custos_texts::Language;
 use serde::{Deserialize, Serialize};
 
-use crate::{alarms::WebhookFormat, language::Language};
+use crate::alarms::WebhookFormat;
 
 /// The configuration of one `custosd` process.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -368,7 +369,7 @@ impl AlarmsConfig {
 impl Default for AlarmsConfig {
     fn default() -> Self {
         Self {
-            language: Language::En,
+            language: Language::ENGLISH,
             interval_seconds: NonZeroU32::new(30).expect("not zero"),
             repeat_hours: 24,
             report_days: 7,

@@ -10,6 +10,7 @@ use custos_core::{ErasureProfile, LedgerMemberState};
 use custos_ledger::ListLedgerMembers;
 use custos_ports::LedgerExt;
 use custos_remote::PeerTls;
+use custos_texts::Language;
 
 use super::{JoinFile, MACHINES, check_free, configuration::url, connect, invalid, start};
 use crate::{
@@ -17,7 +18,6 @@ use crate::{
     config::{self, ServerConfig},
     durable_file::{self, Readers},
     init::{Layout, Service, ServiceKind, check_empty},
-    language::Language,
 };
 
 const NOTES: &str = "\
@@ -190,7 +190,7 @@ fn check_machine(
         return Ok(());
     }
     for dir in disks.iter().filter(|_| !file.is_replacement).chain([&config.data_dir]) {
-        check_empty(dir, Language::En)
+        check_empty(dir, Language::ENGLISH)
             .map_err(|_| invalid(format!("{} must be an empty or new directory", dir.display())))?;
     }
     let raft = config.ledger.as_ref().and_then(|it| Some(it.raft.as_ref()?.listen));

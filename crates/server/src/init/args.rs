@@ -6,14 +6,18 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use clap::Args;
+use clap::{
+    Args,
+    builder::{PossibleValuesParser, TypedValueParser},
+};
 use custos_backup::BackupLocation;
 use custos_core::{ErasureProfile, is_node_name};
+use custos_texts::Language;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 use serde::Serialize;
 
 use super::{ServiceKind, machine, secrets};
-use crate::{alarms::WebhookFormat, language::Language};
+use crate::alarms::WebhookFormat;
 
 #[derive(Debug, Args)]
 pub(crate) struct InitArgs {
@@ -43,7 +47,7 @@ pub(crate) struct InitArgs {
 #[derive(Debug, Args, Serialize)]
 pub(super) struct Answers {
     /// Language of the questions, the result and the alarms [default: that of the locale]
-    #[arg(long, value_enum)]
+    #[arg(long, value_parser = languages())]
     pub(super) language: Option<Language>,
     /// How the server runs [default: systemd if it runs, otherwise background]
     #[arg(long, value_enum)]
@@ -140,6 +144,11 @@ pub(super) struct Answers {
     /// Address of a time-stamp authority (RFC 3161)
     #[arg(long, value_name = "URL", help_heading = "Outside confirmation")]
     time_stamp_url: Option<String>,
+}
+
+fn languages() -> impl TypedValueParser<Value = Language> {
+    PossibleValuesParser::new(Language::all().map(Language::short_tag))
+        .try_map(|tag| tag.parse::<Language>())
 }
 
 pub(super) fn host(text: &str) -> Result<String, String> {

@@ -8,14 +8,10 @@ use std::{
 
 use custos_backup::Repository;
 use custos_core::ErrorKind;
+use custos_texts::{Language, text};
 
 use super::{Layout, Plan, invalid, machine, plan::PLAN_FILE};
-use crate::{
-    ServerError, config,
-    connections::sockets::cannot_listen,
-    durable_file,
-    language::{Language, say},
-};
+use crate::{ServerError, config, connections::sockets::cannot_listen, durable_file};
 
 /// The unit hides these from the service.
 const HIDDEN_DIRS: [&str; 4] = ["/home", "/root", "/tmp", "/var/tmp"];
@@ -34,12 +30,8 @@ pub(crate) fn check_empty(dir: &Path, language: Language) -> Result<(), ServerEr
     let Some(found) = entries.find(|it| !is_ignored(it.file_name()) && !is_empty(it.path())) else {
         return Ok(());
     };
-    let (dir, found) = (dir.display(), found.file_name());
-    Err(invalid(say!(
-        language,
-        "{dir} is not empty: it has {found:?}. Name an empty or new directory. To bring back an earlier server, use --restore",
-        "{dir} 不是空目录，其中有 {found:?}。请指定空目录或新目录。如需恢复原有服务器，请使用 --restore"
-    )))
+    let (dir, found) = (dir.display(), format!("{:?}", found.file_name()));
+    Err(invalid(text!(language, "init-not-empty", dir, found)))
 }
 
 pub(super) fn port(
@@ -51,11 +43,7 @@ pub(super) fn port(
     TcpListener::bind(address).map(drop).map_err(|error| match error.kind() {
         io::ErrorKind::AddrInUse => ServerError::new(
             ErrorKind::Unavailable,
-            say!(
-                language,
-                "another program uses port {port}; stop it, or choose another port with {option}",
-                "端口 {port} 已被其他程序占用；请停止该程序，或用 {option} 另选端口"
-            ),
+            text!(language, "init-port-used", port, option),
         ),
         _ => cannot_listen(address, &error),
     })
@@ -63,18 +51,13 @@ pub(super) fn port(
 
 /// Checks a directory that the service will own.
 pub(super) fn usable(dir: &Path, layout: &Layout, language: Language) -> Result<(), ServerError> {
-    let shown = dir.display();
     match HIDDEN_DIRS.iter().find(|it| layout.is_system && dir.starts_with(it)) {
-        Some(hidden) => Err(invalid(say!(
-            language,
-            "the service cannot use {shown}, because it sees nothing in {hidden}; choose a directory in /srv or /mnt",
-            "服务无权访问 {hidden}，因此不能使用 {shown}；请选择 /srv 或 /mnt 下的目录"
-        ))),
-        None if layout.etc.starts_with(dir) => Err(invalid(say!(
-            language,
-            "{shown} contains the configuration; name a directory of its own",
-            "{shown} 包含配置文件；请指定单独的目录"
-        ))),
+        Some(hidden) => {
+            Err(invalid(text!(language, "init-hidden-directory", dir = dir.display(), hidden)))
+        }
+        None if layout.etc.starts_with(dir) => {
+            Err(invalid(text!(language, "init-contains-configuration", dir = dir.display())))
+        }
         None => Ok(()),
     }
 }
@@ -87,11 +70,7 @@ pub(super) fn drives(disks: &[PathBuf], language: Language) -> Result<(), Server
         return Ok(());
     };
     let (one, other) = (shared[0].display(), shared[1].display());
-    Err(invalid(say!(
-        language,
-        "{one} and {other} are on the same drive and would fail together; mount the missing drive, or name only one of them",
-        "{one} 和 {other} 在同一块硬盘上，会同时损坏；请挂载缺少的硬盘，或只保留其中一个"
-    )))
+    Err(invalid(text!(language, "init-same-drive", one, other)))
 }
 
 /// Checks everything that does not depend on the content of directories. A running server has the
@@ -145,11 +124,7 @@ fn distinct(dirs: &[PathBuf], language: Language) -> Result<(), ServerError> {
         return Ok(());
     };
     let dir = dir.display();
-    Err(invalid(say!(
-        language,
-        "{dir} is named twice; each disk, the records, the backups and the kept keys need a directory of their own",
-        "{dir} 被指定了两次；每块磁盘、档案库、备份和异地保管的密钥都须使用单独的目录"
-    )))
+    Err(invalid(text!(language, "init-named-twice", dir)))
 }
 
 /// Checks that the service can use its directories, and that none is inside another.
@@ -170,11 +145,7 @@ pub(super) fn directories(plan: &Plan, layout: &Layout) -> Result<(), ServerErro
         {
             distinct(&[one.into(), other.into()], language)?;
             let (one, other) = (one.display(), other.display());
-            return Err(invalid(say!(
-                language,
-                "{one} and {other} overlap; each disk, the records, the backups and the kept keys need a directory of their own",
-                "{one} 与 {other} 重叠；每块磁盘、档案库、备份和异地保管的密钥都须使用单独的目录"
-            )));
+            return Err(invalid(text!(language, "init-overlap", one, other)));
         }
     }
     Ok(())
@@ -245,11 +216,7 @@ pub(super) fn no_other_server(plan: &Plan, layout: &Layout) -> Result<(), Server
         traces.iter().find(|it| it.exists() && check_empty(it, plan.language).is_err())
     {
         let found = found.display();
-        return Err(invalid(say!(
-            plan.language,
-            "{found} belongs to an existing server, which init does not replace; nothing was changed",
-            "{found} 属于已有的服务器，init 不会覆盖；未作任何更改"
-        )));
+        return Err(invalid(text!(plan.language, "init-existing-server", found)));
     }
     if plan.is_restore { Ok(()) } else { check_empty(&plan.data, plan.language) }
 }

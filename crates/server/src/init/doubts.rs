@@ -6,8 +6,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use custos_texts::text;
+
 use super::{Layout, Plan, machine};
-use crate::language::say;
 
 /// Top-level domains for which browsers have HSTS built in. It also holds for a host of that name.
 const STRICT_DOMAINS: &str = "amazon android app audible azure bank bing boo channel chrome dad day \
@@ -32,30 +33,19 @@ fn of_host(plan: &Plan, host: &str, layout: &Layout) -> Option<String> {
     if let Ok(address) = host.parse::<IpAddr>() {
         let is_foreign =
             UdpSocket::bind((address, 0)).is_err_and(|it| it.kind() == ErrorKind::AddrNotAvailable);
-        return is_foreign.then(|| say!(
-            plan.language,
-            "{host} is not an address of this machine. It works only if a router forwards it here.",
-            "{host} 不是本机的地址，只有路由器将其转发到本机时才能访问。"
-        ));
+        return is_foreign.then(|| text!(plan.language, "init-foreign-address", host));
     }
     let domain = host.trim_end_matches('.').rsplit('.').next()?;
     let certificate = layout.etc.join("tls/ca.pem").display().to_string();
-    STRICT_DOMAINS.split(' ').any(|it| it.eq_ignore_ascii_case(domain)).then(|| say!(
-        plan.language,
-        "At the name {host}, browsers offer no way past their warning (HSTS). Choose another name with --host, or first install {certificate} in each browser.",
-        "使用 {host} 这个名称时，浏览器不允许跳过证书警告（HSTS）。请用 --host 另选名称，或先在每个浏览器中安装 {certificate}。"
-    ))
+    STRICT_DOMAINS
+        .split(' ')
+        .any(|it| it.eq_ignore_ascii_case(domain))
+        .then(|| text!(plan.language, "init-strict-domain", host, certificate))
 }
 
 fn of_dir(plan: &Plan, dir: &Path) -> Option<String> {
     let is_unmounted = MOUNT_DIRS.iter().any(|it| dir.starts_with(it))
         && machine::file_system(dir) == machine::file_system(Path::new("/"));
     let dir = dir.display();
-    is_unmounted.then(|| {
-        say!(
-            plan.language,
-            "{dir} is on the system drive, because no other drive is mounted there.",
-            "{dir} 处没有挂载其他硬盘或 U 盘，内容将写入系统盘。"
-        )
-    })
+    is_unmounted.then(|| text!(plan.language, "init-not-mounted", dir))
 }

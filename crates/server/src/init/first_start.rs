@@ -5,7 +5,7 @@ use std::time::Duration;
 use custos_backup::Repository;
 use custos_core::{
     ErrorKind, Role,
-    health::ClusterAlarmKind,
+    health::AlarmKind,
     records::{AddKey, ClusterMode, PolicySettings, Setting, UpdatePolicySettings},
     with_causes,
 };
@@ -86,8 +86,7 @@ pub(super) async fn wait_for_backup(plan: &Plan, layout: &Layout) -> Result<(), 
     let repository = Repository::open(plan.backup_to.parse()?).await?;
     let problem = loop {
         let alarms = client.call(GetClusterStatusRequest {}).await.map_err(failed)?.alarms;
-        if let Some(alarm) =
-            alarms.into_iter().find(|it| it.kind == ClusterAlarmKind::BackupStale.name())
+        if let Some(alarm) = alarms.into_iter().find(|it| it.kind == AlarmKind::BackupStale.name())
         {
             break alarm.message;
         } else if repository.find(None).await.is_ok() {

@@ -28,6 +28,7 @@ use std::{
 
 use custos_core::ErrorKind;
 use custos_ports::Clock;
+use custos_texts::text;
 use zeroize::Zeroizing;
 
 pub(crate) use self::{
@@ -46,7 +47,6 @@ use crate::{
     adapters::clock::SystemClock,
     alarms, config,
     durable_file::{self, Readers},
-    language::say,
 };
 
 const DRAFT_FILE: &str = "init.toml.draft";
@@ -101,11 +101,7 @@ pub(crate) async fn run(args: InitArgs) -> Result<String, ServerError> {
         service.stop(&run.plan.data)?;
     }
     let init = run.layout.init_command();
-    let advice = say!(
-        run.plan.language,
-        "after a correction, `{init}` continues",
-        "处理后运行 `{init}` 即可继续"
-    );
+    let advice = text!(run.plan.language, "init-continue", init);
     let report = report.map_err(|it| if run.has_work() { it.with_advice(&advice) } else { it })?;
     Ok(if run.args.json { report.json() } else { report.text() })
 }
@@ -144,11 +140,7 @@ impl Run {
         }
         if is_edited && plan.configuration() != base.configuration() {
             let config = layout.config().display().to_string();
-            return Err(invalid(say!(
-                plan.language,
-                "{config} was edited, so init does not replace it; make this change there too, and restart the server",
-                "{config} 已被手动修改，init 不会覆盖；请直接在该文件中更改，然后重启服务器"
-            )));
+            return Err(invalid(text!(plan.language, "init-edited", config)));
         }
         let mail_password = args.mail_password_file.as_deref().map(secrets::read).transpose()?;
         Ok(Self { args, layout, earlier, plan, mail_password, is_edited })
@@ -187,11 +179,9 @@ impl Run {
         let keep = plan.keep.display();
         match checks::has_own_keep(plan)? {
             false if self.is_new() => check_empty(&plan.keep, plan.language),
-            false if self.needs_authority() => Err(invalid(say!(
-                plan.language,
-                "a new certificate needs the kept keys of this server, which are not in {keep}; name their directory with --keep",
-                "签发新证书需要本服务器异地保管的密钥，{keep} 中没有；请用 --keep 指定其目录"
-            ))),
+            false if self.needs_authority() => {
+                Err(invalid(text!(plan.language, "init-needs-keys", keep)))
+            }
             true if self.needs_authority() && !self.is_new() => secrets::check_complete(&plan.keep),
             _ => Ok(()),
         }
@@ -217,15 +207,11 @@ impl Run {
             return Ok(());
         }
         note(&format!("\n{}", report::overview(&self.plan)));
-        for doubt in self.doubts() {
-            note(&say!(language, "\nWARNING: {doubt}", "\n警告：{doubt}"));
+        for warning in self.doubts() {
+            note(&format!("\n{}", text!(language, "init-warning", warning)));
         }
         if self.earlier.finished.is_some() {
-            note(&say!(
-                language,
-                "\nThe server restarts for this change.",
-                "\n此更改需要重启服务器。"
-            ));
+            note(&format!("\n{}", language.t("init-restarts")));
         }
         questions::confirm(*language)
     }
@@ -256,7 +242,7 @@ impl Run {
             self.write_files(service).await?;
         }
         if starts {
-            note(&say!(plan.language, "Starting the server …", "正在启动服务器……"));
+            note(plan.language.t("init-starting"));
             let mut writable = plan.disk_dirs();
             writable.extend(plan.backup_dir().map(Path::to_owned));
             service.install(&plan.data, &writable)?;
@@ -376,11 +362,7 @@ impl Run {
             first_start::wait_for_backup(plan, layout).await?;
             if self.earlier.finished.is_some() {
                 let to = &plan.backup_to;
-                warnings.push(invalid(say!(
-                    plan.language,
-                    "delete the earlier backups, and note beside the kept keys that a restore needs --backup-to {to}",
-                    "请删除原位置的备份，并在异地保管的密钥旁注明：恢复时须加上 --backup-to {to}"
-                )));
+                warnings.push(invalid(text!(plan.language, "init-backups-moved", to)));
             }
         }
         let draft = layout.etc.join(DRAFT_FILE);
@@ -390,11 +372,7 @@ impl Run {
             let config = config::load(&layout.config())?.server;
             match alarms::test(&config, SystemClock::default().now()).await {
                 Ok(sent) => note(sent.trim_end()),
-                Err(error) => warnings.push(error.with_advice(&say!(
-                    plan.language,
-                    "alarms will not arrive until you run init with the right options",
-                    "告警将无法送达，请用正确的选项重新运行 init"
-                ))),
+                Err(error) => warnings.push(error.with_advice(plan.language.t("init-alarms-fail"))),
             }
         }
         Ok(warnings.iter().map(ToString::to_string).collect())

@@ -7,6 +7,7 @@ use std::{
 
 use custos_core::ErasureProfile;
 use custos_ports::Entropy;
+use custos_texts::Language;
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
@@ -20,7 +21,6 @@ use crate::{
     adapters::entropy::SystemEntropy,
     alarms::WebhookFormat,
     durable_file::{self, Readers},
-    language::Language,
 };
 
 /// Has the plan of a finished installation, beside its configuration and among the kept keys.

@@ -13,6 +13,7 @@ use custos_ledger::GetClusterMap;
 use custos_ports::LedgerExt;
 use custos_raftstore::{Options, RaftStore};
 use custos_storage_node::continue_as;
+use custos_texts::text;
 
 use super::{
     Layout, Plan, check_empty, invalid, note,
@@ -28,7 +29,6 @@ use crate::{
     data_dir::{LEDGER_DIR, NODE_DIR},
     durable_file,
     keys::recovery_key,
-    language::say,
     restore::restore,
     startup::storage_start,
 };
@@ -65,11 +65,7 @@ pub(super) async fn check(
     let (language, data, keep) = (plan.language, plan.data.display(), plan.keep.display());
     secrets::check_complete(&plan.keep)?;
     if !is_resumed && check_empty(&plan.data, language).is_err() {
-        return Err(invalid(say!(
-            language,
-            "{data} is not empty, and a restore never replaces records. If they are damaged, stop the server, and move that directory aside",
-            "{data} 不是空目录，恢复不会覆盖现有档案库。如其已损坏，请停止服务器，并将该目录改名"
-        )));
+        return Err(invalid(text!(language, "init-restore-not-empty", data)));
     }
     let found = Repository::open(plan.backup_to.parse()?).await?.find(backup).await;
     let name = found.map_err(|it| {
@@ -81,19 +77,11 @@ pub(super) async fn check(
     if used < plan.profile().data() {
         let disks =
             plan.disk.iter().map(|it| it.display().to_string()).collect::<Vec<_>>().join(", ");
-        return Err(invalid(say!(
-            language,
-            "the disks of this server are not at {disks}; mount them, or name their places with --disk",
-            "在 {disks} 未找到本服务器的磁盘；请挂载磁盘，或用 --disk 指定其位置"
-        )));
+        return Err(invalid(text!(language, "init-restore-no-disks", disks)));
     }
-    note(&say!(language, "The backup {name} will be restored.", "将恢复备份 {name}。"));
+    note(&text!(language, "init-restore-backup", name));
     if recovery_key::private(&shares(plan))?.is_none() {
-        note(&say!(
-            language,
-            "WARNING: {keep} lacks two recovery shares. Without them, evidence that is newer than the backup\nstays missing until you run `custos recovery run`, and courts need a new key file.",
-            "警告：{keep} 中的恢复密钥份额不足两份。备份之后上传的证据须运行 `custos recovery run`\n才能找回，法院也需要新的公钥文件。"
-        ));
+        note(&text!(language, "init-restore-no-shares", keep));
     }
     Ok(())
 }

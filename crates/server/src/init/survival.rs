@@ -3,12 +3,12 @@
 use std::{collections::BTreeMap, path::Path};
 
 use custos_core::{ErasureProfile, text};
+use custos_texts::text;
 
 use super::{
     Plan,
     machine::{self, Mount},
 };
-use crate::language::say;
 
 /// Returns how many drives can fail in the worst case, given the number of disks on each.
 fn tolerated(profile: ErasureProfile, mut disks_per_drive: Vec<usize>) -> usize {
@@ -40,76 +40,35 @@ pub(super) fn room(plan: &Plan) -> String {
 
 pub(super) fn describe(plan: &Plan) -> String {
     let (language, profile, disks) = (plan.language, plan.profile(), plan.disk_dirs());
-    let mut yes = vec![say!(
-        language,
-        "A power failure, and damaged sectors in the evidence.",
-        "断电，以及证据所在扇区损坏。"
-    )];
+    let mut yes = vec![text!(language, "init-survives-power")];
     let mut no = Vec::new();
     let (drives, lost) = (machine::by_drive(&disks).len(), drive_failures(plan));
     if lost == 0 {
-        no.push(say!(
-            language,
-            "The loss of a drive with evidence: THAT CAN DESTROY ALL EVIDENCE. Custos needs three\n    drives to prevent it, and sees {drives}. Only a RAID below them would protect you.",
-            "证据硬盘损坏：【可能丢失全部证据】。Custos 需要三块硬盘才能防止，目前只有 {drives} 块。\n    此时只能依靠底层的 RAID 保护。"
-        ));
+        no.push(text!(language, "init-risk-drive", drives));
     } else {
-        let mut line = say!(
-            language,
-            "The loss of any {lost} of the {drives} drives with evidence.",
-            "{drives} 块证据硬盘中任意 {lost} 块损坏。"
-        );
         let needed = profile.ack_quorum();
-        if drives - lost < needed {
-            line += &say!(
-                language,
-                " Uploads stop while fewer than {needed} work.",
-                "可用硬盘少于 {needed} 块时，上传暂停。"
-            );
-        }
-        yes.push(line);
+        yes.push(match drives - lost < needed {
+            true => text!(language, "init-survives-drives-without-uploads", lost, drives, needed),
+            false => text!(language, "init-survives-drives", lost, drives),
+        });
     }
     let (data, of_data) = (plan.data.display(), machine::drives(&plan.data));
     let is_beside_data = |dir: &Path| !machine::drives(dir).is_disjoint(&of_data);
     if plan.backup_dir().is_some_and(is_beside_data) {
-        no.push(say!(
-            language,
-            "The loss of the drive with {data}: THE BACKUPS ARE ON THE SAME DRIVE,\n    and no evidence can be read without the records. Choose another one with --backup-to.",
-            "{data} 所在硬盘损坏：【备份也在这块硬盘上】，没有档案库就无法读取任何证据。\n    请用 --backup-to 另选硬盘。"
-        ));
+        no.push(text!(language, "init-risk-backups", data));
     } else if disks.iter().filter(|it| is_beside_data(it)).count() <= profile.parity() {
-        yes.push(say!(
-            language,
-            "The loss of the drive with {data}, if you have the kept keys. All evidence\n    returns, but other changes of the last half hour must be entered again.",
-            "{data} 所在硬盘损坏（须有异地保管的密钥）。证据可全部找回，\n    最近半小时的其他更改须重新录入。"
-        ));
+        yes.push(text!(language, "init-survives-records-drive", data));
     }
     let is_in_memory = |dir: &&Path| Mount::of(dir).is_some_and(|it| it.is_memory());
     let mut all = disks.iter().chain([&plan.data]).map(|it| it.as_path()).chain(plan.backup_dir());
     if let Some(dir) = all.find(is_in_memory).map(Path::display) {
-        yes[0] = say!(language, "Damaged sectors in the evidence.", "证据所在扇区损坏。");
-        no.push(say!(
-            language,
-            "A restart: {dir} IS IN MEMORY ONLY.",
-            "重启：【{dir} 只存在于内存中】。"
-        ));
+        yes[0] = text!(language, "init-survives-sectors");
+        no.push(text!(language, "init-risk-memory", dir));
     }
-    no.push(say!(
-        language,
-        "Fire, theft or ransomware on this machine. The backups have the records, not the videos.",
-        "本机失火、被盗或感染勒索软件。备份只含档案库，不含音视频。"
-    ));
-    no.push(say!(
-        language,
-        "Misuse by root on this machine, who has the keys to all evidence.",
-        "本机 root 用户滥用权限：root 持有全部证据的密钥。"
-    ));
+    no.push(text!(language, "init-risk-fire"));
+    no.push(text!(language, "init-risk-root"));
     let [yes, no] = [yes, no].map(|lines| lines.join("\n  - "));
-    say!(
-        language,
-        "This server survives:\n  - {yes}\nIt does NOT survive:\n  - {no}",
-        "本服务器可以承受：\n  - {yes}\n本服务器无法承受：\n  - {no}"
-    )
+    text!(language, "init-survival", yes, no)
 }
 
 #[cfg(test)]

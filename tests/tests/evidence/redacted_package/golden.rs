@@ -4,6 +4,7 @@ use std::fs;
 
 use custos_core::redaction::{MaskKind, MaskReason};
 use custos_tests::{copy_dir, number, text};
+use custos_texts::Language;
 use custos_verify::{
     bag::Directory,
     key_set::KeySet,
@@ -117,8 +118,10 @@ pub(super) fn listed() -> Vec<[&'static str; 2]> {
         ["li.na"; 2],
         ["wu.gang"; 2],
     ];
-    texts.extend(MaskKind::ALL.iter().map(|it| it.title()));
-    texts.extend(MaskReason::ALL.iter().map(|it| it.title()));
+    let kinds = MaskKind::ALL.iter().map(|kind| format!("mask-kind-{kind}"));
+    let ids = kinds.chain(MaskReason::ALL.iter().map(|reason| format!("mask-reason-{reason}")));
+    let languages = [Language::ENGLISH, Language::first_of("zh")];
+    texts.extend(ids.map(|id| languages.map(|it| it.t(&id))));
     texts
 }
 
