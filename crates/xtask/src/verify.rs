@@ -59,6 +59,12 @@ fn check_with_compiler(steps: &mut Steps, workspace: &Workspace) -> Result<()> {
     steps.step("lints", || {
         show_and_run(cargo("clippy").args(["--all-targets", "--", "-D", "warnings"]))
     })?;
+    // The lints have checked the programs of later releases. With `--workspace` and the same options,
+    // only this program and `custos-client` are checked again.
+    steps.step("program of release 0.1.0", || {
+        let target = ["--bench", "consumers", "--features", "custos-consumers/shapes-0-1"];
+        show_and_run(cargo("clippy").args(target).args(["--", "-D", "warnings"]))
+    })?;
     steps.step("documentation", || {
         show_and_run(cargo("doc").arg("--no-deps").env("RUSTDOCFLAGS", "-D warnings"))
     })?;

@@ -7,5 +7,4 @@ mod deployment;
 mod init;
 mod load_tester;
 mod packages;
-mod released_types;
 mod upgrade;
