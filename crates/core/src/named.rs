@@ -47,6 +47,51 @@ macro_rules! named_enum {
 
 pub(crate) use named_enum;
 
+/// As `named_enum!`, for names to which other programs can add their own.
+macro_rules! open_enum {
+    (
+        $(#[$doc:meta])*
+        $name:ident { $($(#[$value_doc:meta])* $value:ident = $text:literal,)+ }
+    ) => {
+        $(#[$doc])*
+        #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        pub enum $name { $($(#[$value_doc])* $value,)+ Other(String) }
+
+        impl $name {
+            /// The known values in order of declaration.
+            pub const ALL: &[Self] = &[$(Self::$value),+];
+
+            #[must_use]
+            pub fn name(&self) -> &str {
+                match self { $(Self::$value => $text,)+ Self::Other(name) => name }
+            }
+
+            #[must_use]
+            pub fn from_name(name: &str) -> Self {
+                match name { $($text => Self::$value,)+ _ => Self::Other(name.to_owned()) }
+            }
+        }
+
+        impl std::fmt::Display for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.write_str(self.name())
+            }
+        }
+
+        impl std::str::FromStr for $name {
+            type Err = std::convert::Infallible;
+
+            fn from_str(text: &str) -> Result<Self, Self::Err> {
+                Ok(Self::from_name(text))
+            }
+        }
+
+        $crate::named::serde_as_text!($name);
+    };
+}
+
+pub(crate) use open_enum;
+
 /// Serializes a type as its `Display` text, and parses that text with `FromStr`.
 macro_rules! serde_as_text {
     ($name:ident) => {

@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::{
     Timestamp,
     limits::{ID_BYTES_MAX, REASON_BYTES_MAX, TITLE_BYTES_MAX},
-    named::named_enum,
+    named::{named_enum, open_enum},
 };
 
 /// Most problems in one report.
@@ -13,34 +13,36 @@ pub const PROBLEMS_MAX: usize = 32;
 pub const INTERVAL_SECONDS_DEFAULT: u32 = 60;
 pub const INTERVAL_SECONDS_MAX: u32 = 3600;
 
-/// The kinds of problems that Custos reports. Other agents can add their own.
-pub mod problem {
-    pub const CAMERA_PULLED: &str = "camera-pulled";
-    pub const CARD_FULL: &str = "card-full";
-    pub const CARD_READ_ONLY: &str = "card-read-only";
-    /// The clock of a camera.
-    pub const CLOCK_WRONG: &str = "clock-wrong";
-    /// The cluster cannot return a file that it has sealed.
-    pub const EVIDENCE_LOST: &str = "evidence-lost";
-    pub const FILE_GROWING: &str = "file-growing";
-    pub const FOOTAGE_HIDDEN: &str = "footage-hidden";
-    pub const GATEWAY_UNREACHABLE: &str = "gateway-unreachable";
-    /// The agent was killed, or its machine lost power.
-    pub const INTERRUPTED: &str = "interrupted";
-    pub const MOUNT_FAILED: &str = "mount-failed";
-    pub const NAME_COLLISION: &str = "name-collision";
-    /// The agent cannot tell whether files are still being written.
-    pub const NOT_DELETED: &str = "not-deleted";
-    pub const NOT_UNDERSTOOD: &str = "not-understood";
-    pub const RECORDER_UNREGISTERED: &str = "recorder-unregistered";
-    pub const REJECTED: &str = "rejected";
-    pub const RENEWAL_FAILED: &str = "renewal-failed";
-    pub const SPACE_LOW: &str = "space-low";
-    pub const SPOOL_FULL: &str = "spool-full";
-    pub const STATION_CLOCK_WRONG: &str = "station-clock-wrong";
-    pub const UNREADABLE: &str = "unreadable";
-    pub const WRONG_RECEIPT: &str = "wrong-receipt";
-}
+open_enum!(
+    /// The kinds of problems that Custos reports. Other agents can add their own.
+    ProblemKind {
+        CameraPulled = "camera-pulled",
+        CardFull = "card-full",
+        CardReadOnly = "card-read-only",
+        /// The clock of a camera.
+        ClockWrong = "clock-wrong",
+        /// The cluster cannot return a file that it has sealed.
+        EvidenceLost = "evidence-lost",
+        FileGrowing = "file-growing",
+        FootageHidden = "footage-hidden",
+        GatewayUnreachable = "gateway-unreachable",
+        /// The agent was killed, or its machine lost power.
+        Interrupted = "interrupted",
+        MountFailed = "mount-failed",
+        NameCollision = "name-collision",
+        /// The agent cannot tell whether files are still being written.
+        NotDeleted = "not-deleted",
+        NotUnderstood = "not-understood",
+        RecorderUnregistered = "recorder-unregistered",
+        Rejected = "rejected",
+        RenewalFailed = "renewal-failed",
+        SpaceLow = "space-low",
+        SpoolFull = "spool-full",
+        StationClockWrong = "station-clock-wrong",
+        Unreadable = "unreadable",
+        WrongReceipt = "wrong-receipt",
+    }
+);
 
 /// Returns what a station signs with its join code to register the key with this ID.
 #[must_use]
@@ -103,11 +105,9 @@ impl StationReport {
 }
 
 /// Something at a station that an administrator should look at.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct StationProblem {
-    /// See [`problem`].
-    pub kind: String,
+    pub kind: ProblemKind,
     /// The camera or file.
     pub subject: String,
     pub detail: String,
@@ -116,12 +116,12 @@ pub struct StationProblem {
 
 impl StationProblem {
     pub fn new(
-        kind: &str,
+        kind: ProblemKind,
         subject: impl Into<String>,
         detail: impl Into<String>,
         since: Option<Timestamp>,
     ) -> Self {
-        Self { kind: kind.to_owned(), subject: subject.into(), detail: detail.into(), since }
+        Self { kind, subject: subject.into(), detail: detail.into(), since }
     }
 }
 

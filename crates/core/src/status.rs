@@ -6,6 +6,7 @@ use serde::Serialize;
 use crate::{
     DiskGeneration, DiskId, DiskState, Epoch, ErasureProfile, EvidenceId, FailureDomain, Fullness,
     LedgerMemberId, LedgerMemberState, LogIndex, NodeId, RunId, Timestamp,
+    health::Suspicion,
     keys::KeyStatus,
     named::named_enum,
     records::ClockState,
@@ -179,7 +180,7 @@ pub struct DiskReport {
     /// Reason, if the disk is out of service.
     pub offline: Option<String>,
     /// Reason, if the disk is in service but gets no new shards.
-    pub suspect: Option<String>,
+    pub suspect: Option<Suspicion>,
     pub shards: u64,
     /// Bytes of their payloads.
     pub payload_bytes: u64,

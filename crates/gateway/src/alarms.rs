@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use custos_core::{
-    health::{ClusterAlarm, ClusterAlarmKind},
+    health::{Alarm, AlarmKind},
     records::{PolicySettings, Setting},
 };
 use custos_ledger::{GetSettings, alarms::GetAlarms, maintenance::PROTOCOL_2};
@@ -19,7 +19,7 @@ impl Gateway {
     ///
     /// # Errors
     /// The ledger does not respond.
-    pub async fn alarms(&self) -> Result<Vec<ClusterAlarm>, GatewayError> {
+    pub async fn alarms(&self) -> Result<Vec<Alarm>, GatewayError> {
         if self.protocol().await? < PROTOCOL_2 {
             return Ok(Vec::new());
         }
@@ -28,11 +28,11 @@ impl Gateway {
         Ok(alarms)
     }
 
-    /// Raises an alarm that only this process knows, or ends it if there is no message.
-    pub fn set_own_alarm(&self, kind: ClusterAlarmKind, message: Option<String>) {
+    /// Replaces or ends the alarm of a kind that only this process knows.
+    pub fn set_own_alarm(&self, kind: AlarmKind, alarm: Option<Alarm>) {
         let mut alarms = self.inner.own_alarms.lock();
-        alarms.retain(|it| it.kind != kind.name());
-        alarms.extend(message.map(|it| ClusterAlarm::new(kind, &self.inner.options.name, it)));
+        alarms.retain(|it| it.kind != kind);
+        alarms.extend(alarm.map(|alarm| alarm.of(&self.inner.options.name)));
     }
 
     /// Returns `None` until all servers are upgraded.
@@ -63,9 +63,9 @@ impl Gateway {
         loop {
             match self.alarms().await {
                 Ok(alarms) => {
-                    for kind in ClusterAlarmKind::ALL.iter().map(|it| it.name()) {
-                        let count = alarms.iter().map(|it| i64::from(it.kind == kind)).sum();
-                        self.metrics().alarms.get_or_create(&[("kind", kind)]).set(count);
+                    for kind in AlarmKind::REPORTED {
+                        let count = alarms.iter().map(|it| i64::from(it.kind == *kind)).sum();
+                        self.metrics().alarms.get_or_create(&[("kind", kind.name())]).set(count);
                     }
                 }
                 Err(error) => debug!(%error, "cannot read the alarms"),

@@ -181,7 +181,7 @@ pub(crate) struct Inner {
     pub(crate) cluster_time: ClusterTime,
     pub(crate) watches: Watches,
     pub(crate) spoken_words: crate::transcripts::SpokenWords,
-    pub(crate) own_alarms: parking_lot::Mutex<Vec<custos_core::health::ClusterAlarm>>,
+    pub(crate) own_alarms: parking_lot::Mutex<Vec<custos_core::health::Alarm>>,
     /// When somebody has last asked this gateway for a job.
     pub(crate) job_requested_at: parking_lot::Mutex<Option<tokio::time::Instant>>,
     pub(crate) parsed_files: ParsedFiles,

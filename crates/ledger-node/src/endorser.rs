@@ -9,7 +9,7 @@ use std::{
 };
 
 use aws_lc_rs::digest::{SHA256, digest};
-use custos_core::{RaftRole, health::ClusterAlarmKind, text};
+use custos_core::{RaftRole, health::AlarmKind, text};
 use custos_ledger::{
     GetCheckpoint, GetCluster, ProveConsistency,
     alarms::EndorserFaults,
@@ -158,7 +158,7 @@ impl Endorser {
             }
             Err(error) => {
                 warn!(%error, "cannot endorse the checkpoint; trying again later");
-                let failure = (ClusterAlarmKind::TimeStampSilent, error);
+                let failure = (AlarmKind::TimeStampSilent, error);
                 answers.push(Answer::new("the authority", url, Some(failure)));
             }
         }
@@ -216,8 +216,8 @@ impl Witness {
             error = Some(Split(format!("it has two signed versions with {size} entries")).into());
         }
         let failure = error.map(|error| match error.is::<Split>() {
-            true => (ClusterAlarmKind::WitnessSplit, error),
-            false => (ClusterAlarmKind::WitnessSilent, error),
+            true => (AlarmKind::WitnessSplit, error),
+            false => (AlarmKind::WitnessSilent, error),
         });
         Answer::new(&self.key.name, &self.url, failure)
     }

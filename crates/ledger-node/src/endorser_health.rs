@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, fmt::Display};
 
-use custos_core::{health::ClusterAlarmKind, text::printable};
+use custos_core::{health::AlarmKind, text::printable};
 use custos_ledger::alarms::{EndorserFault, EndorserFaults, FAULT_TEXT_BYTES_MAX};
 
 /// An outsider counts as silent when it has failed in so many consecutive rounds.
@@ -11,16 +11,12 @@ const FAILURES_BEFORE_ALARM: u32 = 3;
 /// What one outsider has answered in a round.
 pub(crate) struct Answer {
     name: String,
-    failure: Option<(ClusterAlarmKind, String)>,
+    failure: Option<(AlarmKind, String)>,
 }
 
 impl Answer {
     /// Every role may read an alarm, so it has only the host of `url`. The path can have a secret.
-    pub(crate) fn new(
-        title: &str,
-        url: &str,
-        failure: Option<(ClusterAlarmKind, impl Display)>,
-    ) -> Self {
+    pub(crate) fn new(title: &str, url: &str, failure: Option<(AlarmKind, impl Display)>) -> Self {
         let host = url.split('/').nth(2).unwrap_or_default();
         let failure = failure.map(|(kind, it)| (kind, line(&it.to_string().replace(url, host))));
         Self { name: line(&format!("{title} at {host}")), failure }
@@ -50,7 +46,7 @@ impl Failures {
             let Some((kind, error)) = failure else { continue };
             let count = before.get(&name).map_or(1, |it| it.saturating_add(1));
             self.0.insert(name.clone(), count);
-            let is_split = kind == ClusterAlarmKind::WitnessSplit;
+            let is_split = kind == AlarmKind::WitnessSplit;
             match known.faults.iter().find(|it| it.name == name) {
                 Some(known) if known.kind == kind || !is_split => faults.push(known.clone()),
                 _ if is_split || count >= FAILURES_BEFORE_ALARM => {
@@ -65,7 +61,7 @@ impl Failures {
 
 #[cfg(test)]
 mod tests {
-    use ClusterAlarmKind::{WitnessSilent, WitnessSplit};
+    use AlarmKind::{WitnessSilent, WitnessSplit};
 
     use super::*;
 
@@ -73,16 +69,17 @@ mod tests {
 
     #[test]
     fn r23_a_split_is_an_alarm_at_once_and_silence_in_the_third_round() {
-        let (silent, split) = (Some(WitnessSilent), Some(WitnessSplit));
+        let (silent, split) = (Some(&WitnessSilent), Some(&WitnessSplit));
         let answers = [silent, silent, None, silent, silent, silent, split, silent, None, split];
         let alarms = [None, None, None, None, None, silent, split, split, None, split];
         let (mut failures, mut known) = (Failures::default(), EndorserFaults::default());
         for (round, (answer, alarm)) in answers.into_iter().zip(alarms).enumerate() {
-            known = failures.judge(&known, vec![Answer::new("w", URL, answer.zip(Some(URL)))]);
-            assert_eq!(known.faults.first().map(|it| it.kind), alarm, "round {round}");
+            known =
+                failures.judge(&known, vec![Answer::new("w", URL, answer.cloned().zip(Some(URL)))]);
+            assert_eq!(known.faults.first().map(|it| &it.kind), alarm, "round {round}");
         }
         assert!(!format!("{known:?}").contains("secret"), "{known:?}");
-        let answer = Answer::new("w", URL, silent.zip(Some("refused")));
+        let answer = Answer::new("w", URL, silent.cloned().zip(Some("refused")));
         assert_eq!(Failures::default().judge(&known, vec![answer]), known, "with a new leader");
         assert_eq!(failures.judge(&known, Vec::new()).faults, [], "without the witness");
     }

@@ -409,7 +409,7 @@ impl ShardStore for S3Store {
         DiskReport {
             kind: Some(DiskKind::S3),
             offline: if is_closed { Some("closed".to_owned()) } else { offline },
-            suspect: health.suspect().or(archived),
+            suspect: health.suspect().or(archived).map(Into::into),
             shards: shard_count.shards,
             payload_bytes: shard_count.payload_bytes,
             stored_bytes: 0,

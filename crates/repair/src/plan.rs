@@ -9,7 +9,7 @@ use std::{
 use custos_core::{
     DiskId, DiskState, ErasureProfile, FailureDomain, FailureDomainId, Fullness, NodeId,
     PlacementGroupRecord, ShardSlot,
-    health::{FAILS_REPEATEDLY, READ_ONLY},
+    health::SuspicionKind::{FailsRepeatedly, ReadOnly},
     placement::check_destination,
     repair::{MoveId, MoveReason, PlannedMove, SlotMove},
 };
@@ -102,7 +102,7 @@ impl Situation<'_> {
     /// Returns whether a disk still serves its shards, but cannot be relied on to store any.
     fn is_failing(&self, disk: DiskId) -> bool {
         let suspect = self.seen.serving.get(&disk).and_then(|it| it.suspect.as_ref());
-        suspect.is_some_and(|why| why.starts_with(READ_ONLY) || why.starts_with(FAILS_REPEATEDLY))
+        suspect.is_some_and(|why| matches!(why.kind(), ReadOnly | FailsRepeatedly))
             && !self.is_in_maintenance(disk)
     }
 

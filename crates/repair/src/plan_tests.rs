@@ -200,15 +200,19 @@ fn i9_slots_move_only_to_disks_with_space() {
 
 #[test]
 fn i9_a_disk_that_is_read_only_or_fails_repeatedly_gives_up_its_slots() {
-    use custos_core::health::{FAILS_REPEATEDLY, READ_ONLY};
-    for (why, leaves) in [(READ_ONLY, true), (FAILS_REPEATEDLY, true), ("it is slow", false)] {
+    use custos_core::health::{
+        Suspicion,
+        SuspicionKind::{FailsRepeatedly, Other, ReadOnly},
+    };
+    for (why, leaves) in [(ReadOnly, true), (FailsRepeatedly, true), (Other, false)] {
         let mut world = World::new(8, 1, 8);
         let disk = world.map.placement_groups[0].slots[0];
-        let suspect = DiskReport { suspect: Some(why.to_owned()), ..DiskReport::default() };
+        let suspect =
+            DiskReport { suspect: Some(Suspicion::new(why, "")), ..DiskReport::default() };
         world.seen.serving.insert(disk, suspect);
         let slots = world.map.placement_groups.iter().filter(|it| it.slots.contains(&disk)).count();
         let moves = world.plan(0).moves.iter().filter(|it| it.from == disk).count();
-        assert_eq!(moves, if leaves { slots } else { 0 }, "{why}");
+        assert_eq!(moves, if leaves { slots } else { 0 }, "{why:?}");
 
         let first = &world.map.placement_groups[0];
         let (id, other) = (first.placement_group_id, first.slots[1]);

@@ -8,7 +8,7 @@ use custos_core::{
     media::{FileProperties, Format},
     records::{Case, EvidenceMetadata},
     reference::fold,
-    statistics::{AnyFigure, Dimension, Figure, Selector},
+    statistics::{Dimension, Figure, Selector},
 };
 use custos_ledger::{
     KvRead,
@@ -118,8 +118,8 @@ pub(crate) fn counted(dimension: Dimension, value: &str) -> String {
 }
 
 /// Returns the bit of a figure in [`Number::Flags`].
-pub(crate) fn flag(figure: impl Into<AnyFigure>) -> i64 {
-    1 << figure.into().slot()
+pub(crate) fn flag(figure: Figure) -> i64 {
+    1 << figure.listed() as usize
 }
 
 /// Returns a media type in lower case, without parameters and wildcard.
@@ -154,7 +154,7 @@ fn paths(text: &str) -> impl Iterator<Item = &str> {
     text.match_indices('/').map(|(at, _)| &text[..at]).chain([text])
 }
 
-/// Returns the keywords for the conditions of a `Refinement`.
+/// Returns the keywords for the conditions on the filing and the description of an item.
 fn refining_keywords(kv: &impl KvRead, item: &Item) -> Vec<String> {
     let descriptor = item.descriptor();
     let media_type = descriptor
@@ -353,7 +353,7 @@ impl Document {
             (Figure::FailedReviews, is_audio_visual && has_passed == Some(false)),
         ];
         let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(it, _)| flag(it));
-        let flags = flags.chain(item.lacks_note(kv).then(|| flag(AnyFigure::MissingNotes))).sum();
+        let flags = flags.chain(item.lacks_note(kv).then(|| flag(Figure::MissingNotes))).sum();
         let duration = if is_audio_visual { duration_ms(item) } else { 0 };
         let [retained_from, retained_until] = item.retention(kv).map(Timestamp::as_millis);
         let entered = item.entered_at(kv).as_millis();
@@ -384,7 +384,7 @@ impl Document {
 
     pub(crate) fn with_findings(mut self, mut findings: Vec<Finding>) -> Self {
         self.keywords.extend(Tag::Finding.all(findings.iter().map(|it| it.kind)));
-        self.keywords.extend(Tag::Finding.all(findings.iter().filter_map(Finding::cause)));
+        self.keywords.extend(Tag::Finding.all(findings.iter().map(|it| it.kind.general())));
         self.keywords.extend(Tag::Involved.all(findings.iter().filter_map(|it| it.previous)));
         self.keywords.sort_unstable();
         self.keywords.dedup();
@@ -400,7 +400,7 @@ impl Document {
     }
 
     fn count(&mut self, finding: &Finding) {
-        let figure = match finding.kind {
+        let figure = match finding.kind.general() {
             FindingKind::LateUpload => Figure::LateUploads,
             FindingKind::NoNotice => Figure::MissingNotices,
             FindingKind::Gap | FindingKind::MissingNumber => Figure::Gaps,

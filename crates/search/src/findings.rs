@@ -3,7 +3,7 @@
 
 use custos_core::{
     EvidenceKind, SignatureCheck, Timestamp,
-    continuity::{self, Cause, Finding, FindingKind, Length, Limits},
+    continuity::{self, Claim, Finding, FindingKind, Length, Limits},
     media::{FileProperties, Format, segments_of},
 };
 use custos_ledger::{
@@ -22,15 +22,7 @@ const FORMATS_WITHOUT_VIDEO: [&str; 20] = [
 ];
 
 pub(crate) fn finding(kind: FindingKind, item: &Item, text: String) -> Finding {
-    Finding {
-        kind,
-        evidence: item.record.evidence_id,
-        previous: None,
-        duration_ms: None,
-        first_number: None,
-        last_number: None,
-        text,
-    }
+    Finding::new(kind, item.record.evidence_id, text)
 }
 
 /// Checks evidence that is not checked with a recording.
@@ -57,20 +49,21 @@ pub(crate) fn of_single(kv: &impl KvRead, item: &Item) -> Vec<Finding> {
 /// Returns the checks of the content that have failed at the seal or after it.
 pub(crate) fn of_failed_checks(kv: &impl KvRead, Item { record, .. }: &Item) -> Vec<Finding> {
     let signature = match record.recorder_signature {
-        Some(SignatureCheck::Invalid) => {
-            Some((Cause::InvalidSignature, "the key of the recorder has not signed this content"))
-        }
+        Some(SignatureCheck::Invalid) => Some((
+            FindingKind::InvalidSignature,
+            "the key of the recorder has not signed this content",
+        )),
         Some(SignatureCheck::Missing) => {
-            Some((Cause::MissingSignature, "is not signed, although its recorder has a key"))
+            Some((FindingKind::MissingSignature, "is not signed, although its recorder has a key"))
         }
         _ => None,
     };
     let read_back = has_failed_read_back(kv, record.evidence_id).then_some((
-        Cause::FailedReadBack,
+        FindingKind::FailedReadBack,
         "the stored bytes are not the sealed ones; upload the original again",
     ));
     let failed = signature.into_iter().chain(read_back);
-    failed.map(|(cause, text)| cause.finding(record.evidence_id, text)).collect()
+    failed.map(|(kind, text)| Finding::new(kind, record.evidence_id, text)).collect()
 }
 
 fn false_recording(Item { record, inspection, .. }: &Item) -> Finding {
@@ -83,7 +76,7 @@ fn false_recording(Item { record, inspection, .. }: &Item) -> Finding {
         Some(_) => "has neither video nor sound",
     };
     let text = format!("the kind is {}, but the file {fact}", record.descriptor.kind);
-    Cause::NoRecording.finding(record.evidence_id, text)
+    Finding::new(FindingKind::NoRecording, record.evidence_id, text)
 }
 
 /// Compares the file with its descriptor.
@@ -108,18 +101,23 @@ pub(crate) fn of_media(kv: &impl KvRead, item: &Item) -> Vec<Finding> {
     });
     mismatches
         .into_iter()
-        .map(|text| finding(FindingKind::MediaMismatch, item, text))
+        .map(|(claim, text)| Finding {
+            claim: Some(claim),
+            ..finding(FindingKind::MediaMismatch, item, text)
+        })
         .chain(damaged)
         .collect()
 }
 
-fn format_mismatch(item: &Item) -> Option<String> {
+fn format_mismatch(item: &Item) -> Option<(Claim, String)> {
     let descriptor = item.descriptor();
     let found = item.inspection.properties.as_ref().map(|it| it.container);
-    let claims =
-        [("media type", &descriptor.media_type, '/'), ("file name", &descriptor.file_name, '.')];
-    claims.into_iter().find_map(|(field, claim, separator)| {
-        let suffix = claim.as_ref()?.rsplit_once(separator)?.1.split(';').next()?;
+    let claims = [
+        (Claim::MediaType, "media type", &descriptor.media_type, '/'),
+        (Claim::FileName, "file name", &descriptor.file_name, '.'),
+    ];
+    claims.into_iter().find_map(|(claim, field, value, separator)| {
+        let suffix = value.as_ref()?.rsplit_once(separator)?.1.split(';').next()?;
         let suffix = suffix.trim().to_ascii_lowercase();
         // Video recorders export program streams under the name `.mp4`.
         if let (Some(Format::Jpeg), "jpg" | "jpeg")
@@ -134,7 +132,7 @@ fn format_mismatch(item: &Item) -> Option<String> {
                 None if descriptor.kind == EvidenceKind::Video => "the kind is video".to_owned(),
                 None => return None,
             };
-            return Some(format!("the {field} says {suffix}, but {fact}"));
+            return Some((claim, format!("the {field} says {suffix}, but {fact}")));
         }
         let claimed = match suffix.as_str() {
             "mp4" | "m4v" | "m4a" | "mov" | "quicktime" | "3gp" | "3gpp" => Format::Mp4,
@@ -145,11 +143,11 @@ fn format_mismatch(item: &Item) -> Option<String> {
         };
         let content = found.map_or("not", Format::name);
         (found != Some(claimed))
-            .then(|| format!("the {field} says {claimed}, but the content is {content}"))
+            .then(|| (claim, format!("the {field} says {claimed}, but the content is {content}")))
     })
 }
 
-fn kind_mismatch(item: &Item, media: &FileProperties) -> Option<String> {
+fn kind_mismatch(item: &Item, media: &FileProperties) -> Option<(Claim, String)> {
     let kind = item.descriptor().kind;
     let has = match (kind, media.kind() == Some(EvidenceKind::Video)) {
         (EvidenceKind::Video, false) if !media.incomplete => "no video",
@@ -157,10 +155,10 @@ fn kind_mismatch(item: &Item, media: &FileProperties) -> Option<String> {
         (EvidenceKind::Photo | EvidenceKind::Document, true) => "video",
         _ => return None,
     };
-    Some(format!("the kind is {kind}, but the file has {has}"))
+    Some((Claim::Kind, format!("the kind is {kind}, but the file has {has}")))
 }
 
-fn time_mismatch(item: &Item, media: &FileProperties, limits: Limits) -> Option<String> {
+fn time_mismatch(item: &Item, media: &FileProperties, limits: Limits) -> Option<(Claim, String)> {
     // The time of a document is not that of its scan.
     if media.kind() == Some(EvidenceKind::Photo) && item.descriptor().kind != EvidenceKind::Photo {
         return None;
@@ -177,16 +175,24 @@ fn time_mismatch(item: &Item, media: &FileProperties, limits: Limits) -> Option<
     let differs = in_utc.all(|utc| ends.iter().all(|ms| ms.abs_diff(utc) > tolerance_ms));
     differs.then(|| {
         let zone = media.zone.map(|it| format!(" if its clock is at {it}")).unwrap_or_default();
-        format!("the capture is claimed at {claimed}, but the file says {stated}{zone}")
+        (
+            Claim::CaptureTime,
+            format!("the capture is claimed at {claimed}, but the file says {stated}{zone}"),
+        )
     })
 }
 
-fn duration_mismatch(item: &Item, media: &FileProperties) -> Option<String> {
+fn duration_mismatch(item: &Item, media: &FileProperties) -> Option<(Claim, String)> {
     let descriptor = item.descriptor();
     let [from, until] =
         [descriptor.captured_at?, descriptor.captured_until?].map(Timestamp::as_millis);
     let (claimed, stated) = (until.abs_diff(from), media.duration_ms?);
     let differs = claimed.abs_diff(stated) > DURATION_TOLERANCE_MS + claimed / 100;
     let [claimed, stated] = [claimed, stated].map(|ms| Length(ms.try_into().unwrap_or(i64::MAX)));
-    differs.then(|| format!("the capture is claimed to last {claimed}, but the file has {stated}"))
+    differs.then(|| {
+        (
+            Claim::Duration,
+            format!("the capture is claimed to last {claimed}, but the file has {stated}"),
+        )
+    })
 }

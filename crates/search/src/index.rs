@@ -10,8 +10,8 @@ use std::{
 use custos_core::{
     Actor, Rejection, RejectionCode, Rule,
     continuity::FindingKind,
-    search::{RefinedSearch, SearchPage},
-    statistics::{CountedPage, GetStatistics, ListAnyCounted, Statistics},
+    search::{Search, SearchPage},
+    statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
 };
 use custos_ledger::{
     KvRead,
@@ -193,12 +193,7 @@ impl<S: LedgerState> SearchIndex<S> {
     ///
     /// # Errors
     /// The search is invalid or not permitted, or the index is being rebuilt.
-    pub fn search(
-        &self,
-        actor: &Actor,
-        search: &(impl Clone + Into<RefinedSearch>),
-    ) -> Result<SearchPage, LedgerError> {
-        let search = &search.clone().into();
+    pub fn search(&self, actor: &Actor, search: &Search) -> Result<SearchPage, LedgerError> {
         self.with_view(|kv, view, _| {
             let reader = Reader::new(&kv, actor)?;
             let condition = condition::of_search(&kv, actor, &reader, search)?;
@@ -239,12 +234,7 @@ impl<S: LedgerState> SearchIndex<S> {
     ///
     /// # Errors
     /// As [`search`](Self::search).
-    pub fn counted(
-        &self,
-        actor: &Actor,
-        query: &(impl Clone + Into<ListAnyCounted>),
-    ) -> Result<CountedPage, LedgerError> {
-        let query: &ListAnyCounted = &query.clone().into();
+    pub fn counted(&self, actor: &Actor, query: &ListCounted) -> Result<CountedPage, LedgerError> {
         self.with_view(|kv, view, roster| {
             let counter = Counter::new(&kv, view, roster, actor, &query.filter)?;
             self.guarded(|| counter.page(query))
@@ -256,9 +246,9 @@ impl<S: LedgerState> SearchIndex<S> {
         let counted = self.with_view(|_, view, _| {
             self.guarded(|| {
                 let count = |condition| view.items(&condition).map(|it| count(&it));
-                let findings = FindingKind::ALL
-                    .iter()
-                    .map(|kind| Ok((*kind, count(keywords([Tag::Finding.of(kind)]))?)));
+                let findings = FindingKind::all_general()
+                    .into_iter()
+                    .map(|kind| Ok((kind, count(keywords([Tag::Finding.of(kind)]))?)));
                 Ok(IndexStatus {
                     built_percent: BUILT,
                     items: count(Condition::All(Vec::new()))?,

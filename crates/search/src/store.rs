@@ -7,7 +7,11 @@ use std::{
     time::SystemTime,
 };
 
-use custos_core::{continuity::Finding, records::CaseType};
+use custos_core::{
+    EvidenceId,
+    continuity::{Claim, Finding, FindingKind},
+    records::CaseType,
+};
 use fixedbitset::FixedBitSet;
 use serde::{Deserialize, Serialize};
 use tantivy::{
@@ -29,7 +33,7 @@ use crate::{
 };
 
 /// An index with another format is rebuilt.
-const FORMAT: u32 = 7;
+const FORMAT: u32 = 8;
 const TOKENIZER: &str = "terms";
 const HOLD_TIMES: &str = "hold_times";
 /// A segment is rewritten when this share of it is replaced or destroyed.
@@ -213,8 +217,9 @@ impl Fields {
             encoded.add_i64(field, number);
         }
         document.hold_times.iter().for_each(|it| encoded.add_i64(self.hold_times, *it));
-        if !document.findings.is_empty() {
-            encoded.add_bytes(self.findings, &serde_json::to_vec(&document.findings)?);
+        for finding in &document.findings {
+            let stored = StoredFinding::serialize(finding, serde_json::value::Serializer)?;
+            encoded.add_bytes(self.findings, stored.to_string().as_bytes());
         }
         if let Some(id) = document.case_id() {
             encoded.add_text(self.case_id, id);
@@ -425,9 +430,24 @@ impl Segment {
 
     pub(crate) fn findings(&self, doc: usize) -> Result<Vec<Finding>> {
         let stored: TantivyDocument = self.stored.get(doc as u32)?;
-        let bytes = stored.get_first(self.fields.findings).and_then(|it| it.as_bytes());
-        Ok(bytes.map(serde_json::from_slice).transpose()?.unwrap_or_default())
+        let values = stored.get_all(self.fields.findings).filter_map(|it| it.as_bytes());
+        let parsers = values.map(serde_json::Deserializer::from_slice);
+        parsers.map(|mut parser| Ok(StoredFinding::deserialize(&mut parser)?)).collect()
     }
+}
+
+/// The public JSON of a finding lacks its exact kind and its claim.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Finding")]
+struct StoredFinding {
+    kind: FindingKind,
+    evidence: EvidenceId,
+    previous: Option<EvidenceId>,
+    duration_ms: Option<i64>,
+    first_number: Option<u64>,
+    last_number: Option<u64>,
+    claim: Option<Claim>,
+    text: String,
 }
 
 #[cfg(test)]

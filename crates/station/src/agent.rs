@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use custos_core::{station::problem, text};
+use custos_core::{station::ProblemKind, text};
 use custos_fsutil::{
     DirectoryLock, Readers, portable::create_private_directory, read_small, write_atomically,
 };
@@ -159,14 +159,18 @@ async fn work_once(station: &Arc<Station>) -> Result<(), StationError> {
         sources::serve(station, Until::Idle).await;
     }
     let (board, waiting) = (station.board.snapshot(), health::compose(station).waiting_files);
-    let faults =
-        [problem::UNREADABLE, problem::MOUNT_FAILED, problem::CARD_READ_ONLY, problem::NOT_DELETED];
+    let faults = [
+        ProblemKind::Unreadable,
+        ProblemKind::MountFailed,
+        ProblemKind::CardReadOnly,
+        ProblemKind::NotDeleted,
+    ];
     let shared = station.clone();
     let has_strays = crate::blocking(move || sources::has_stray_footage(&shared)).await;
     if waiting == 0
         && !has_strays
         && board.cameras.iter().all(|it| it.state == CameraState::Finished)
-        && !board.problems.iter().any(|it| faults.contains(&it.kind.as_str()))
+        && !board.problems.iter().any(|it| faults.contains(&it.kind))
     {
         return Ok(());
     }
@@ -284,7 +288,7 @@ impl Running {
         let path = state.join(Self::FILE);
         if path.exists() {
             let detail = "was ended by a power failure or a crash, and continues its work";
-            station.board.report(problem::INTERRUPTED, "agent", detail);
+            station.board.report(ProblemKind::Interrupted, "agent", detail);
         }
         disks::detach_all(&state);
         write_atomically(&path, b"", Readers::OwnerOnly).map_err(StationError::file(&path))?;

@@ -10,7 +10,7 @@ use std::{
 
 use custos_core::{
     Timestamp,
-    station::{StationProblem, problem},
+    station::{ProblemKind, StationProblem},
 };
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -120,7 +120,7 @@ struct Notes {
     general: Snapshot,
     cameras: BTreeMap<PathBuf, CameraStatus>,
     /// By kind and subject, with the time of the last report.
-    problems: BTreeMap<&'static str, BTreeMap<String, (StationProblem, Instant)>>,
+    problems: BTreeMap<ProblemKind, BTreeMap<String, (StationProblem, Instant)>>,
     names: HashMap<String, (String, [u8; 16])>,
 }
 
@@ -155,21 +155,21 @@ impl Board {
         info!(file, "deleted");
     }
 
-    pub(crate) fn report(&self, kind: &'static str, subject: &str, detail: impl ToString) {
+    pub(crate) fn report(&self, kind: ProblemKind, subject: &str, detail: impl ToString) {
         let (detail, mut notes) = (detail.to_string(), self.0.lock());
-        let of_kind = notes.problems.entry(kind).or_default();
+        let of_kind = notes.problems.entry(kind.clone()).or_default();
         if let Some((known, reported)) = of_kind.get_mut(subject) {
             (known.detail, *reported) = (detail, Instant::now());
         } else if of_kind.len() < PROBLEMS_OF_KIND_MAX {
-            let problem = StationProblem::new(kind, subject, &detail, Some(now()));
+            let problem = StationProblem::new(kind.clone(), subject, &detail, Some(now()));
             of_kind.insert(subject.to_owned(), (problem, Instant::now()));
             drop(notes);
             warn!("{kind}: {subject}: {detail}");
         }
     }
 
-    pub(crate) fn resolve(&self, kind: &str, subject: &str) {
-        if let Some(of_kind) = self.0.lock().problems.get_mut(kind) {
+    pub(crate) fn resolve(&self, kind: ProblemKind, subject: &str) {
+        if let Some(of_kind) = self.0.lock().problems.get_mut(&kind) {
             of_kind.remove(subject);
         }
     }
@@ -191,7 +191,7 @@ impl Board {
         if let Some((other, _)) = earlier.filter(|it| it.0 != camera && it.1 != sample) {
             let detail =
                 format!("{other} has another file with the name {name}; both are uploaded");
-            self.report(problem::NAME_COLLISION, camera, detail);
+            self.report(ProblemKind::NameCollision, camera, detail);
         }
     }
 
@@ -213,7 +213,7 @@ impl Board {
             ranked.extend(of_kind.values().map(|(it, _)| it.clone()).enumerate());
         }
         // The kinds take turns, so that a shortened list has each of them.
-        ranked.sort_by_key(|(rank, it)| (*rank, it.kind != problem::WRONG_RECEIPT));
+        ranked.sort_by_key(|(rank, it)| (*rank, it.kind != ProblemKind::WrongReceipt));
         Snapshot {
             cameras: notes.cameras.values().cloned().collect(),
             problems: ranked.into_iter().map(|(_, it)| it).collect(),

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use custos_core::{Timestamp, station::problem, text};
+use custos_core::{Timestamp, station::ProblemKind, text};
 use parking_lot::Mutex;
 use tokio::{
     task::JoinSet,
@@ -91,7 +91,7 @@ impl Camera {
             Attachment::Inbox => "files have disappeared before they were finished",
             _ => "was removed before it was finished; dock it again",
         };
-        station.board.report(problem::CAMERA_PULLED, &self.name, detail);
+        station.board.report(ProblemKind::CameraPulled, &self.name, detail);
     }
 
     /// A card that was full has probably missed a recording. Blocks.
@@ -99,7 +99,7 @@ impl Camera {
         let Some(Space { free, total }) = system::space(&self.root) else { return };
         if free < total / 50 && free < 1 << 30 {
             let detail = format!("had only {} free; recordings can be missing", text::size(free));
-            station.board.report(problem::CARD_FULL, &self.name, detail);
+            station.board.report(ProblemKind::CardFull, &self.name, detail);
         }
     }
 }
@@ -127,10 +127,10 @@ impl Session {
         let scanner = Scanner::new(camera.clone());
         let finished = CameraStatus::new(&camera);
         for kind in [
-            problem::CAMERA_PULLED,
-            problem::CARD_READ_ONLY,
-            problem::NOT_DELETED,
-            problem::MOUNT_FAILED,
+            ProblemKind::CameraPulled,
+            ProblemKind::CardReadOnly,
+            ProblemKind::NotDeleted,
+            ProblemKind::MountFailed,
         ] {
             station.board.resolve(kind, &camera.name);
         }
@@ -256,18 +256,18 @@ impl Session {
             let overdue = scan
                 .overdue
                 .iter()
-                .map(|(path, it)| fault(problem::FILE_GROWING, &**path, it.clone()));
+                .map(|(path, it)| fault(ProblemKind::FileGrowing, &**path, it.clone()));
             let unreadable = scan
                 .unreadable
                 .iter()
-                .map(|(path, it)| fault(problem::UNREADABLE, &**path, it.to_string()));
+                .map(|(path, it)| fault(ProblemKind::Unreadable, &**path, it.to_string()));
             let left_out = scan
                 .left_out
                 .iter()
                 .map(|(path, it)| fault(it.problem(), &**path, it.reason(scan.left_out.len())));
             let links = scan.links.iter().map(|path| {
                 let detail = "is a link, so nothing behind it is uploaded";
-                fault(problem::NOT_UNDERSTOOD, &**path, detail.to_owned())
+                fault(ProblemKind::NotUnderstood, &**path, detail.to_owned())
             });
             overdue.chain(left_out).chain(unreadable).chain(links).collect()
         };

@@ -4,7 +4,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use custos_core::{ErrorKind, EvidenceId, station::problem};
+use custos_core::{ErrorKind, EvidenceId, station::ProblemKind};
 use custos_gateway_client::ClientError;
 
 /// Why the agent cannot start, or cannot finish a file.
@@ -81,13 +81,13 @@ impl StationError {
     }
 
     /// Returns the kind under which a health report lists the failure.
-    pub(crate) fn problem(&self) -> &'static str {
+    pub(crate) fn problem(&self) -> ProblemKind {
         match self {
-            _ if self.is_of_link() => problem::GATEWAY_UNREACHABLE,
-            Self::Lost(..) => problem::EVIDENCE_LOST,
-            Self::WrongReceipt(_) => problem::WRONG_RECEIPT,
-            Self::File { .. } | Self::Client(ClientError::File { .. }) => problem::UNREADABLE,
-            _ => problem::REJECTED,
+            _ if self.is_of_link() => ProblemKind::GatewayUnreachable,
+            Self::Lost(..) => ProblemKind::EvidenceLost,
+            Self::WrongReceipt(_) => ProblemKind::WrongReceipt,
+            Self::File { .. } | Self::Client(ClientError::File { .. }) => ProblemKind::Unreadable,
+            _ => ProblemKind::Rejected,
         }
     }
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use custos_core::{
     ErrorKind,
-    station::{StationReport, problem},
+    station::{ProblemKind, StationReport},
 };
 use tokio::time::{sleep, timeout};
 
@@ -50,17 +50,17 @@ pub(crate) async fn report(station: &Station) {
         Ok(mut status) => {
             station.link.set_online(true);
             station.resolved(CLUSTER);
-            status.problems.retain(|it| it.kind == problem::RECORDER_UNREGISTERED);
+            status.problems.retain(|it| it.kind == ProblemKind::RecorderUnregistered);
             station.board.note_answer(status.problems);
         }
         Err(error) if error.is_of_link() || error.kind() == ErrorKind::Unavailable => {
             station.link.set_online(false);
-            station.board.report(problem::GATEWAY_UNREACHABLE, CLUSTER, error);
+            station.board.report(ProblemKind::GatewayUnreachable, CLUSTER, error);
         }
         Err(error) => {
             station.link.set_online(true);
-            station.board.resolve(problem::GATEWAY_UNREACHABLE, CLUSTER);
-            station.board.report(problem::REJECTED, CLUSTER, format!("health report: {error}"));
+            station.board.resolve(ProblemKind::GatewayUnreachable, CLUSTER);
+            station.board.report(ProblemKind::Rejected, CLUSTER, format!("health report: {error}"));
         }
     }
 }

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use custos_authority::{StationAddresses, StationAnswer, StationRequest};
-use custos_core::{ErrorKind, station::problem, text::printable};
+use custos_core::{ErrorKind, station::ProblemKind, text::printable};
 use custos_fsutil::{Readers, write_atomically};
 use custos_gateway_client::ClientConfig;
 use custos_transport::WebClient;
@@ -100,7 +100,7 @@ pub(crate) async fn renew(station: &Station) {
         }
     }
     if let Some(error) = failure {
-        station.board.report(problem::RENEWAL_FAILED, SUBJECT, error);
+        station.board.report(ProblemKind::RenewalFailed, SUBJECT, error);
     }
 }
 

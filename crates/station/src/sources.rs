@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use custos_core::station::problem;
+use custos_core::station::ProblemKind;
 use futures::future::{join, join_all};
 use tokio::{task::JoinSet, time::sleep};
 
@@ -142,7 +142,7 @@ impl Bays {
 fn cameras_in(station: &Station, folder: &Path, profiles: &Profiles) -> Vec<PathBuf> {
     let (subject, bays) = (readable_path(folder), Bays::list(folder, profiles));
     match bays.as_ref().map(|it| it.strays.as_slice()) {
-        Err(error) => station.board.report(problem::UNREADABLE, &subject, error),
+        Err(error) => station.board.report(ProblemKind::Unreadable, &subject, error),
         Ok([]) => station.resolved(&subject),
         Ok([first, others @ ..]) => {
             let name = name_of(first);
@@ -152,7 +152,7 @@ fn cameras_in(station: &Station, folder: &Path, profiles: &Profiles) -> Vec<Path
             };
             let detail =
                 format!("{name} is not uploaded, because it is not in a camera's folder{more}");
-            station.board.report(problem::NOT_UNDERSTOOD, &subject, detail);
+            station.board.report(ProblemKind::NotUnderstood, &subject, detail);
         }
     }
     bays.unwrap_or_default().cameras

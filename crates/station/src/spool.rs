@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use custos_core::{Blake3Hash, Timestamp, station::problem, text};
+use custos_core::{Blake3Hash, Timestamp, station::ProblemKind, text};
 use custos_fsutil::{DirectoryLock, sync_directory};
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
@@ -100,7 +100,7 @@ impl Spool {
                     index.bytes += item.size;
                     index.items.insert(key, Some(item));
                 }
-                Err(error) => board.report(problem::UNREADABLE, &subject(key), error),
+                Err(error) => board.report(ProblemKind::Unreadable, &subject(key), error),
             }
         }
         Ok(spool)

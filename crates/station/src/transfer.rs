@@ -6,7 +6,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use custos_core::{Blake3Hash, EvidenceId, Timestamp, station::problem};
+use custos_core::{Blake3Hash, EvidenceId, Timestamp, station::ProblemKind};
 use futures::{StreamExt, stream};
 use jiff::tz::TimeZone;
 use parking_lot::Mutex;
@@ -176,19 +176,19 @@ impl Transfer {
                 let name = &entry.plan.file_name;
                 if let Some(fault) = entry.plan.clock_fault(file, now()) {
                     let detail = format!("{name} {fault}; check the camera's clock and its zone");
-                    station.board.report(problem::CLOCK_WRONG, &camera.name, detail);
+                    station.board.report(ProblemKind::ClockWrong, &camera.name, detail);
                 }
                 if Hidden::of(&camera.root, &file.found.path).is_some() {
                     let detail =
                         format!("{name} has a hidden or temporary name, and is uploaded as it is");
-                    station.board.report(problem::FOOTAGE_HIDDEN, &camera.name, detail);
+                    station.board.report(ProblemKind::FootageHidden, &camera.name, detail);
                 }
                 let is_unknown = file.profile.is_none() && file.part == Part::Single;
                 if is_unknown && file.found.kind.is_audio_visual() && camera.profiles.has_patterns()
                 {
                     let detail =
                         format!("{name} fits no profile, so nothing is read from its name");
-                    station.board.report(problem::NOT_UNDERSTOOD, &camera.name, detail);
+                    station.board.report(ProblemKind::NotUnderstood, &camera.name, detail);
                 }
                 if file.found.kind.is_audio_visual() {
                     station.board.compare_name(&camera.name, name, file.found.sample);
@@ -249,7 +249,8 @@ impl Transfer {
             return Outcome::Finished;
         };
         let is_sealed = file.counted.lock().is_none();
-        let is_of_cluster = error.problem() != problem::UNREADABLE && error.kind().is_retryable();
+        let is_of_cluster =
+            error.problem() != ProblemKind::Unreadable && error.kind().is_retryable();
         if !is_sealed && (is_of_cluster || error.is_of_link()) && self.spool(&file, place).await {
             return spooled(place);
         }
@@ -314,13 +315,13 @@ impl Transfer {
             };
             match error.kind() {
                 io::ErrorKind::StorageFull => {
-                    station.board.report(problem::SPOOL_FULL, "spool", error)
+                    station.board.report(ProblemKind::SpoolFull, "spool", error)
                 }
                 io::ErrorKind::AlreadyExists | io::ErrorKind::NotFound => {}
                 _ => {
                     let detail = format!("cannot be copied to the spool: {error}");
                     station.board.report(
-                        problem::UNREADABLE,
+                        ProblemKind::Unreadable,
                         &camera.subject(&content.path),
                         detail,
                     );

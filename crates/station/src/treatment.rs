@@ -3,7 +3,7 @@
 
 use std::{fs::File, io, path::Path};
 
-use custos_core::station::problem;
+use custos_core::station::ProblemKind;
 
 use crate::{
     board::PROBLEMS_OF_KIND_MAX,
@@ -31,10 +31,10 @@ pub(crate) enum LeftOut {
 }
 
 impl LeftOut {
-    pub(crate) fn problem(self) -> &'static str {
+    pub(crate) fn problem(self) -> ProblemKind {
         match self {
-            Self::Empty | Self::Hidden(Hidden::Unfinished) => problem::FILE_GROWING,
-            Self::Hidden(_) => problem::FOOTAGE_HIDDEN,
+            Self::Empty | Self::Hidden(Hidden::Unfinished) => ProblemKind::FileGrowing,
+            Self::Hidden(_) => ProblemKind::FootageHidden,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::{fs, io};
 
-use custos_core::{EvidenceKind, station::problem};
+use custos_core::{EvidenceKind, station::ProblemKind};
 use tracing::warn;
 
 use crate::{
@@ -54,7 +54,7 @@ fn is_sure(station: &Station, camera: &Camera, held: &Held) -> bool {
         "files stay, because the agent cannot tell whether they are still being written: {doubt}; \
          if no sender pauses for longer than `settle`, set `trust_settle = true`"
     );
-    station.board.report(problem::NOT_DELETED, &camera.name, detail);
+    station.board.report(ProblemKind::NotDeleted, &camera.name, detail);
     false
 }
 
@@ -95,7 +95,7 @@ fn delete_unchanged(station: &Station, camera: &Camera, file: &Proven) -> io::Re
     } else {
         let Some(held) = Held::open(&found.path)? else {
             let detail = "is still open for writing, so it is not deleted";
-            station.board.report(problem::FILE_GROWING, &camera.subject(&found.path), detail);
+            station.board.report(ProblemKind::FileGrowing, &camera.subject(&found.path), detail);
             return Ok(false);
         };
         // A program can have rewritten the file since its upload, and have kept its size and times.
@@ -115,5 +115,5 @@ fn delete_unchanged(station: &Station, camera: &Camera, file: &Proven) -> io::Re
 
 fn report_undeletable(station: &Station, camera: &Camera, error: &io::Error) {
     let detail = format!("its files are uploaded, but cannot be deleted: {error}");
-    station.board.report(problem::CARD_READ_ONLY, &camera.name, detail);
+    station.board.report(ProblemKind::CardReadOnly, &camera.name, detail);
 }

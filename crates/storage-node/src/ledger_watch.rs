@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use custos_core::Checkpoint;
-use custos_core::health::LEDGER_BEHIND;
+use custos_core::health::{Suspicion, SuspicionKind};
 use custos_ledger::proofs::GetSignedCheckpoint;
 use custos_ledger::{GetCheckpoint, ProveConsistency};
 use custos_ports::{Ledger, LedgerError, LedgerExt};
@@ -24,7 +24,7 @@ pub(crate) struct LedgerWatch {
     ledger: Arc<dyn Ledger>,
     file: PathBuf,
     seen: Mutex<Option<SeenCheckpoint>>,
-    alarm: Mutex<Option<String>>,
+    alarm: Mutex<Option<Suspicion>>,
     denied_at: Mutex<Option<Instant>>,
 }
 
@@ -44,7 +44,7 @@ impl LedgerWatch {
     }
 
     /// Returns the message for people if the last check found the ledger behind.
-    pub(crate) fn alarm(&self) -> Option<String> {
+    pub(crate) fn alarm(&self) -> Option<Suspicion> {
         self.alarm.lock().clone()
     }
 
@@ -58,13 +58,15 @@ impl LedgerWatch {
             *self.alarm.lock() = None;
             return Ok(current);
         }
-        let message = format!(
-            "{LEDGER_BEHIND}: its custody log does not begin with the {} entries that this node \
+        let rest = format!(
+            ": its custody log does not begin with the {} entries that this node \
              has seen, and no restore is on record. The node deletes nothing until the ledger's \
              newest data is back or a backup is restored; see docs/operating/ledger-damage.md",
             seen.size
         );
-        if self.alarm.lock().replace(message.clone()).is_none() {
+        let suspicion = Suspicion::new(SuspicionKind::LedgerBehind, rest);
+        let message = suspicion.to_string();
+        if self.alarm.lock().replace(suspicion).is_none() {
             tracing::error!(entries = current.size, "{message}");
         }
         Err(NotCurrent::Behind(message))

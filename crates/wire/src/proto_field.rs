@@ -4,16 +4,14 @@
 //! that is not in the list.
 
 use custos_core::{
-    Blake3Hash, ChunkIndex, ChunkSize, CustodyAction, DiskGeneration, DiskId, Epoch,
-    ErasureProfile, EvidenceId, LedgerMemberId, LogIndex, NodeId, NodeIdentity, PlacementGroupId,
-    RejectionCode, RemovalReason, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp,
-    TokenId, UploadKey,
-    continuity::Cause,
+    Blake3Hash, ChunkIndex, ChunkSize, CustodyEvent, DiskGeneration, DiskId, Epoch, ErasureProfile,
+    EvidenceId, LedgerMemberId, LogIndex, NodeId, NodeIdentity, PlacementGroupId, RejectionCode,
+    RemovalReason, Role, Rule, RunId, Salt, Sha256Hash, ShardSlot, Timestamp, TokenId, UploadKey,
     feed::Feed,
     records::{Classification, RecordKind, RecordList},
     repair::SlotSet,
     search::SortKey,
-    statistics::{AnyFigure, Figure},
+    statistics::Figure,
 };
 use prost::bytes::Bytes;
 use prost_types::Timestamp as ProtoTimestamp;
@@ -234,14 +232,12 @@ text_in_proto!(
     Role,
     RejectionCode,
     Rule,
-    CustodyAction,
+    CustodyEvent,
     NodeIdentity,
     RemovalReason,
     Feed,
     SortKey,
     Figure,
-    AnyFigure,
-    Cause,
     TokenId,
 );
 

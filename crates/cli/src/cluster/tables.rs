@@ -132,7 +132,7 @@ mod tests {
         let report = bucket.report.as_mut().expect("reported");
         report.kind = Some(DiskKind::S3);
         report.total_bytes = 0;
-        report.suspect = Some("503 for a minute".to_owned());
+        report.suspect = Some("503 for a minute".to_owned().into());
         report.scrub.as_mut().expect("scrubbed").paused = true;
         let mut silent = disk("disk 0", 0x0c);
         silent.report = None;

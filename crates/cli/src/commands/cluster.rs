@@ -4,7 +4,7 @@ use custos_core::{
     ClusterStatus, ErasureProfile, FailureDomain,
     continuity::Length,
     derived::MediaStatus,
-    health::{ClusterAlarm, HealthIssue, Severity},
+    health::{Alarm, AlarmKind, Severity},
     records::{ClockState, ClusterMode, ConfirmClock, Record, SigningContext},
     text,
 };
@@ -53,24 +53,23 @@ async fn status(session: &Session<'_>) -> Result<()> {
     let mut response = session.client.call(GetClusterStatusRequest {}).await?;
     let shared = std::mem::take(&mut response.shared_file_systems);
     let recommended = std::mem::take(&mut response.recommended_settings);
-    let alarms = Vec::<ClusterAlarm>::from_proto(std::mem::take(&mut response.alarms));
+    let alarms = Vec::<Alarm>::from_proto(std::mem::take(&mut response.alarms));
     let alarms = alarms.map_err(ClientError::from)?;
     // From protocol 3 on, the ledger reports missing administrators itself.
     of_keys.retain(|issue| alarms.iter().all(|it| it.kind != issue.kind));
-    let alarms = alarms.into_iter().map(HealthIssue::from);
     let status = ClusterStatus::from_proto(response).map_err(ClientError::from)?;
-    let mut health_issues = HealthIssue::all_of(&status);
+    let mut health_issues = Alarm::all_of(&status);
     health_issues.extend(unsigned.into_iter().chain(of_keys).chain(alarms));
-    health_issues.extend(shared.iter().map(|it| HealthIssue::of_shared_file_system(&it.disks)));
+    health_issues.extend(shared.iter().map(|it| Alarm::of_shared_file_system(&it.disks)));
     let lacking = media.iter().flat_map(derived::problems);
-    health_issues.extend(lacking.map(|it| issue(Severity::Notice, "media-incomplete", it)));
+    health_issues.extend(lacking.map(|it| Alarm::new(AlarmKind::MediaIncomplete, it)));
     let object = json!({
         "origin": status.origin,
         "epoch": status.epoch,
         "protocol": status.protocol,
         "clock": status.clock,
         "healthy": health_issues.iter().all(|issue| issue.severity != Severity::Error),
-        "health_issues": health_issues,
+        "health_issues": Vec::from_iter(health_issues.iter().map(alarm_object)),
         "fully_redundant": status.repair.fully_redundant,
         "repair": status.repair,
         "placement_groups": status.placement_groups,
@@ -86,23 +85,24 @@ async fn status(session: &Session<'_>) -> Result<()> {
     session.console.print(&object, lines(&status, &health_issues, &recommended, media.as_ref()))
 }
 
-fn issue(severity: Severity, kind: &'static str, message: String) -> HealthIssue {
-    HealthIssue { severity, kind, node: None, disk: None, message }
+fn alarm_object(Alarm { kind, severity, parameters, message, .. }: &Alarm) -> serde_json::Value {
+    let (severity, node, disk) = (severity.name(), &parameters.node, parameters.disk);
+    json!({ "severity": severity, "kind": kind, "node": node, "disk": disk, "message": message })
 }
 
-async fn signing_issue(session: &Session<'_>) -> Option<HealthIssue> {
+async fn signing_issue(session: &Session<'_>) -> Option<Alarm> {
     let error =
         session.client.signed_checkpoint().await.err().filter(|it| it.kind().is_retryable())?;
     let message = format!("there are no new receipts and packages: {error}");
-    Some(issue(Severity::Error, "log-not-signed", message))
+    Some(Alarm::new(AlarmKind::LogNotSigned, message))
 }
 
 /// Reports an unfinished setup, missing administrators, and recovered keys that are not valid yet.
-async fn key_issues(session: &Session<'_>, context: &SigningContext) -> Vec<HealthIssue> {
+async fn key_issues(session: &Session<'_>, context: &SigningContext) -> Vec<Alarm> {
     let setup = (context.mode == ClusterMode::Setup).then(|| {
         let message = "any administrator's certificate can change the directory alone, until two \
                        administrators have registered keys";
-        issue(Severity::Notice, "setup-unfinished", message.to_owned())
+        Alarm::new(AlarmKind::SetupUnfinished, message)
     });
     let request = ListKeysRequest { recovered: true, ..Default::default() };
     let recovered = session.client.list(request).try_concat().await.unwrap_or_default();
@@ -114,14 +114,14 @@ async fn key_issues(session: &Session<'_>, context: &SigningContext) -> Vec<Heal
              `custos key revoke {}`",
             key.holder, key.id
         );
-        Some(issue(Severity::Error, "key-recovery", message))
+        Some(Alarm::new(AlarmKind::KeyRecovery, message))
     });
     let is_locked = context.mode == ClusterMode::Production
         && super::records::administrators(session).await.is_some_and(|count| count < 2);
     let locked = is_locked.then(|| {
         let message = "fewer than two administrators have a key, so the directory cannot change; see \
                        `custos key recover`";
-        issue(Severity::Error, "administrators-missing", message.to_owned())
+        Alarm::new(AlarmKind::AdministratorsMissing, message)
     });
     setup.into_iter().chain(locked).chain(recovered).collect()
 }
@@ -222,7 +222,7 @@ async fn confirm_clock(session: &Session<'_>, reason: String) -> Result<()> {
 
 fn lines(
     status: &ClusterStatus,
-    health_issues: &[HealthIssue],
+    health_issues: &[Alarm],
     recommended: &[String],
     media: Option<&MediaStatus>,
 ) -> Vec<String> {

@@ -11,7 +11,7 @@ use custos_core::{
     text,
 };
 use custos_gateway_client::{Client, ClientError, Pages};
-use custos_wire::{ProtoField, v1::SearchEvidenceRequest};
+use custos_wire::{search::request, v1::SearchEvidenceRequest};
 use futures::{StreamExt, TryStreamExt, stream};
 use jiff::tz::TimeZone;
 use serde::Serialize;
@@ -40,13 +40,10 @@ pub(super) struct ResultObject {
 pub(super) async fn run(session: &Session<'_>, args: FindArgs) -> Result<()> {
     let (limit, oldest_first) = ((!args.all).then_some(args.limit), args.oldest_first);
     let (only_spoken, no_spoken) = (args.spoken, args.no_spoken);
-    let (refinement, filter) = (args.refinement(), args.into_filter());
-    refinement.check()?;
+    let filter = args.into_filter();
     filter.check()?;
     let if_empty = no_match_message(&filter);
-    let refinement = (!refinement.is_empty()).then(|| refinement.to_proto());
-    let request =
-        SearchEvidenceRequest { oldest_first, refinement, ..request(&filter, page_size(limit)) };
+    let request = SearchEvidenceRequest { oldest_first, ..request(&filter, page_size(limit)) };
     let spoken = match only_spoken || !(no_spoken || filter.text.is_empty()) {
         true => Spoken::search(session, request.clone(), limit).await,
         false => Ok(Spoken::default()),
@@ -104,10 +101,6 @@ fn no_match_message(filter: &SearchFilter) -> String {
     ["no evidence matches"].into_iter().chain(hints.into_iter().flatten()).collect()
 }
 
-pub(super) fn request(filter: &SearchFilter, page_size: u32) -> SearchEvidenceRequest {
-    SearchEvidenceRequest { filter: Some(filter.to_proto()), page_size, ..Default::default() }
-}
-
 /// Returns the findings of the evidence that matches a filter.
 pub(super) fn findings<'a>(
     client: &'a Client,
@@ -120,11 +113,11 @@ pub(super) fn findings<'a>(
 
 pub(super) fn finding_row(finding: &Finding) -> Row {
     vec![
-        left("FINDING", finding.name()),
+        left("FINDING", finding.kind),
         left("RULE", finding.kind.rule()),
         left("EVIDENCE", finding.evidence),
         left("COMPARED WITH", finding.previous.or_dash()),
-        left("DETAIL", finding.description()),
+        left("DETAIL", &finding.text),
     ]
 }
 
@@ -136,7 +129,8 @@ pub(super) fn row(SearchResult { evidence, captured_at, findings }: &SearchResul
     };
     let time = jiff::Timestamp::from_millisecond(captured_at.as_millis());
     let time = time.map(|it| it.to_zoned(TimeZone::system()).strftime("%F %T%:z").to_string());
-    let names: BTreeSet<_> = findings.iter().map(|it| (it.kind, it.name())).collect();
+    let names: BTreeSet<_> =
+        findings.iter().map(|it| (it.kind.general(), it.kind.name())).collect();
     vec![
         left("EVIDENCE", evidence.evidence_id),
         left("CAPTURED AT", time.unwrap_or_else(|_| captured_at.to_string())),

@@ -1,7 +1,7 @@
 use std::fmt::Display;
 
 use custos_core::{
-    CustodyAction, Descriptor, EvidenceId, EvidenceKind, EvidenceSummary, SignatureCheck,
+    CustodyEvent, Descriptor, EvidenceId, EvidenceKind, EvidenceSummary, SignatureCheck,
     continuity::{Finding, Length},
     details::DescriptorDetails,
     filing::{AttributionReport, FilingReport, Unattributed},
@@ -160,7 +160,7 @@ async fn read_back(session: &Session<'_>, id: EvidenceId) -> Option<ReadBack> {
     let request =
         ListEntriesRequest { evidence: Some(id.to_string()), page_size: 256, ..Default::default() };
     let entries = session.client.custody_entries(request).try_next().await.ok()??;
-    let last = entries.iter().rfind(|it| it.action == CustodyAction::ReadBack)?;
+    let last = entries.iter().rfind(|it| it.action == CustodyEvent::ReadBack)?;
     Some(match Leaf::parse(&last.leaf).ok()?.read_back_chunks {
         0 => ReadBack::Failed,
         _ => ReadBack::Confirmed,
@@ -180,7 +180,7 @@ pub(super) fn signature_text(check: SignatureCheck) -> String {
 
 fn finding(finding: &Finding) -> String {
     let other = finding.previous.map(|it| format!("; see {it}")).unwrap_or_default();
-    format!("{} ({}): {}{other}", finding.name(), finding.kind.rule(), finding.description())
+    format!("{} ({}): {}{other}", finding.kind, finding.kind.rule(), finding.text)
 }
 
 fn detail_fields(details: &DescriptorDetails) -> Fields {

@@ -8,8 +8,8 @@ use custos_core::{
     records::{AssessmentWeight, Record, Revision},
     reference::{Reference, ReferenceKind},
     statistics::{
-        AnyFigure, CountedRecord, Counts, Dimension, Figure, GetStatistics, Statistics,
-        StatisticsFilter, StatisticsRow, percent,
+        CountedRecord, Counts, Dimension, Figure, GetStatistics, Statistics, StatisticsFilter,
+        StatisticsRow, percent,
     },
 };
 use serde::Serialize;
@@ -135,13 +135,13 @@ struct Values {
 impl Values {
     fn new(statistics: &Statistics, row: Option<&StatisticsRow>, by: Option<Dimension>) -> Self {
         let counts = row.map_or(statistics.total, |it| statistics.row(&it.key));
-        let value = |figure: AnyFigure| match figure.value(&counts, row.and(by)) {
-            Some(_) if figure != Figure::Hours.into() && figure.sources().is_none() => {
-                counts.get(figure).into()
+        let value = |figure: Figure| match counts.value_by(figure, row.and(by)) {
+            Some(_) if figure != Figure::Hours && figure.sources().is_none() => {
+                counts[figure].into()
             }
             other => other.into(),
         };
-        let figures = AnyFigure::ALL.iter().map(|it| (it.name(), value(*it))).collect();
+        let figures = Figure::ALL.iter().map(|it| (it.name(), value(*it))).collect();
         Self { figures, score: counts.score(&statistics.weights) }
     }
 }
@@ -194,10 +194,10 @@ impl Report {
         })
     }
 
-    fn totals(&self, requested: &[AnyFigure]) -> Vec<String> {
-        let applies = |it: &&AnyFigure| self.filter.applies_to(it.population());
-        let figures = if requested.is_empty() { AnyFigure::ALL } else { requested };
-        let row = |figure: &AnyFigure| {
+    fn totals(&self, requested: &[Figure]) -> Vec<String> {
+        let applies = |it: &&Figure| self.filter.applies_to(it.population());
+        let figures = if requested.is_empty() { Figure::ALL } else { requested };
+        let row = |figure: &Figure| {
             let mut row =
                 vec![left("FIGURE", figure), right("VALUE", shown(*figure, &self.current.total))];
             row.extend(self.previous.iter().map(|it| right("BEFORE", shown(*figure, &it.total))));
@@ -207,17 +207,17 @@ impl Report {
         table::lines(figures.iter().filter(applies).map(row).collect())
     }
 
-    fn groups(&self, by: Dimension, requested: &[AnyFigure]) -> Vec<String> {
-        let applies = |it: &&AnyFigure| {
+    fn groups(&self, by: Dimension, requested: &[Figure]) -> Vec<String> {
+        let applies = |it: &&Figure| {
             by.applies_to(it.population()) && self.filter.applies_to(it.population())
         };
         let figures = match requested {
-            [] => COLUMNS.map(AnyFigure::from).iter().filter(applies).copied().collect(),
+            [] => COLUMNS.iter().filter(applies).copied().collect(),
             _ => requested.to_vec(),
         };
         let row = |name: String, group_by, counts: &Counts, before: Option<Counts>| {
             let cells = figures.iter().map(|figure| {
-                let shown = |counts: &Counts| figure.format(figure.value(counts, group_by));
+                let shown = |counts: &Counts| figure.format(counts.value_by(*figure, group_by));
                 let before = before.map(|it| format!(" ({})", shown(&it)));
                 right(heading(figure), shown(counts) + &before.unwrap_or_default())
             });
@@ -240,7 +240,7 @@ impl Report {
                 right("WEIGHT", weight),
                 right("VALUE", shown(*figure, total)),
                 right("BEFORE", shown(*figure, &previous.total)),
-                left("FROM", sources((*figure).into(), total)),
+                left("FROM", sources(*figure, total)),
             ]
         };
         let mut lines = table::lines(weights.iter().map(row).collect());
@@ -286,12 +286,11 @@ fn object<'a>(
     }
 }
 
-fn shown(figure: impl Into<AnyFigure>, counts: &Counts) -> String {
-    let figure: AnyFigure = figure.into();
-    figure.format(figure.value(counts, None))
+fn shown(figure: Figure, counts: &Counts) -> String {
+    figure.format(counts.value(figure))
 }
 
-fn sources(figure: AnyFigure, counts: &Counts) -> String {
+fn sources(figure: Figure, counts: &Counts) -> String {
     let parts = figure.sources().into_iter().flatten().map(|it| format!("{} {it}", counts[it]));
     parts.collect::<Vec<_>>().join(", ")
 }
@@ -345,10 +344,9 @@ impl From<CountedRecord> for CountedObject {
 pub(super) async fn list(
     session: &Session<'_>,
     filter: &StatisticsFilter,
-    figure: impl Into<AnyFigure>,
+    figure: Figure,
     limit: Option<u64>,
 ) -> Result<()> {
-    let figure: AnyFigure = figure.into();
     let row = |it: &CountedRecord| match &it.record.record {
         Record::Evidence(metadata) => {
             let mut row = vec![
@@ -358,21 +356,22 @@ pub(super) async fn list(
                 left("OFFICERS", joined(it.values(Dimension::Officer), ", ")),
             ];
             match figure.listed() {
-                AnyFigure::Basic(Figure::Hours) => {
-                    row.push(right("LENGTH", Length(it.amount as i64)))
-                }
-                AnyFigure::Basic(Figure::MissingSegments) => row.push(right("MISSING", it.amount)),
+                Figure::Hours => row.push(right("LENGTH", Length(it.amount as i64))),
+                Figure::MissingSegments => row.push(right("MISSING", it.amount)),
                 _ => {}
             }
-            row.push(left("FINDINGS", joined(it.findings.iter().map(Finding::name), ", ")));
+            row.push(left(
+                "FINDINGS",
+                joined(it.findings.iter().map(|finding| finding.kind), ", "),
+            ));
             row
         }
-        Record::Case(_) if figure.listed() == Figure::IncompleteCases.into() => {
+        Record::Case(_) if figure.listed() == Figure::IncompleteCases => {
             incomplete_row(&it.record, &it.missing)
         }
         other => records::row(other),
     };
-    let pages = session.client.any_counted(filter, figure, page_size(limit));
+    let pages = session.client.counted(filter, figure, page_size(limit));
     let if_empty = format!("no {} in this period", figure.listed());
     session.list(pages, limit, &if_empty, row, CountedObject::from).await?;
     Ok(())

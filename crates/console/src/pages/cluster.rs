@@ -3,7 +3,7 @@ use axum::response::Response;
 use custos_core::{
     ClusterStatus, DiskState, DiskStatus, NodeStatus,
     derived::MediaStatus,
-    health::{self, ClusterAlarmKind, HealthIssue, Severity},
+    health::{Alarm, AlarmKind, Severity},
     records::Setting,
 };
 
@@ -23,15 +23,12 @@ const SCALE_MIN: u64 = 1 << 20;
 struct ClusterScreen {
     page: Page,
     status: ClusterStatus,
-    issues: Vec<Issue>,
+    alarms: Vec<Alarm>,
     recommended: Vec<Setting>,
     plots: Vec<Plot>,
     /// `None` until all servers are upgraded.
     media: Option<MediaStatus>,
 }
-
-/// A health issue, and the name of what has it.
-pub(super) type Issue = (HealthIssue, String);
 
 /// Rates in bytes a second.
 struct Plot {
@@ -56,16 +53,11 @@ impl Plot {
 }
 
 impl ClusterScreen {
-    /// Returns the headline and the advice. The message of an issue is English.
-    fn meaning(&self, issue: &HealthIssue) -> (String, &'static str) {
-        let [english, chinese] = health::meaning(issue.kind);
-        let (headline, advice) = self.page.language.choose(english, chinese);
-        let name = ClusterAlarmKind::from_name(issue.kind).map(|it| self.page.name(it));
+    /// Returns the headline and the advice. The message of an alarm is English.
+    fn meaning(&self, alarm: &Alarm) -> (String, &'static str) {
+        let [headline, advice] = alarm.kind.text_ids().map(|id| self.page.t(&id));
+        let name = AlarmKind::REPORTED.contains(&alarm.kind).then(|| self.page.name(&alarm.kind));
         (name.unwrap_or_else(|| headline.to_owned()), advice)
-    }
-
-    fn severity(issue: &HealthIssue) -> &'static str {
-        if issue.severity == Severity::Error { "error" } else { "notice" }
     }
 
     fn disks(&self) -> Vec<(&NodeStatus, &DiskStatus)> {
@@ -88,37 +80,30 @@ impl ClusterScreen {
 impl Page {
     /// Translates the names that a server gives its disks, such as `disk 0` and `custos-1/disk 0`.
     fn disk(&self, name: &str) -> String {
-        name.replace("disk ", self.t("disk ", "磁盘 "))
+        name.replace("disk ", &format!("{} ", self.t("cluster-disk-prefix")))
     }
 }
 
-/// Returns the status and all issues, errors first.
-pub(super) async fn read(console: &Console) -> Result<(ClusterStatus, Vec<Issue>), Failure> {
+/// Returns the status and all alarms, errors first.
+pub(super) async fn read(console: &Console) -> Result<(ClusterStatus, Vec<Alarm>), Failure> {
     let (status, shared) = console.gateway.cluster_status_with_shared_disks().await?;
-    let with_subject = |issue: HealthIssue| {
-        let disk = status.disks().find(|(_, disk)| Some(disk.id) == issue.disk);
-        let disk = disk.map(|(node, disk)| format!("{}/{}", node.name, disk.name));
-        let subject = disk.or(issue.node.clone()).unwrap_or_default();
-        (issue, subject)
-    };
-    let mut issues = Vec::from_iter(HealthIssue::all_of(&status).into_iter().map(with_subject));
-    issues.extend(shared.iter().map(|it| (HealthIssue::of_shared_file_system(it), it.join(", "))));
-    let alarms = console.gateway.alarms().await?;
-    issues.extend(alarms.into_iter().map(|it| (HealthIssue::from(it.clone()), it.subject)));
-    issues.sort_by_key(|it| it.0.severity);
-    Ok((status, issues))
+    let mut alarms = Alarm::all_of(&status);
+    alarms.extend(shared.iter().map(|disks| Alarm::of_shared_file_system(disks)));
+    alarms.extend(console.gateway.alarms().await?);
+    alarms.sort_by_key(|alarm| alarm.severity);
+    Ok((status, alarms))
 }
 
 pub(crate) async fn show(Visit { console, page, .. }: Visit) -> Result<Response, Failure> {
-    let (status, issues) = read(&console).await?;
+    let (status, alarms) = read(&console).await?;
     let recommended = console.gateway.recommended_settings().await?;
     let media = console.gateway.media_status().await.ok();
     let titles = [
-        page.t("Uploads to this gateway", "本服务器上传"),
-        page.t("Playback from this gateway", "本服务器播放"),
-        page.t("Repair in the cluster", "自动修复"),
+        page.t("cluster-plot-uploads"),
+        page.t("cluster-plot-playback"),
+        page.t("cluster-plot-repair"),
     ];
     let plots = titles.into_iter().zip(console.throughput.series());
     let plots = plots.map(|(title, rates)| Plot::new(title, &rates)).collect();
-    Ok(render(&ClusterScreen { page, issues, recommended, status, plots, media }))
+    Ok(render(&ClusterScreen { page, alarms, recommended, status, plots, media }))
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::{Cause, Finding, Segment, capture::missing_numbers};
+use super::{Finding, FindingKind, Segment, capture::missing_numbers};
 use crate::details::DescriptorDetails;
 
 /// Whether a missing segment at each end of a recording would be found.
@@ -47,18 +47,21 @@ pub fn check_ends<'a>(
     };
     let first = stated.clone().filter_map(|it| it.first_sequence).min().filter(|it| *it <= lowest);
     let last = stated.filter_map(|it| it.last_sequence).max().filter(|it| *it >= highest);
-    let missing = |cause: Cause, at, side, first, last| Finding {
+    let missing = |kind, at, side, first, last| Finding {
         first_number: Some(first),
         last_number: Some(last),
-        ..cause
-            .finding(at, format!("{} at the {side} of the recording", missing_numbers(first, last)))
+        ..Finding::new(
+            kind,
+            at,
+            format!("{} at the {side} of the recording", missing_numbers(first, last)),
+        )
     };
     let findings = [
         first
             .filter(|it| *it < lowest)
-            .map(|it| missing(Cause::MissingStart, opening, "start", it, lowest - 1)),
+            .map(|it| missing(FindingKind::MissingStart, opening, "start", it, lowest - 1)),
         last.filter(|it| *it > highest)
-            .map(|it| missing(Cause::MissingEnd, closing, "end", highest + 1, it)),
+            .map(|it| missing(FindingKind::MissingEnd, closing, "end", highest + 1, it)),
     ];
     let ends = Ends { start_known: first.is_some(), end_known: last.is_some() };
     (ends, findings.into_iter().flatten().collect())

@@ -43,7 +43,6 @@
 
 mod arrival;
 mod capture;
-mod cause;
 mod ends;
 mod finding;
 
@@ -51,9 +50,8 @@ use serde::Serialize;
 
 use crate::{EvidenceId, EvidenceSummary, Timestamp, records::RecordsPolicy};
 
-pub use cause::Cause;
 pub use ends::{Ends, check_ends};
-pub use finding::{Finding, FindingKind, Length};
+pub use finding::{Claim, Finding, FindingKind, Length};
 
 /// Holes and overlaps between consecutive segments up to this length are ignored.
 pub const PAUSE_MS_MAX: i64 = 1_000;
@@ -231,16 +229,7 @@ struct Found<'a> {
 
 impl<'a> Found<'a> {
     fn new(kind: FindingKind, at: &'a Segment, text: impl Into<String>) -> Self {
-        let finding = Finding {
-            kind,
-            evidence: at.evidence,
-            previous: None,
-            duration_ms: None,
-            first_number: None,
-            last_number: None,
-            text: text.into(),
-        };
-        Self { at, finding }
+        Self { at, finding: Finding::new(kind, at.evidence, text) }
     }
 
     fn after(mut self, previous: &Segment) -> Self {

@@ -1,6 +1,6 @@
 //! What two persons must confirm, and clocks that cluster time does not follow.
 
-use super::{HealthIssue, Severity::Error};
+use super::{Alarm, AlarmKind};
 use crate::{ClusterStatus, Timestamp, continuity::Length};
 
 const CONFIRM: &str =
@@ -8,15 +8,15 @@ const CONFIRM: &str =
 /// Cluster time slows down by itself for a clock that is less far behind.
 const BEHIND_SECONDS_MAX: u64 = 60;
 
-pub(super) fn health_issues(status: &ClusterStatus) -> Vec<HealthIssue> {
-    let (clock, mut issues) = (&status.clock, Vec::new());
+pub(super) fn alarms(status: &ClusterStatus) -> Vec<Alarm> {
+    let (clock, mut alarms) = (&status.clock, Vec::new());
     if let Some(restored) = &clock.restored {
         let message = format!(
             "views, grants and dispositions are suspended because the ledger was restored from {}: \
              repeat what was done since, then {CONFIRM}",
             restored.reason
         );
-        issues.push(HealthIssue::new(Error, "restore-unconfirmed", message));
+        alarms.push(Alarm::new(AlarmKind::RestoreUnconfirmed, message));
     }
     let is_behind = |it: &Timestamp| it.plus_seconds(BEHIND_SECONDS_MAX) < clock.time;
     match clock.proposed_time.or_else(|| clock_of_ledger(status).filter(is_behind)) {
@@ -27,16 +27,16 @@ pub(super) fn health_issues(status: &ClusterStatus) -> Vec<HealthIssue> {
                 "the clock of the ledger is at {proposed}, {gap} behind cluster time: if this clock \
                  is wrong, correct it; if it is right, {first}{CONFIRM}, which sets cluster time back"
             );
-            issues.push(HealthIssue::new(Error, "clock-behind", message));
+            alarms.push(Alarm::new(AlarmKind::ClockBehind, message));
             // The same confirmation settles the steps, and separate advice would only confuse.
-            return issues;
+            return alarms;
         }
         Some(proposed) => {
             let message = format!(
                 "cluster time does not follow the clock of the ledger, which is at {proposed}: \
                  correct this clock, or {CONFIRM}"
             );
-            issues.push(HealthIssue::new(Error, "clock-ahead", message));
+            alarms.push(Alarm::new(AlarmKind::ClockAhead, message));
         }
         None => {}
     }
@@ -46,9 +46,9 @@ pub(super) fn health_issues(status: &ClusterStatus) -> Vec<HealthIssue> {
             "{step} of cluster time do not count for retention until {CONFIRM}; if the time is \
              wrong, correct the clock of the ledger first"
         );
-        issues.push(HealthIssue::new(Error, "clock-unconfirmed", message));
+        alarms.push(Alarm::new(AlarmKind::ClockUnconfirmed, message));
     }
-    issues
+    alarms
 }
 
 /// Returns the lower median of the members' clocks, which the ledger sees only with its next command.

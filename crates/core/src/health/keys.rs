@@ -1,16 +1,16 @@
 //! Certificates that expire, and rotations of the key-encryption key.
 
-use super::{HealthIssue, Severity};
+use super::{Alarm, AlarmKind, Severity};
 use crate::{Timestamp, keys::KeyStatus};
 
 const NOTICE_DAYS: u32 = 14;
 /// Shorter than the validity of certificates that are renewed daily.
 const ERROR_SECONDS: u64 = 3600;
 
-pub(super) fn health_issues(status: &KeyStatus) -> impl Iterator<Item = HealthIssue> {
+pub(super) fn alarms(status: &KeyStatus) -> impl Iterator<Item = Alarm> {
     let rotation = status.rotation_percent.map(|percent| {
         let message = format!("the rotation of the key-encryption key is at {percent} %");
-        HealthIssue::new(Severity::Notice, "kek-rotating", message)
+        Alarm::new(AlarmKind::KekRotating, message)
     });
     let expiring = status.processes.iter().flat_map(|process| {
         let (name, report) = (&process.name, &process.report);
@@ -20,20 +20,18 @@ pub(super) fn health_issues(status: &KeyStatus) -> impl Iterator<Item = HealthIs
         ];
         ends.into_iter().filter_map(move |(what, end)| {
             let message = format!("the {what} of {name} expires at {end}; renew it");
-            let issue =
-                HealthIssue::new(severity(report.time, end)?, "certificate-expiring", message);
-            Some(HealthIssue { node: Some(name.clone()), ..issue })
+            let alarm = Alarm::new(AlarmKind::CertificateExpiring, message).of_node(name);
+            Some(alarm.with_severity(severity(report.time, end)?))
         })
     });
     let unusable = status.processes.iter().filter_map(|it| {
         let message = format!("gateway {}: {}", it.name, it.report.key_file_problem.as_ref()?);
-        let issue = HealthIssue::new(Severity::Error, "key-file-unusable", message);
-        Some(HealthIssue { node: Some(it.name.clone()), ..issue })
+        Some(Alarm::new(AlarmKind::KeyFileUnusable, message).of_node(&it.name))
     });
     let mut offered = status.processes.iter().filter_map(|it| it.report.kek.as_ref());
     let next = offered.find(|key| status.keks.iter().all(|it| it.key.id != key.id)).map(|key| {
         let message = format!("a key file has the unused key {}: `custos kek status`", key.name());
-        HealthIssue::new(Severity::Notice, "kek-not-rotated", message)
+        Alarm::new(AlarmKind::KekNotRotated, message)
     });
     rotation.into_iter().chain(next).chain(unusable).chain(expiring)
 }
@@ -52,7 +50,7 @@ mod tests {
 
     #[test]
     fn a_certificate_is_reported_two_weeks_before_it_expires() {
-        let issues = |hours: u64| {
+        let alarms = |hours: u64| {
             let time = Timestamp::from_millis(0);
             let report = ProcessReport {
                 time,
@@ -65,9 +63,9 @@ mod tests {
             };
             let process = ProcessStatus { name: "s1".to_owned(), reported_at: time, report };
             let status = KeyStatus { processes: vec![process], ..KeyStatus::default() };
-            health_issues(&status).map(|it| it.severity).collect::<Vec<_>>()
+            alarms(&status).map(|it| it.severity).collect::<Vec<_>>()
         };
-        assert_eq!(issues(14 * 24 + 1), []);
-        assert_eq!((issues(14 * 24), issues(1)), (vec![Severity::Notice], vec![Severity::Error]));
+        assert_eq!(alarms(14 * 24 + 1), []);
+        assert_eq!((alarms(14 * 24), alarms(1)), (vec![Severity::Notice], vec![Severity::Error]));
     }
 }

@@ -1,9 +1,6 @@
-//! Issues of the ledger's Raft group.
+//! Alarms of the ledger's Raft group.
 
-use super::{
-    HealthIssue,
-    Severity::{self, Error, Notice},
-};
+use super::{Alarm, AlarmKind, Severity::Notice};
 use crate::{ClusterStatus, LedgerMemberState, LedgerMemberStatus, RaftRole, RaftVote, text};
 
 /// Largest normal difference between clocks: 10 s.
@@ -18,19 +15,22 @@ pub fn entries_behind(members: &[LedgerMemberStatus], member: &LedgerMemberStatu
     applied(member).map(|applied| most - applied)
 }
 
-/// Returns all issues of the ledger's Raft group.
-pub(super) fn health_issues(status: &ClusterStatus) -> Vec<HealthIssue> {
+/// Returns all alarms of the ledger's Raft group.
+pub(super) fn alarms(status: &ClusterStatus) -> Vec<Alarm> {
     let members = &status.ledger_members;
     let unreachable = status.ledger_unreachable.as_ref().map(|why| {
         let message = format!("the state of the ledger is unknown: {why}");
-        HealthIssue::new(Error, "ledger-unreachable", message)
+        Alarm::new(AlarmKind::LedgerUnreachable, message)
     });
     let of_each = members.iter().flat_map(|member| {
-        let issues = of_member(members, member).into_iter().chain(of_clock(members, member));
-        issues.map(move |(severity, kind, predicate)| {
+        let alarms = of_member(members, member).into_iter().chain(of_clock(members, member));
+        alarms.map(move |mut alarm| {
             let label = member.name.clone().unwrap_or_else(|| member.id.to_string());
-            let message = format!("ledger node {label} {predicate}");
-            HealthIssue { node: member.name.clone(), ..HealthIssue::new(severity, kind, message) }
+            alarm.message = format!("ledger node {label} {}", alarm.message);
+            match &member.name {
+                Some(name) => alarm.of_node(name),
+                None => alarm,
+            }
         })
     });
     unreachable
@@ -42,24 +42,24 @@ pub(super) fn health_issues(status: &ClusterStatus) -> Vec<HealthIssue> {
 }
 
 /// Checks how many more failures the Raft group survives.
-fn of_votes(members: &[LedgerMemberStatus]) -> Vec<HealthIssue> {
+fn of_votes(members: &[LedgerMemberStatus]) -> Vec<Alarm> {
     let voters = members.iter().filter(|it| it.vote == RaftVote::Voter);
     let online = voters.clone().filter(|it| it.report.is_some()).count() as u64;
     let voters = voters.count() as u64;
     let quorum = voters / 2 + 1;
     let available = format!("{online} of {voters} ledger nodes are online");
-    let mut issues = Vec::new();
+    let mut alarms = Vec::new();
     if voters > 0 && online < quorum {
         let message = format!("{available}: all uploads and reads fail");
-        issues.push(HealthIssue::new(Error, "ledger-no-quorum", message));
+        alarms.push(Alarm::new(AlarmKind::LedgerNoQuorum, message));
     } else if voters > 2 && online == quorum {
         let message = format!("{available}: after one more failure, all uploads and reads fail");
-        issues.push(HealthIssue::new(Error, "ledger-no-redundancy", message));
+        alarms.push(Alarm::new(AlarmKind::LedgerNoRedundancy, message));
     }
     if voters == 2 {
         let message = "the ledger has 2 nodes: if either fails, all uploads and reads fail; add a \
                       third";
-        issues.push(HealthIssue::new(Error, "ledger-even", message));
+        alarms.push(Alarm::new(AlarmKind::LedgerEven, message));
     } else if voters > 0 && voters.is_multiple_of(2) {
         let failures = text::count(quorum - 2, "failure", "failures");
         let message = format!(
@@ -67,39 +67,35 @@ fn of_votes(members: &[LedgerMemberStatus]) -> Vec<HealthIssue> {
              or remove one",
             voters - 1
         );
-        issues.push(HealthIssue::new(Notice, "ledger-even", message));
+        alarms.push(Alarm::new(AlarmKind::LedgerEven, message).with_severity(Notice));
     }
-    issues
+    alarms
 }
 
-fn of_leader(members: &[LedgerMemberStatus]) -> Option<HealthIssue> {
+fn of_leader(members: &[LedgerMemberStatus]) -> Option<Alarm> {
     let mut roles = members.iter().filter_map(|it| Some(it.report.as_ref()?.role)).peekable();
-    // If no member responds, each has an issue already.
+    // If no member responds, each has an alarm already.
     roles.peek()?;
     (!roles.any(|role| role == RaftRole::Leader)).then(|| {
         let message = "the ledger has no leader: all uploads and reads fail";
-        HealthIssue::new(Error, "ledger-no-leader", message)
+        Alarm::new(AlarmKind::LedgerNoLeader, message)
     })
 }
 
-/// Returns severity, kind and predicate of an issue of a member.
-fn of_member(
-    members: &[LedgerMemberStatus],
-    member: &LedgerMemberStatus,
-) -> Option<(Severity, &'static str, String)> {
+/// The caller puts the name of the member before the message.
+fn of_member(members: &[LedgerMemberStatus], member: &LedgerMemberStatus) -> Option<Alarm> {
     let id = member.id;
     Some(match (member.vote, member.state, &member.unreachable) {
-        (RaftVote::None, ..) => (
-            Notice,
-            "ledger-outside",
+        (RaftVote::None, ..) => Alarm::new(
+            AlarmKind::LedgerOutside,
             format!(
                 "is not in the Raft group: it is joining, or its removal was interrupted; \
                  `custos ledger remove {id}` completes the removal"
             ),
-        ),
-        (_, Some(LedgerMemberState::Retired), _) => (
-            Error,
-            "ledger-outside",
+        )
+        .with_severity(Notice),
+        (_, Some(LedgerMemberState::Retired), _) => Alarm::new(
+            AlarmKind::LedgerOutside,
             format!(
                 "is removed but still in the Raft group: `custos ledger remove {id}` completes \
                  the removal"
@@ -110,12 +106,12 @@ fn of_member(
                 "" => String::new(),
                 endpoint => format!("at {endpoint} "),
             };
-            (Error, "ledger-unreachable", format!("{at}is unreachable: {why}"))
+            Alarm::new(AlarmKind::LedgerUnreachable, format!("{at}is unreachable: {why}"))
         }
         (RaftVote::Learner, _, None) => {
             let behind = entries_behind(members, member).unwrap_or(0);
             let behind = text::count(behind, "entry", "entries");
-            (Notice, "ledger-learner", format!("cannot vote yet: {behind} behind"))
+            Alarm::new(AlarmKind::LedgerLearner, format!("cannot vote yet: {behind} behind"))
         }
         (RaftVote::Voter, _, None) => return None,
     })
@@ -123,10 +119,7 @@ fn of_member(
 
 /// Compares the clock of a member with the others. Cluster time is the lower median of the voters'
 /// clocks, so each wrong clock reduces how many more can be wrong.
-fn of_clock(
-    members: &[LedgerMemberStatus],
-    member: &LedgerMemberStatus,
-) -> Option<(Severity, &'static str, String)> {
+fn of_clock(members: &[LedgerMemberStatus], member: &LedgerMemberStatus) -> Option<Alarm> {
     let clock = |it: &LedgerMemberStatus| Some(it.report.as_ref()?.clock.as_millis());
     let mut clocks: Vec<i64> = members.iter().filter_map(clock).collect();
     clocks.sort_unstable();
@@ -140,5 +133,5 @@ fn of_clock(
         _ => crate::continuity::Length(i64::try_from(difference).unwrap_or(i64::MAX)).to_string(),
     };
     let predicate = format!("has a clock that is {length} {side} the others: set it");
-    (difference > CLOCK_DIFFERENCE_MS_MAX).then_some((Error, "ledger-clock", predicate))
+    (difference > CLOCK_DIFFERENCE_MS_MAX).then_some(Alarm::new(AlarmKind::LedgerClock, predicate))
 }

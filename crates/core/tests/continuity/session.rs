@@ -107,15 +107,7 @@ impl Session {
 
 /// A finding without its text.
 pub(crate) fn finding(kind: FindingKind, at: &Segment) -> Finding {
-    Finding {
-        kind,
-        evidence: at.evidence,
-        previous: None,
-        duration_ms: None,
-        first_number: None,
-        last_number: None,
-        text: String::new(),
-    }
+    Finding::new(kind, at.evidence, "")
 }
 
 pub(crate) fn compared(

@@ -4,7 +4,10 @@ use custos_core::{
     ClusterStatus, DiskGeneration, DiskId, DiskKind, DiskReport, DiskState, DiskStatus, Epoch,
     ErasureProfile, FailureDomain, LedgerMemberId, LedgerMemberReport, LedgerMemberState,
     LedgerMemberStatus, NodeId, NodeStatus, PlacementGroupSummary, RaftRole, RaftVote, ScrubStatus,
-    Timestamp, records::ClockState, repair::RepairStatus,
+    Timestamp,
+    health::{Alarm, AlarmKind},
+    records::ClockState,
+    repair::RepairStatus,
 };
 
 /// A cluster of these nodes with some placement groups.
@@ -124,4 +127,8 @@ pub(crate) fn group(voters: u64) -> Vec<LedgerMemberStatus> {
 pub(crate) fn fail(member: &mut LedgerMemberStatus) {
     member.report = None;
     member.unreachable = Some("connection refused".to_owned());
+}
+
+pub(crate) fn name(alarm: &Alarm) -> &'static str {
+    AlarmKind::ALL.iter().find(|kind| **kind == alarm.kind).expect("a known kind").name()
 }

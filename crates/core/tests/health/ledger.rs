@@ -1,19 +1,19 @@
 use custos_core::{
     ClusterStatus, LedgerMemberState, LedgerMemberStatus, RaftRole, RaftVote, Timestamp,
     health::{
-        HealthIssue,
+        Alarm,
         Severity::{self, Error, Notice},
     },
 };
 
-use crate::fixture::{cluster, fail, group, member};
+use crate::fixture::{cluster, fail, group, member, name};
 
 fn issues(members: &[LedgerMemberStatus]) -> Vec<(Severity, &'static str, String)> {
     let status = ClusterStatus { ledger_members: members.to_vec(), ..cluster(Vec::new()) };
-    HealthIssue::all_of(&status)
+    Alarm::all_of(&status)
         .into_iter()
-        .filter(|it| it.kind != "no-nodes")
-        .map(|it| (it.severity, it.kind, it.message))
+        .filter(|it| name(it) != "no-nodes")
+        .map(|it| (it.severity, name(&it), it.message))
         .collect()
 }
 

@@ -1,17 +1,17 @@
-use custos_core::{Role, Timestamp, UnregisteredDisk, records::Attribution};
-
-use crate::fixture::{cluster, disk, node, report};
+use crate::fixture::{cluster, disk, name, node, report};
 use custos_core::{
-    ClusterStatus, DiskReport, DiskState, DiskStatus, Fullness,
+    ClusterStatus, DiskReport, DiskState, DiskStatus, Fullness, Role, Timestamp, UnregisteredDisk,
     health::{
-        HealthIssue,
+        Alarm, AlarmKind,
         Severity::{self, Error, Notice},
+        Suspicion, SuspicionKind,
     },
-    records::ClockState,
+    records::{Attribution, ClockState},
+    repair::RepairAlarmKind,
 };
 
 fn messages(status: &ClusterStatus) -> Vec<(Severity, String)> {
-    HealthIssue::all_of(status).into_iter().map(|it| (it.severity, it.message)).collect()
+    Alarm::all_of(status).into_iter().map(|it| (it.severity, it.message)).collect()
 }
 
 fn with_disk(change: impl FnOnce(&mut DiskStatus)) -> ClusterStatus {
@@ -81,12 +81,12 @@ fn an_issue_names_the_disk_and_the_cause() {
             "is out of service: a copy is in service on store-9",
         ),
         (
-            with_report(|r| r.suspect = Some("slow".to_owned())),
+            with_report(|r| r.suspect = Some("slow".to_owned().into())),
             Error,
             "is suspect and gets no new shards: slow",
         ),
         (
-            with_report(|r| r.suspect = Some("its bucket: slow".to_owned())),
+            with_report(|r| r.suspect = Some(Suspicion::new(SuspicionKind::Bucket, ": slow"))),
             Error,
             "is suspect and keeps new shards in its directory: its bucket: slow",
         ),
@@ -159,19 +159,26 @@ fn an_unreachable_node_is_one_issue() {
 fn errors_come_before_notices() {
     let mut status = with_report(|report| {
         report.quarantined = 2;
-        report.suspect = Some("slow".to_owned());
+        report.suspect = Some("slow".to_owned().into());
     });
     status.damaged_shards = 1;
     let kinds: Vec<_> =
-        HealthIssue::all_of(&status).into_iter().map(|it| (it.severity, it.kind)).collect();
+        Alarm::all_of(&status).into_iter().map(|it| (it.severity, name(&it))).collect();
     assert_eq!(kinds, [(Error, "damage"), (Error, "disk-suspect"), (Notice, "quarantine")]);
 }
 
 #[test]
 fn a_cluster_without_nodes_or_placement_groups_has_an_issue() {
-    let kind = |status: &ClusterStatus| HealthIssue::all_of(status)[0].kind;
+    let kind = |status: &ClusterStatus| name(&Alarm::all_of(status)[0]);
     assert_eq!(kind(&cluster(vec![])), "no-nodes");
     let mut empty = with_disk(|_| {});
     empty.placement_groups.clear();
     assert_eq!(kind(&empty), "no-placement-groups");
+}
+
+#[test]
+fn each_alarm_of_repair_has_a_row_in_the_table() {
+    for kind in RepairAlarmKind::ALL {
+        assert!(AlarmKind::OBSERVED.contains(&AlarmKind::from_name(kind.name())), "{kind}");
+    }
 }

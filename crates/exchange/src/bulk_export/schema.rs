@@ -88,14 +88,14 @@ pub(super) const EVIDENCE: &[Column<Row<Evidence>>] = &[
 
 pub(super) const AUTOMATIC_FINDINGS: &[Column<Finding>] = &[
     Text("evidence", |it| text(it.evidence)),
-    Text("kind", |it| text(it.kind)),
+    Text("kind", |it| text(it.kind.general())),
     Text("rule", |it| text(it.kind.rule())),
     Text("other_evidence", |it| text(it.previous?)),
     Signed("duration_ms", |it| it.duration_ms),
     Integer("first_number", |it| it.first_number),
     Integer("last_number", |it| it.last_number),
-    Text("text", |it| text(&it.text)),
-    Text("cause", |it| text(it.cause()?)),
+    Text("text", |it| text(it.general_text())),
+    Text("cause", |it| text(it.kind).filter(|_| !it.kind.is_general())),
 ];
 
 pub(super) const REVIEWS: &[Column<(Review, Timestamp)>] = &[

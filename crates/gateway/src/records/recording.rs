@@ -2,7 +2,7 @@ use std::collections::HashSet;
 
 use custos_core::{
     Actor, EvidenceId, EvidenceSummary, Rejection, RejectionCode, Rule,
-    continuity::{self, Cause, Ends, Limits, Report, SEGMENTS_MAX, Segment},
+    continuity::{self, Ends, Finding, FindingKind, Limits, Report, SEGMENTS_MAX, Segment},
     details::DescriptorDetails,
     limits::PAGE_ITEMS_MAX,
     media::{FileProperties, is_no_recording, segments_of},
@@ -95,10 +95,10 @@ impl Gateway {
         let (ends, at_ends) =
             continuity::check_ends(&checked, real.iter().map(|(_, (_, details))| details));
         report.findings.extend(at_ends);
-        report.findings.sort_by_key(|it| it.cause() != Some(Cause::MissingStart));
+        report.findings.sort_by_key(|it| it.kind != FindingKind::MissingStart);
         report.findings.extend(unreal.iter().map(|(it, _)| {
-            Cause::NoRecording
-                .finding(it.segment.evidence, "is neither video nor audio, and does not count")
+            let text = "is neither video nor audio, and does not count";
+            Finding::new(FindingKind::NoRecording, it.segment.evidence, text)
         }));
         report.segments += unreal.len() as u32;
         let notice_marked_later = checked.iter().any(|it| it.notice_at_ms.is_some())

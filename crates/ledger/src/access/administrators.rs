@@ -4,7 +4,7 @@
 
 use custos_core::{
     Role, Timestamp,
-    health::{ClusterAlarm, ClusterAlarmKind},
+    health::{Alarm, AlarmKind},
     records::{ClusterMode, Person, Record, RecordKind},
 };
 
@@ -61,14 +61,12 @@ fn can_approve(kv: &impl KvRead, name: &str, now: Timestamp) -> bool {
         && setup::check_confirmed(kv, name).is_ok()
 }
 
-pub(crate) fn alarm(kv: &impl KvRead, now: Timestamp) -> Option<ClusterAlarm> {
+pub(crate) fn alarm(kv: &impl KvRead, now: Timestamp) -> Option<Alarm> {
     if !has_index(kv) || cluster::mode(kv) != ClusterMode::Production {
         return None;
     }
     let mut able = people::administrators(kv).into_iter().filter(|it| can_approve(kv, it, now));
     let message = "fewer than two administrators have a key, so the directory cannot change; see \
                    `custos key recover`";
-    able.nth(1)
-        .is_none()
-        .then(|| ClusterAlarm::new(ClusterAlarmKind::AdministratorsMissing, "", message))
+    able.nth(1).is_none().then(|| Alarm::new(AlarmKind::AdministratorsMissing, message))
 }

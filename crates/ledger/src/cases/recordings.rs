@@ -40,15 +40,15 @@ fn check(kv: &impl KvRead, items: &Items) -> impl Iterator<Item = CheckedSegment
 /// Returns the gaps next to the segments of a case that no closed finding explains.
 pub(super) fn open_gaps(kv: &impl KvRead, items: &Items) -> Vec<MissingItem> {
     let findings = check(kv, items).flatten().flat_map(|(_, (findings, _))| findings);
-    let gaps =
-        findings.filter(|it| matches!(it.kind, FindingKind::Gap | FindingKind::MissingNumber));
+    let gaps = findings
+        .filter(|it| matches!(it.kind.general(), FindingKind::Gap | FindingKind::MissingNumber));
     let open = gaps.filter_map(|gap| {
         let mut sides = [gap.evidence].into_iter().chain(gap.previous);
         let own = sides.clone().filter_map(|id| items.get(&id)).find(is_recording)?;
         let item = MissingItem {
             stage: own.metadata.stage?,
             requirement: Requirement::AudioVisual,
-            names: vec![gap.name().to_owned()],
+            names: vec![gap.kind.name().to_owned()],
             evidence: Some(own.record.evidence_id),
         };
         (!sides.any(|id| details::is_gap_explained(kv, id))).then_some(item)

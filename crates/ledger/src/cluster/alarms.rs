@@ -3,7 +3,7 @@
 
 use custos_core::{
     ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
-    health::{ClusterAlarm, ClusterAlarmKind},
+    health::{Alarm, AlarmKind},
 };
 
 use super::operation::enter_change;
@@ -28,7 +28,7 @@ pub struct GetAlarms {
 }
 
 /// Answers [`GetAlarms`].
-pub(crate) fn all(kv: &impl KvRead, now: Timestamp) -> Vec<ClusterAlarm> {
+pub(crate) fn all(kv: &impl KvRead, now: Timestamp) -> Vec<Alarm> {
     let faults = EndorserFaults::read(kv).faults;
     let others = administrators::alarm(kv, now).into_iter().chain(stations::alarms(kv, now));
     faults.iter().map(EndorserFault::alarm).chain(others).collect()
@@ -45,7 +45,7 @@ pub struct EndorserFaults {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EndorserFault {
     /// How it fails.
-    pub kind: ClusterAlarmKind,
+    pub kind: AlarmKind,
     /// Its name, with its host.
     pub name: String,
     /// The error that has raised the alarm.
@@ -59,24 +59,24 @@ impl EndorserFaults {
     }
 
     fn splits(&self) -> impl Iterator<Item = &String> {
-        self.faults.iter().filter(|it| it.kind == ClusterAlarmKind::WitnessSplit).map(|it| &it.name)
+        self.faults.iter().filter(|it| it.kind == AlarmKind::WitnessSplit).map(|it| &it.name)
     }
 }
 
 impl EndorserFault {
-    fn alarm(&self) -> ClusterAlarm {
+    fn alarm(&self) -> Alarm {
         let Self { kind, name, error } = self;
         let message = match kind {
-            ClusterAlarmKind::WitnessSplit => format!(
+            AlarmKind::WitnessSplit => format!(
                 "witness {name} has seen a custody log that this one does not continue ({error}); \
                  keep the files of the witness, and inform the auditor"
             ),
-            ClusterAlarmKind::TimeStampSilent => {
+            AlarmKind::TimeStampSilent => {
                 format!("new checkpoints get no time-stamp from {name}: {error}")
             }
             _ => format!("witness {name} does not cosign new checkpoints: {error}"),
         };
-        ClusterAlarm::new(*kind, name, message)
+        Alarm::new(kind.clone(), message).of(name)
     }
 }
 

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use custos_core::{
     Actor, Rejection, RejectionCode, Role, Rule, Timestamp,
-    health::{ClusterAlarm, ClusterAlarmKind},
+    health::{Alarm, AlarmKind},
     records::{RecordKind, RecordsPolicy},
     reference::ReferenceKind,
     station::{
-        INTERVAL_SECONDS_DEFAULT, INTERVAL_SECONDS_MAX, PROBLEMS_MAX, StationProblem,
-        StationReport, StationState, StationStatus, problem,
+        INTERVAL_SECONDS_DEFAULT, INTERVAL_SECONDS_MAX, PROBLEMS_MAX, ProblemKind, StationProblem,
+        StationReport, StationState, StationStatus,
     },
 };
 
@@ -68,7 +68,7 @@ pub(crate) fn report(
     check_line("report.version", &report.version, ID_BYTES_MAX)?;
     check_count("report.problems", report.problems.len(), PROBLEMS_MAX)?;
     for problem in &report.problems {
-        check_id("report.problems.kind", &problem.kind, ID_BYTES_MAX)?;
+        check_id("report.problems.kind", problem.kind.name(), ID_BYTES_MAX)?;
         check_line("report.problems.subject", &problem.subject, TITLE_BYTES_MAX)?;
         check_line("report.problems.detail", &problem.detail, REASON_BYTES_MAX)?;
     }
@@ -86,7 +86,7 @@ pub(super) fn note_unregistered(kv: &mut impl Kv, station: &str, serial: &str, n
     let known = &mut health.unregistered;
     known.retain(|it| is_recent(it, now));
     if known.len() < UNREGISTERED_MAX && known.iter().all(|it| it.subject != serial) {
-        known.push(StationProblem::new(problem::RECORDER_UNREGISTERED, serial, "", Some(now)));
+        known.push(StationProblem::new(ProblemKind::RecorderUnregistered, serial, "", Some(now)));
         stations::save(kv, station, &health);
     }
 }
@@ -152,13 +152,13 @@ fn judge(
     let off_seconds = status.clock_ahead_ms.unwrap_or(0).unsigned_abs() / 1000;
     if off_seconds > u64::from(policy.clock_tolerance_seconds) {
         let detail = format!("the station's clock differs from cluster time by {off_seconds} s");
-        status.problems.push(StationProblem::new(problem::STATION_CLOCK_WRONG, "", detail, None));
+        status.problems.push(StationProblem::new(ProblemKind::StationClockWrong, "", detail, None));
     }
     if let Some((free, total)) = report.free_bytes.zip(report.total_bytes)
         && free < SPACE_LOW_BYTES.min(total / 100 * SPACE_LOW_PERCENT)
     {
         let detail = format!("{} MiB are free", free >> 20);
-        status.problems.push(StationProblem::new(problem::SPACE_LOW, "", detail, None));
+        status.problems.push(StationProblem::new(ProblemKind::SpaceLow, "", detail, None));
     }
     let interval =
         Some(report.interval_seconds).filter(|it| *it > 0).unwrap_or(INTERVAL_SECONDS_DEFAULT);
@@ -221,7 +221,7 @@ pub(super) fn list(
     Ok(StationPage { statuses, next })
 }
 
-pub(crate) fn alarms(kv: &impl KvRead, now: Timestamp) -> Vec<ClusterAlarm> {
+pub(crate) fn alarms(kv: &impl KvRead, now: Timestamp) -> Vec<Alarm> {
     let (policy, now) = (policy::current(kv), latest(kv, now));
     let (mut silent, mut behind) = (Vec::new(), Vec::new());
     for it in
@@ -233,14 +233,14 @@ pub(crate) fn alarms(kv: &impl KvRead, now: Timestamp) -> Vec<ClusterAlarm> {
                 let message = format!(
                     "station {id} has not reported since {at}; check its power, network and agent"
                 );
-                silent.push(ClusterAlarm::new(ClusterAlarmKind::StationSilent, id, message));
+                silent.push(Alarm::new(AlarmKind::StationSilent, message).of(id));
             }
             (StationState::Behind, _, Some(seconds)) if behind.len() < ALARMS_MAX => {
                 let hours = seconds.div_ceil(3600);
                 let message = format!(
                     "a file has waited at station {id} for about {hours} h; run `custos station show {id}`"
                 );
-                behind.push(ClusterAlarm::new(ClusterAlarmKind::StationBehind, id, message));
+                behind.push(Alarm::new(AlarmKind::StationBehind, message).of(id));
             }
             _ => {}
         }

@@ -6,7 +6,7 @@ use custos_core::{
     PlacementGroupId, PlacementGroupRecord, ShardDamage, ShardKey, Timestamp, UploadSession,
     details::{CaseRecording, DescriptorDetails},
     feed::{ChangeBatch, Feed},
-    health::ClusterAlarm,
+    health::Alarm,
     media::Zone,
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, CopyFailure, DestructionRecord, EvidenceName,
@@ -16,8 +16,8 @@ use custos_core::{
     },
     reference::{CheckReferences, UnknownReference},
     repair::{RepairCounts, SlotSet},
-    search::{RefinedSearch, Search, SearchPage},
-    statistics::{CountedPage, GetStatistics, ListAnyCounted, ListCounted, Statistics},
+    search::{Search, SearchPage},
+    statistics::{CountedPage, GetStatistics, ListCounted, Statistics},
 };
 
 use crate::{
@@ -94,11 +94,9 @@ ledger_queries! {
     ListLedgerMembers => LedgerMembers(Vec<LedgerMember>) =
         |ListLedgerMembers| Query::LedgerMembers;
     ListChanges => Changes(ChangeBatch) = Query::Changes;
-    Search => Search(SearchPage) = |it| Query::Search(Box::new(it.into()));
-    RefinedSearch => Search(SearchPage) = |it| Query::Search(Box::new(it));
+    Search => Search(SearchPage) = |it| Query::Search(Box::new(it));
     GetStatistics => Statistics(Box<Statistics>) = Query::Statistics;
-    ListCounted => Counted(CountedPage) = |it| Query::Counted(it.into());
-    ListAnyCounted => Counted(CountedPage) = Query::Counted;
+    ListCounted => Counted(CountedPage) = Query::Counted;
     GetToken => Token(Box<TokenAccess>) = Query::Token;
     GetMaintenance => Maintenance(MaintenanceStatus) = |GetMaintenance| Query::Maintenance;
     GetInspections => Inspections(Vec<Inspections>) = |it| Query::Inspections(it.0);
@@ -109,7 +107,7 @@ ledger_queries! {
     ListApprovalKeys => ApprovalKeys(RecordPage) = |ListApprovalKeys| Query::ApprovalKeys;
     GetSettings => Settings(PolicySettings) = |GetSettings| Query::Settings;
     ListTasks => Tasks(TaskPage) = Query::Tasks;
-    GetAlarms => Alarms(Vec<ClusterAlarm>) = |it| Query::Alarms(it.now);
+    GetAlarms => Alarms(Vec<Alarm>) = |it| Query::Alarms(it.now);
     FindEntries => Entries(EntryPage) = Query::FindEntries;
     JudgeGrants => Standings(Vec<Standing>) = Query::Standings;
     GetConsequences => Consequences(Consequences) = Query::Consequences;
@@ -435,11 +433,11 @@ pub enum Query {
     /// See [`ListChanges`].
     Changes(ListChanges),
     /// A search. The index of a member answers it, not the state machine.
-    Search(Box<RefinedSearch>),
+    Search(Box<Search>),
     /// Figures, which also come from the index.
     Statistics(GetStatistics),
     /// The records behind a figure.
-    Counted(ListAnyCounted),
+    Counted(ListCounted),
     /// See [`GetToken`].
     Token(GetToken),
     /// See [`GetMaintenance`].
@@ -558,7 +556,7 @@ pub enum QueryResponse {
     /// For [`Query::Tasks`].
     Tasks(TaskPage),
     /// For [`Query::Alarms`].
-    Alarms(Vec<ClusterAlarm>),
+    Alarms(Vec<Alarm>),
     /// For [`Query::Accounts`].
     Accounts(AccountPage),
     /// For [`Query::Releases`].

@@ -78,7 +78,7 @@ values!(
     String => field.to_owned(),
     PolicySettings => Self::default().with(Setting::RequireSignatures, true).with(Setting::MediaCheckDays, 90),
     bool => true,
-    custos_core::health::ClusterAlarmKind => Self::WitnessSplit,
+    custos_core::health::AlarmKind => Self::WitnessSplit,
     i32 => 480,
     RecordKind => Self::Recorder,
     custos_core::details::Position => Self { latitude_e7: 312_304_000, longitude_e7: -1 },
@@ -169,7 +169,7 @@ structs! {
 macro_rules! on_records {
     ($($name:ident $permission:tt $fields:tt)+) => {
         /// Every command on records, with the name of its method.
-        pub(crate) fn on_records() -> Vec<(&'static str, AnyCommand)> {
+        pub(crate) fn on_records() -> Vec<(&'static str, RecordsCommand)> {
             vec![$((stringify!($name), filled!($name $fields).into())),+]
         }
     };

@@ -3,7 +3,7 @@
 use custos_core::{
     Actor, Descriptor, RejectionCode as Code,
     records::{Recorder, Station, UpdateRecorder, UpdateStation},
-    station::{StationProblem, StationReport, StationState, StationStatus, problem},
+    station::{ProblemKind, StationProblem, StationReport, StationState, StationStatus},
 };
 use custos_ledger::{
     Command, ReadAs, alarms::GetAlarms, filing::ListStations, maintenance::MaintenanceCommand,
@@ -36,7 +36,7 @@ fn r14_a_station_is_silent_or_behind_without_an_entry_in_the_log() {
     let mut agency = Agency::in_world(World::begun_with(policy(), 2));
     let state = |agency: &Agency, seconds| {
         let alarms = ask(&agency.kv, GetAlarms { now: agency.now.plus_seconds(seconds) });
-        let alarms = alarms.iter().filter(|it| it.kind.starts_with("station")).count();
+        let alarms = alarms.iter().filter(|it| it.kind.name().starts_with("station")).count();
         (seen(agency, &administrator(), seconds)[0].state, alarms)
     };
     assert_eq!(state(&agency, 9999), (StationState::NoAgent, 0));
@@ -68,8 +68,8 @@ fn r23_problems_are_bounded_and_name_files_only_to_some() {
     let mut report = StationReport::default();
     agency.execute(&other_station(), command(&report)).expect("it need not be registered");
     report.problems =
-        vec![StationProblem::new(problem::UNREADABLE, "执\n".repeat(999), "", None); 50];
-    report.problems.push(StationProblem::new(problem::WRONG_RECEIPT, "a.mp4", "", None));
+        vec![StationProblem::new(ProblemKind::Unreadable, "执\n".repeat(999), "", None); 50];
+    report.problems.push(StationProblem::new(ProblemKind::WrongReceipt, "a.mp4", "", None));
     for (actor, code) in [(officer(), Code::PermissionDenied), (station(), Code::TooManyItems)] {
         assert_eq!(agency.execute(&actor, command(&report)).expect_err("rejected").code, code);
     }

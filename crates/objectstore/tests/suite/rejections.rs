@@ -81,7 +81,7 @@ async fn an_overloaded_service_makes_the_disk_suspect_until_it_recovers() {
         assert!(error.to_string().contains("retry later"), "{error}");
     }
     assert!(proxy.requests() - before <= 10, "more than two attempts for each of five operations");
-    let suspect = store.status().await.suspect.expect("suspect");
+    let suspect = store.status().await.suspect.expect("suspect").to_string();
     assert!(suspect.contains("5 consecutive failures"), "{suspect}");
 
     proxy.set(Fault::None);

@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use custos_core::{
     continuity::FindingKind::{self, *},
-    media::{Area, Container, MediaInfo},
+    media::{Area, FileProperties, Format},
     records::*,
     search::{Search, SearchFilter},
     *,
@@ -12,10 +12,10 @@ use custos_search::Commit;
 use crate::world::{World, actor, developer, video};
 
 fn findings(world: &World, reader: &Actor) -> BTreeSet<(EvidenceId, FindingKind)> {
-    let filter = SearchFilter { findings: FindingKind::ALL.to_vec(), ..Default::default() };
+    let filter = SearchFilter { findings: FindingKind::all_general(), ..Default::default() };
     let results = world.search(reader, Search { filter, limit: 2, ..Default::default() });
     assert!(results.iter().all(|it| !it.findings.is_empty()));
-    results.iter().flat_map(|it| &it.findings).map(|it| (it.evidence, it.kind)).collect()
+    results.iter().flat_map(|it| &it.findings).map(|it| (it.evidence, it.kind.general())).collect()
 }
 
 fn segment(recording: &str, number: u64, start_minute: i64) -> Descriptor {
@@ -39,19 +39,23 @@ fn copy(world: &mut World, case: &str, base: Descriptor) -> EvidenceId {
 }
 
 /// Seals a file that agrees with its descriptor, except for `change`.
-fn file(world: &mut World, base: Descriptor, change: impl FnOnce(&mut MediaInfo)) -> EvidenceId {
-    let mut media = MediaInfo {
+fn file(
+    world: &mut World,
+    base: Descriptor,
+    change: impl FnOnce(&mut FileProperties),
+) -> EvidenceId {
+    let mut media = FileProperties {
         captured_at: base.captured_at,
         duration_ms: Some(299_500),
         video_codec: Some("h264".into()),
-        ..MediaInfo::of_container(Container::Mp4)
+        ..FileProperties::of_format(Format::Mp4)
     };
     change(&mut media);
     let descriptor = if base.file_name.is_some() { base } else { named("a.MP4", base) };
     world.put_with(&developer(), descriptor, |it| it.media = Some(Box::new(media))).expect("sealed")
 }
 
-fn north(meters: i32) -> impl FnOnce(&mut MediaInfo) {
+fn north(meters: i32) -> impl FnOnce(&mut FileProperties) {
     move |it| {
         it.area =
             Some(Area { south_e7: meters * 90, north_e7: meters * 90, west_e7: 1, east_e7: 1 })
@@ -123,7 +127,7 @@ fn r3_r5_r8_r32_planted_faults_are_all_found_and_clean_data_have_none() {
         (file(w, Descriptor { captured_until: None, ..segment("gap", 3, -30) }, |_| {}), Gap),
         (file(w, at("gps", "shop", video(-9)), north(5000)), TwoPlaces),
         (w.put(Descriptor { media_type: Some("video/mp4".into()), ..video(-9) }), MediaMismatch),
-        (file(w, video(-9), |it| it.container = Container::Avi), MediaMismatch),
+        (file(w, video(-9), |it| it.container = Format::Avi), MediaMismatch),
         (file(w, named("a.pdf", video(-9)), |_| {}), MediaMismatch),
         (
             file(w, Descriptor { media_type: Some("image/jpeg".into()), ..video(-9) }, |_| {}),
@@ -212,7 +216,7 @@ fn r5_r32_neither_another_agency_nor_another_kind_hides_a_finding() {
     let original = copy(w, "A", video(-9));
     let renamed =
         Descriptor { case: Some("B".into()), ..Descriptor::of_kind(EvidenceKind::Document) };
-    let media = Some(Box::new(MediaInfo::of_container(Container::Mp4)));
+    let media = Some(Box::new(FileProperties::of_format(Format::Mp4)));
     let renamed = w
         .put_with(&developer(), renamed, |it| (it.blake3, it.media) = (Blake3Hash([7; 32]), media))
         .expect("sealed");

@@ -2,16 +2,16 @@
 
 use std::fmt::Display;
 
-use custos_core::text::printable;
+use custos_core::{
+    health::{Alarm, AlarmKind},
+    text::printable,
+};
+use custos_texts::{Language, text};
 
-use crate::language::{Language, say};
-
-/// Precedes the recipient in the error of a delivery.
-pub(super) const UNDELIVERED: &str = "cannot send to ";
 const CAUSE_CHARS_MAX: usize = 400;
 
-/// In English and in Chinese.
-pub(super) type Advice = [&'static str; 2];
+/// The ID of a text.
+pub(super) type Advice = &'static str;
 
 #[derive(Debug)]
 pub(super) struct Failure {
@@ -27,8 +27,9 @@ impl Failure {
 
     pub(super) fn describe(&self, recipient: impl Display, language: Language) -> String {
         let cause = printable::line(&self.cause);
-        let advice = self.advice.map(|[en, zh]| say!(language, "; {en}", "；{zh}"));
-        format!("{UNDELIVERED}{recipient}: {cause:.CAUSE_CHARS_MAX$}{}", advice.unwrap_or_default())
+        let failure = format!("cannot send to {recipient}: {cause:.CAUSE_CHARS_MAX$}");
+        let Some(advice) = self.advice else { return failure };
+        text!(language, "alarm-failure-advised", failure, advice = language.t(advice))
     }
 }
 
@@ -36,4 +37,10 @@ impl<T: Display> From<T> for Failure {
     fn from(cause: T) -> Self {
         Self { cause: cause.to_string(), advice: None }
     }
+}
+
+pub(super) fn undelivered(recipient: String, error: String) -> Alarm {
+    let mut alarm = Alarm::new(AlarmKind::AlarmsUndelivered, error);
+    alarm.parameters.recipient = Some(recipient);
+    alarm
 }

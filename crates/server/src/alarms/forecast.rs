@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use custos_core::{ClusterStatus, Timestamp, text};
+use custos_core::{
+    ClusterStatus, Timestamp,
+    health::{Alarm, AlarmKind},
+};
 use serde::{Deserialize, Serialize};
 
-use super::tracker::Alarm;
+use super::message::worded;
 
 const DAY_MS: i64 = 86_400_000;
 const WINDOW_DAYS: i64 = 14;
@@ -24,24 +27,10 @@ impl Forecast {
                 disk.report.as_ref().filter(|it| it.offline.is_none() && it.total_bytes > 0)?;
             let subject = disk.id.to_string();
             let days = self.days_left(&subject, now.as_millis() / DAY_MS, report.free_bytes)?;
-            let message = format!(
-                "disk {}/{} will be full in about {} at the recent rate: {} are free",
-                node.name,
-                disk.name,
-                text::count(days, "day", "days"),
-                text::size(report.free_bytes)
-            );
-            let free = text::size(report.free_bytes);
-            let message_zh =
-                format!("{}/{} 剩余 {free}，按近期速度约 {days} 天后写满", node.name, disk.name);
-            let kind = "disk-filling".to_owned();
-            (days <= WARNING_DAYS).then_some(Alarm {
-                kind,
-                subject,
-                is_error: false,
-                message,
-                message_zh,
-            })
+            let mut alarm = Alarm::new(AlarmKind::DiskFilling, "").of_disk(node, disk);
+            alarm.parameters.free_bytes = Some(report.free_bytes);
+            alarm.parameters.days_left = Some(days);
+            (days <= WARNING_DAYS).then(|| worded(alarm))
         });
         alarms.collect()
     }

@@ -2,15 +2,17 @@
 
 use std::time::Duration;
 
+use custos_core::health::Alarm;
+use custos_texts::Language;
 use serde_json::Value;
 use tokio::{sync::watch, time::sleep};
 use tracing::warn;
 
 use super::{
     channel::{public_part, web_client},
-    failure::Failure,
+    failure::{Failure, undelivered},
 };
-use crate::{config::AlarmsConfig, language::Language};
+use crate::config::AlarmsConfig;
 
 /// Monitors tolerate a single lost call, so it raises no alarm.
 const FAILURES_TO_REPORT: u32 = 2;
@@ -19,7 +21,7 @@ const FAILURES_TO_REPORT: u32 = 2;
 pub(super) async fn run(
     config: &AlarmsConfig,
     mut is_working: watch::Receiver<bool>,
-    failure: watch::Sender<Option<String>>,
+    failure: watch::Sender<Option<Alarm>>,
 ) {
     let Some(url) = &config.heartbeat else { return };
     let mut failures = 0_u32;
@@ -29,7 +31,8 @@ pub(super) async fn run(
             warn!(%error, "the heartbeat was not delivered");
         }
         failures = if error.is_some() { failures.saturating_add(1) } else { 0 };
-        failure.send_replace(error.filter(|_| failures >= FAILURES_TO_REPORT));
+        let alarm = error.map(|error| undelivered(recipient(url), error));
+        failure.send_replace(alarm.filter(|_| failures >= FAILURES_TO_REPORT));
         sleep(Duration::from_secs(config.heartbeat_seconds.get().into())).await;
     }
 }
@@ -51,5 +54,9 @@ pub(super) async fn call(url: &str, language: Language) -> Result<(), String> {
         Ok(response) => format!("status {}", response.status),
         Err(error) => error.reason,
     };
-    Err(Failure::from(cause).describe(format!("heartbeat {}", public_part(url)), language))
+    Err(Failure::from(cause).describe(recipient(url), language))
+}
+
+fn recipient(url: &str) -> String {
+    format!("heartbeat {}", public_part(url))
 }

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use custos_core::{Timestamp, health};
+use custos_core::{Timestamp, health::Alarm, text::size};
+use custos_texts::{Language, text};
 use serde::Serialize;
 use serde_json::{Value, json};
-
-use super::tracker::Alarm;
-use crate::language::{Language, say};
 
 /// Of one problem in a shortened message.
 const ENTRY_BYTES_MAX: usize = 300;
@@ -33,63 +31,73 @@ pub(super) struct Message<'a> {
     pub(super) language: Language,
 }
 
+/// Says what is affected, with the figures that the alarm has.
+fn affected(alarm: &Alarm, language: Language) -> String {
+    let known = &alarm.parameters;
+    let name = known.recipient.as_deref().unwrap_or(alarm.subject_name());
+    match (known.free_bytes.map(size), known.days_left, known.used_percent) {
+        (Some(free), Some(days), _) => text!(language, "alarm-days-left", name, free, days),
+        (Some(free), _, Some(percent)) => text!(language, "alarm-volume-used", name, free, percent),
+        _ => name.to_owned(),
+    }
+}
+
+/// Makes the message of an alarm from its parameters.
+pub(super) fn worded(alarm: Alarm) -> Alarm {
+    Alarm { message: affected(&alarm, Language::ENGLISH), ..alarm }
+}
+
+fn object(alarm: &Alarm) -> Value {
+    json!({
+        "kind": alarm.kind,
+        "subject": alarm.subject,
+        "is_error": bool::from(alarm.severity),
+        "message": alarm.message,
+        "message_zh": affected(alarm, Language::first_of("zh")),
+    })
+}
+
 impl Message<'_> {
     /// Returns the headline and the advice.
-    fn meaning(&self, alarm: &Alarm) -> (&'static str, &'static str) {
-        let [english, chinese] = health::meaning(&alarm.kind);
-        if self.language == Language::Zh { chinese } else { english }
+    fn meaning(&self, alarm: &Alarm) -> [&'static str; 2] {
+        alarm.kind.text_ids().map(|id| self.language.t(&id))
+    }
+
+    /// Technical causes exist only in English.
+    fn has_causes(&self) -> bool {
+        self.language == Language::ENGLISH
     }
 
     /// Returns a line that says what is affected, if there is one.
-    fn detail(&self, alarm: &Alarm, english_label: &str) -> String {
-        match self.language {
-            Language::En => format!("\n  {english_label}: {}", alarm.message),
-            Language::Zh if alarm.message_zh.is_empty() => String::new(),
-            Language::Zh => format!("\n  涉及：{}", alarm.message_zh),
-        }
+    fn detail(&self, alarm: &Alarm, id: &str) -> String {
+        let detail =
+            if self.has_causes() { alarm.message.clone() } else { affected(alarm, self.language) };
+        if detail.is_empty() { detail } else { format!("\n  {}", text!(self.language, id, detail)) }
     }
 
     pub(super) fn subject(&self) -> String {
         let about = if self.event == Event::Resolved { &self.resolved } else { &self.alarms };
-        let first = about.first().map_or("", |it| self.meaning(it).0);
+        let first = about.first().map_or("", |it| self.meaning(it)[0]);
         let more = if about.len() > 1 { format!(" (+{})", about.len() - 1) } else { String::new() };
-        let language = self.language;
-        match self.event {
-            Event::Alarm => {
-                say!(language, "Custos alarm: {first}{more}", "Custos 告警：{first}{more}")
-            }
-            Event::Resolved => {
-                say!(language, "Custos, resolved: {first}{more}", "Custos 告警解除：{first}{more}")
-            }
-            Event::Reminder => say!(
-                language,
-                "Custos, still open: {first}{more}",
-                "Custos 告警仍未解除：{first}{more}"
-            ),
-            Event::Report => {
-                say!(language, "Custos is running without alarms", "Custos 运行正常，没有告警")
-            }
-            Event::Test => say!(
-                language,
-                "Custos test message: alarms will arrive here",
-                "Custos 测试消息：告警将发送到这里"
-            ),
-        }
+        let id = match self.event {
+            Event::Alarm => "alarm-subject-new",
+            Event::Resolved => "alarm-subject-resolved",
+            Event::Reminder => "alarm-subject-reminder",
+            Event::Report => "alarm-subject-report",
+            Event::Test => "alarm-subject-test",
+        };
+        text!(self.language, id, headline = format!("{first}{more}"))
     }
 
     pub(super) fn text(&self) -> String {
-        let language = self.language;
         let mut parts = vec![self.subject()];
         for alarm in &self.alarms {
-            let ((headline, advice), detail) = (self.meaning(alarm), self.detail(alarm, "Details"));
-            parts.push(say!(
-                language,
-                "{headline}. {advice}{detail}",
-                "{headline}。{advice}{detail}"
-            ));
+            let [headline, advice] = self.meaning(alarm);
+            let detail = self.detail(alarm, "alarm-open-detail");
+            parts.push(text!(self.language, "alarm-open", headline, advice) + &detail);
         }
-        if language == Language::Zh && !self.alarms.is_empty() {
-            parts.push("具体原因见控制台的“系统状态”页；如无法打开，请查看服务器日志。".to_owned());
+        if !self.has_causes() && !self.alarms.is_empty() {
+            parts.push(self.language.t("alarm-see-cause").to_owned());
         }
         parts.extend(self.resolved.iter().map(|it| self.resolution(it)));
         parts.push(self.footer());
@@ -97,13 +105,13 @@ impl Message<'_> {
     }
 
     fn resolution(&self, alarm: &Alarm) -> String {
-        let (headline, detail) = (self.meaning(alarm).0, self.detail(alarm, "It was"));
-        say!(self.language, "Resolved: {headline}.{detail}", "已解除：{headline}。{detail}")
+        let line = text!(self.language, "alarm-resolved", headline = self.meaning(alarm)[0]);
+        line + &self.detail(alarm, "alarm-resolved-detail")
     }
 
     fn footer(&self) -> String {
-        let Self { server, time, language, .. } = self;
-        say!(language, "Server: {server}\nTime: {time}\n", "服务器：{server}\n时间：{time}\n")
+        let lines = text!(self.language, "alarm-footer", server = self.server, time = self.time);
+        lines + "\n"
     }
 
     /// Returns the whole text if it `fits`, and otherwise as many short entries as do.
@@ -118,17 +126,9 @@ impl Message<'_> {
             let mut parts = vec![self.subject()];
             parts.extend_from_slice(&entries[..count]);
             if rest > 0 {
-                parts.push(say!(
-                    self.language,
-                    "Not shown: {rest} more.",
-                    "另有 {rest} 项未列出。"
-                ));
+                parts.push(text!(self.language, "alarm-omitted", count = rest));
             }
-            parts.push(say!(
-                self.language,
-                "See the page System status.",
-                "详情见控制台的“系统状态”页。"
-            ));
+            parts.push(self.language.t("alarm-see-status").to_owned());
             parts.push(self.footer());
             parts.join("\n\n")
         };
@@ -138,7 +138,8 @@ impl Message<'_> {
     /// Leaves out the advice. The kinds take turns, so that many silent stations hide no failed disk.
     fn short_entries(&self) -> Vec<String> {
         let open = self.alarms.iter().map(|it| {
-            ((Event::Alarm, &it.kind), self.meaning(it).0.to_owned() + &self.detail(it, "Details"))
+            let detail = self.detail(it, "alarm-open-detail");
+            ((Event::Alarm, &it.kind), self.meaning(it)[0].to_owned() + &detail)
         });
         let resolved =
             self.resolved.iter().map(|it| ((Event::Resolved, &it.kind), self.resolution(it)));
@@ -162,25 +163,66 @@ impl Message<'_> {
             "server": self.server,
             "time": self.time.to_string(),
             "text": self.text(),
-            "alarms": self.alarms,
-            "resolved": self.resolved,
+            "alarms": Vec::from_iter(self.alarms.iter().map(object)),
+            "resolved": Vec::from_iter(self.resolved.iter().map(object)),
         })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use custos_core::health::AlarmKind;
+
     use super::*;
+
+    fn message(alarm: &Alarm, language: Language) -> Message<'static> {
+        let (time, alarms) = (Timestamp::from_millis(0), vec![alarm.clone()]);
+        Message {
+            event: Event::Alarm,
+            server: "",
+            time,
+            resolved: alarms.clone(),
+            alarms,
+            language,
+        }
+    }
 
     #[test]
     fn a_message_has_the_headline_in_its_language() {
-        for (language, headline) in [(Language::En, "Disk space"), (Language::Zh, "磁盘空间")] {
-            let alarms = vec![Alarm::error("disk-full", String::new())];
-            let (time, resolved) = (Timestamp::from_millis(0), Vec::new());
-            let message =
-                Message { event: Event::Alarm, server: "", time, alarms, resolved, language };
+        for (tag, headline) in [("en", "Disk space"), ("zh", "磁盘空间")] {
+            let message = message(&Alarm::new(AlarmKind::DiskFull, ""), Language::first_of(tag));
             assert!(message.subject().contains(headline));
-            assert_eq!(message.text().is_ascii(), language == Language::En);
+            assert_eq!(message.text().is_ascii(), tag == "en");
         }
+    }
+
+    #[test]
+    fn each_kind_and_event_has_its_texts_in_each_language() {
+        for language in Language::all() {
+            for kind in AlarmKind::ALL.iter().cloned().chain([AlarmKind::from_name("later")]) {
+                assert!(kind.text_ids().iter().all(|id| language.has(id)), "{kind}");
+                let is_named = language.has(&format!("name-{kind}"));
+                assert!(is_named || !AlarmKind::REPORTED.contains(&kind), "{kind}");
+                let alarm = Alarm::new(kind, "dock-7 fails").of("dock-7");
+                for event in
+                    [Event::Alarm, Event::Resolved, Event::Reminder, Event::Report, Event::Test]
+                {
+                    let text = Message { event, ..message(&alarm, language) }.text();
+                    assert_eq!(text.matches("dock-7").count(), 2, "{text}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_webhook_gets_the_released_fields() {
+        let mut alarm = Alarm::new(AlarmKind::DiskFilling, "").of("a");
+        (alarm.parameters.free_bytes, alarm.parameters.days_left) = (Some(3 << 30), Some(1));
+        let released = json!({
+            "kind": "disk-filling", "subject": "a", "is_error": false,
+            "message": "disk a will be full in about 1 day at the recent rate: 3.0 GiB are free",
+            "message_zh": "a 剩余 3.0 GiB，按近期速度约 1 天后写满",
+        });
+        assert_eq!(object(&worded(alarm)), released);
     }
 }

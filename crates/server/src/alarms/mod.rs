@@ -18,12 +18,13 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
 use custos_core::{
     ErrorKind, Timestamp,
-    health::{ClusterAlarmKind::AlarmsUndelivered, HealthIssue, Severity},
-    text, with_causes,
+    health::{Alarm, AlarmKind},
+    with_causes,
 };
 use custos_gateway::Gateway;
 use custos_ledger::maintenance::GetMaintenance;
 use custos_ports::{Clock, Ledger, LedgerExt};
+use custos_texts::text;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::watch,
@@ -36,7 +37,7 @@ use self::{
     channel::Channel,
     forecast::Forecast,
     message::{Event, Message},
-    tracker::{Alarm, Delivered, Tracker},
+    tracker::{Delivered, Tracker},
 };
 pub(crate) use self::{
     mail::{MailServer, mailbox},
@@ -47,7 +48,6 @@ use crate::{
     config::{AlarmsConfig, ServerConfig},
     data_dir::Manifest,
     durable_file::{self, Readers},
-    language::say,
 };
 
 const STATE_FILE: &str = "alarms.json";
@@ -56,7 +56,7 @@ const CHECK_TIME_MAX: Duration = Duration::from_secs(60);
 const RETRY_CHECKS: u32 = 4;
 const LEDGER_VOLUME_PERCENT_MAX: u64 = 80;
 /// These notices report the progress of something that an administrator has started.
-const PROGRESS_KINDS: [&str; 2] = ["kek-rotating", "ledger-learner"];
+const PROGRESS_KINDS: [AlarmKind; 2] = [AlarmKind::KekRotating, AlarmKind::LedgerLearner];
 
 pub(crate) struct Alarms {
     pub(crate) config: AlarmsConfig,
@@ -92,14 +92,14 @@ impl Alarms {
     async fn check_and_deliver(
         &self,
         is_working: watch::Sender<bool>,
-        heartbeat_failure: watch::Receiver<Option<String>>,
+        heartbeat_failure: watch::Receiver<Option<Alarm>>,
     ) {
         let channels = Channel::all(&self.config);
         let stored = durable_file::read_text(&self.data_dir.join(STATE_FILE)).ok().flatten();
         let mut state: State =
             stored.and_then(|it| serde_json::from_str(&it).ok()).unwrap_or_default();
         let interval = Duration::from_secs(self.config.interval_seconds.get().into());
-        let mut failures = BTreeMap::<String, (Instant, String)>::new();
+        let mut failures = BTreeMap::<String, (Instant, Alarm)>::new();
         loop {
             sleep(interval).await;
             let (before, now) = (state.clone(), self.clock.now());
@@ -115,7 +115,8 @@ impl Alarms {
                     Ok(()) => failures.remove(&name),
                     Err(error) => {
                         warn!(error, "alarms were not delivered");
-                        failures.insert(name, (Instant::now(), error))
+                        let alarm = failure::undelivered(name.clone(), error);
+                        failures.insert(name, (Instant::now(), alarm))
                     }
                 };
             }
@@ -124,7 +125,7 @@ impl Alarms {
             is_working.send_replace(has_ledger && is_heard);
             let failure = failures.values().next().map(|it| it.1.clone());
             let failure = failure.or_else(|| heartbeat_failure.borrow().clone());
-            self.gateway.set_own_alarm(AlarmsUndelivered, failure);
+            self.gateway.set_own_alarm(AlarmKind::AlarmsUndelivered, failure);
             if state != before {
                 self.save(&state).await;
             }
@@ -157,7 +158,8 @@ impl Alarms {
         let mut found = found.unwrap_or_else(|error| {
             let message = format!("uploads and playback have stopped: {}", with_causes(&*error));
             // Nothing is known about the other problems, so none of them counts as resolved.
-            [vec![Alarm::error("ledger-unavailable", message)], state.tracker.raised()].concat()
+            [vec![Alarm::new(AlarmKind::LedgerUnavailable, message)], state.tracker.raised()]
+                .concat()
         });
         found.extend(self.of_data_volume());
         state.tracker.observe(found);
@@ -170,25 +172,14 @@ impl Alarms {
         now: Timestamp,
     ) -> Result<Vec<Alarm>, Box<dyn std::error::Error + Send + Sync>> {
         let status = self.gateway.cluster_status().await?;
-        let name_of = |issue: &HealthIssue| {
-            let disk = status.disks().find(|(_, disk)| Some(disk.id) == issue.disk);
-            disk.map(|(node, disk)| format!("{}/{}", node.name, disk.name)).or(issue.node.clone())
-        };
-        let issues = HealthIssue::all_of(&status).into_iter();
-        let issues = issues.filter(|it| !PROGRESS_KINDS.contains(&it.kind)).map(|it| Alarm {
-            kind: it.kind.to_owned(),
-            message_zh: name_of(&it).unwrap_or_default(),
-            subject: it.disk.map(|it| it.to_string()).or(it.node).unwrap_or_default(),
-            is_error: it.severity == Severity::Error,
-            message: it.message,
-        });
-        let mut alarms: Vec<_> = issues.collect();
-        alarms.extend(self.gateway.alarms().await?.into_iter().map(Alarm::from));
+        let mut alarms = Alarm::all_of(&status);
+        alarms.retain(|alarm| !PROGRESS_KINDS.contains(&alarm.kind));
+        alarms.extend(self.gateway.alarms().await?);
         alarms.extend(forecast.alarms(&status, now));
         if self.ledger.read(GetMaintenance).await?.pending_recoveries > 0 {
             let message = "the recovery key has registered a key for an administrator; if nobody \
                            has agreed to that, revoke it within 72 hours";
-            alarms.push(Alarm::error("key-recovery", message.to_owned()));
+            alarms.push(Alarm::new(AlarmKind::KeyRecovery, message));
         }
         Ok(alarms)
     }
@@ -197,12 +188,11 @@ impl Alarms {
         let volume = rustix::fs::statvfs(&self.data_dir).ok()?;
         let used = volume.f_blocks.saturating_sub(volume.f_bfree);
         let percent = (100 * used).checked_div(used + volume.f_bavail)?;
-        let (dir, free) = (self.data_dir.display(), text::size(volume.f_bavail * volume.f_frsize));
-        let message = format!("the volume of {dir} is {percent} % full: {free} are free");
-        let message_zh = format!("{dir} 所在的卷已用 {percent}%，剩余 {free}");
-        let alarm =
-            Alarm { is_error: false, message_zh, ..Alarm::error("ledger-filling", message) };
-        (percent > LEDGER_VOLUME_PERCENT_MAX).then_some(alarm)
+        let mut alarm = Alarm::new(AlarmKind::LedgerFilling, "");
+        alarm.parameters.name = Some(self.data_dir.display().to_string());
+        alarm.parameters.free_bytes = Some(volume.f_bavail * volume.f_frsize);
+        alarm.parameters.used_percent = Some(percent);
+        (percent > LEDGER_VOLUME_PERCENT_MAX).then(|| message::worded(alarm))
     }
 
     async fn save(&self, state: &State) {
@@ -243,22 +233,14 @@ pub(crate) async fn test(server: &ServerConfig, time: Timestamp) -> Result<Strin
     let (mut failed, mut sent) = (Vec::new(), Vec::new());
     for channel in Channel::all(config) {
         match channel.send(&message).await {
-            Ok(()) => sent.push(say!(
-                language,
-                "A test message went to {channel}.",
-                "已向 {channel} 发送测试消息。"
-            )),
+            Ok(()) => sent.push(text!(language, "alarm-test-sent", channel)),
             Err(error) => failed.push(error),
         }
     }
     if let Some(url) = &config.heartbeat {
         let monitor = channel::public_part(url);
         match heartbeat::call(url, language).await {
-            Ok(()) => sent.push(say!(
-                language,
-                "A heartbeat went to {monitor}.",
-                "已向 {monitor} 发送心跳。"
-            )),
+            Ok(()) => sent.push(text!(language, "alarm-heartbeat-sent", monitor)),
             Err(error) => failed.push(error),
         }
     }

@@ -14,25 +14,10 @@ use super::{
 /// Shorter parts of an address are ordinary words.
 const TOKEN_BYTES_MIN: usize = 10;
 
-const SECURITY: Advice = [
-    "check the robot's security settings: its signing secret belongs in alarms.webhook_secret_file \
-     and needs the right time, its keyword must be Custos, and its IP addresses must include this \
-     server's",
-    "请检查机器人的安全设置：加签密钥须通过 alarms.webhook_secret_file 提供且服务器时间准确，\
-     关键词须为 Custos，IP 白名单须包含本服务器",
-];
-const ADDRESS: Advice = [
-    "check that the robot still exists and is enabled, and copy its whole address again",
-    "请确认机器人仍然存在且已启用，并重新复制其完整地址",
-];
-const RATE: Advice = [
-    "the robot gets too many messages; give Custos one of its own",
-    "机器人收到的消息过多，请为 Custos 单独创建一个",
-];
-const FORMAT: Advice = [
-    "name the service behind this address in alarms.webhook_format",
-    "请用 alarms.webhook_format 指明该地址对应的服务",
-];
+const SECURITY: Advice = "alarm-webhook-security";
+const ADDRESS: Advice = "alarm-webhook-address";
+const RATE: Advice = "alarm-webhook-rate";
+const FORMAT: Advice = "alarm-webhook-format";
 
 pub(super) fn check(webhook: Webhook<'_>, response: &WebResponse) -> Result<(), Failure> {
     let (format, status) = (webhook.format(), response.status);

@@ -1,45 +1,13 @@
 //! Decides which problems count as alarms, and when a recipient gets a message.
 
-use custos_core::{Timestamp, health::ClusterAlarm};
+use custos_core::{Timestamp, health::Alarm};
 use serde::{Deserialize, Serialize};
 
-use super::{failure::UNDELIVERED, message::Event};
+use super::message::Event;
 use crate::config::AlarmsConfig;
 
 /// An alarm ends after this many checks without it, so that a loose cable causes one message.
 const CHECKS_TO_RESOLVE: u32 = 3;
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Alarm {
-    pub(super) kind: String,
-    /// The disk, node, station or witness; empty for the whole cluster.
-    pub(super) subject: String,
-    pub(super) is_error: bool,
-    pub(super) message: String,
-    /// What a Chinese text has in place of the message: the name of the subject, and any figures.
-    #[serde(default)]
-    pub(super) message_zh: String,
-}
-
-impl Alarm {
-    pub(super) fn error(kind: &str, message: String) -> Self {
-        let (subject, message_zh) = Default::default();
-        Self { kind: kind.to_owned(), subject, is_error: true, message, message_zh }
-    }
-
-    /// The message has figures that change while the problem stays the same.
-    fn is_same(&self, other: &Self) -> bool {
-        (&self.kind, &self.subject) == (&other.kind, &other.subject)
-    }
-}
-
-impl From<ClusterAlarm> for Alarm {
-    fn from(ClusterAlarm { kind, is_error, subject, message }: ClusterAlarm) -> Self {
-        let recipient = message.split_once(UNDELIVERED).and_then(|it| it.1.split(": ").next());
-        let message_zh = recipient.unwrap_or(&subject).to_owned();
-        Self { kind, subject, is_error, message, message_zh }
-    }
-}
 
 /// The problems of the last checks.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -70,7 +38,7 @@ impl Tracker {
     pub(super) fn raised(&self) -> Vec<Alarm> {
         let raised = self.0.iter().rev().filter(|it| it.is_raised);
         let mut alarms: Vec<_> = raised.map(|it| it.alarm.clone()).collect();
-        alarms.sort_by_key(|it| !it.is_error);
+        alarms.sort_by_key(|it| it.severity);
         alarms
     }
 }
@@ -102,7 +70,7 @@ impl Delivered {
         config: &AlarmsConfig,
     ) -> Option<Event> {
         let is_known = |new: &Alarm| {
-            self.alarms.iter().any(|it| it.is_same(new) && it.is_error >= new.is_error)
+            self.alarms.iter().any(|it| it.is_same(new) && it.severity <= new.severity)
         };
         // A clock that was set back must not silence the reminders.
         let hours = now.as_millis().abs_diff(self.at_ms) / 3_600_000;
@@ -121,7 +89,21 @@ impl Delivered {
 
 #[cfg(test)]
 mod tests {
+    use custos_core::health::{AlarmKind, Severity};
+
     use super::*;
+
+    #[test]
+    fn what_an_older_release_has_delivered_is_not_sent_again() {
+        let stored = r#"{"at_ms": 0, "alarms": [{"kind": "disk-full", "subject": "a",
+            "is_error": false, "message": "b", "message_zh": "c"}]}"#;
+        let delivered: Delivered = serde_json::from_str(stored).expect("valid");
+        let alarm = Alarm::new(AlarmKind::DiskFull, "b").of("a").with_severity(Severity::Notice);
+        assert_eq!(
+            delivered.due(&[alarm], Timestamp::from_millis(0), &AlarmsConfig::default()),
+            None
+        );
+    }
 
     /// Each character is a check, 12 hours after the last: `e` finds an error, and `n` a notice.
     fn events(checks: &str) -> Vec<(usize, Event)> {
@@ -130,8 +112,8 @@ mod tests {
         let config = AlarmsConfig { repeat_hours: 72, ..AlarmsConfig::default() };
         let check = |(number, found): (usize, char)| {
             now = now.plus_seconds(12 * 3600);
-            let alarm =
-                Alarm { is_error: found == 'e', ..Alarm::error("disk-full", number.to_string()) };
+            let alarm = Alarm::new(AlarmKind::DiskFull, number.to_string())
+                .with_severity((found == 'e').into());
             tracker.observe(if found == '.' { Vec::new() } else { vec![alarm; 2] });
             let event = delivered.due(&tracker.raised(), now, &config)?;
             delivered = Delivered::new(tracker.raised(), now);

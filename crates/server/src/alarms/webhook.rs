@@ -188,11 +188,11 @@ impl fmt::Display for Webhook<'_> {
 
 #[cfg(test)]
 mod tests {
+    use custos_core::health::{Alarm, AlarmKind};
+    use custos_texts::Language;
+
     use super::{WebhookFormat::*, *};
-    use crate::{
-        alarms::{message::Event, tracker::Alarm},
-        language::Language,
-    };
+    use crate::alarms::message::Event;
 
     fn message(alarms: Vec<Alarm>, language: Language) -> Message<'static> {
         let (time, resolved) = (Timestamp::from_millis(0), Vec::new());
@@ -200,7 +200,7 @@ mod tests {
     }
 
     fn alarm(kind: &str, detail: String) -> Alarm {
-        Alarm { message_zh: detail.clone(), ..Alarm::error(kind, detail) }
+        Alarm::new(AlarmKind::from_name(kind), &detail).of(detail)
     }
 
     #[test]
@@ -225,7 +225,9 @@ mod tests {
     fn a_flood_of_one_kind_fits_each_limit_and_hides_no_other_kind() {
         let mut alarms = vec![alarm("disk-full", "盘<&\"".repeat(600)); 150];
         alarms.push(alarm("backup-stale", "the-last-one".to_owned()));
-        for (language, rest) in [(Language::En, "Not shown: "), (Language::Zh, "项未列出")] {
+        for (language, rest) in
+            [(Language::ENGLISH, "Not shown: "), (Language::first_of("zh"), "项未列出")]
+        {
             let message = message(alarms.clone(), language);
             for (format, limit) in [
                 (DingTalk, 20_000),
@@ -247,7 +249,7 @@ mod tests {
     #[test]
     fn a_name_mentions_nobody() {
         let name = "<!channel> <@all> <at user_id=\"all\"></at>";
-        let message = message(vec![alarm("disk-full", name.to_owned())], Language::En);
+        let message = message(vec![alarm("disk-full", name.to_owned())], Language::ENGLISH);
         for format in [WeCom, Feishu, Slack] {
             let body = format.body(&message).to_string();
             assert!(body.contains("!channel") && !body.contains('<'), "{body}");

@@ -4,7 +4,9 @@ use std::{sync::Arc, time::Duration};
 
 use custos_backup::{BackupManifest, Intake, ManifestFile, Repository};
 use custos_core::{
-    Actor, Checkpoint, ErrorKind, Timestamp, health::ClusterAlarmKind::BackupStale, with_causes,
+    Actor, Checkpoint, ErrorKind, Timestamp,
+    health::{Alarm, AlarmKind::BackupStale},
+    with_causes,
 };
 use custos_gateway::Gateway;
 use custos_gateway_client::{BackupFile, BackupHead};
@@ -53,7 +55,8 @@ impl Backups {
                 let newest = progress.newest.map(|it| format!("; the last good one is from {it}"));
                 format!("the backup to {to} has failed: {cause}{}", newest.unwrap_or_default())
             });
-            self.gateway.set_own_alarm(BackupStale, alarm);
+            self.gateway
+                .set_own_alarm(BackupStale, alarm.map(|text| Alarm::new(BackupStale, text)));
             sleep(result.unwrap_or(self.interval().min(RETRY_PAUSE_MAX))).await;
         }
     }

@@ -148,7 +148,7 @@ async fn without_free_inodes_only_removals_are_accepted() {
     let status = disk.status().await;
     assert_eq!((status.fullness, status.offline), (Fullness::Full, None));
     assert!(status.free_bytes > 32 << 20, "there are free bytes");
-    assert!(status.suspect.expect("a reason").contains("of its 90 inodes are free"));
+    assert!(status.suspect.expect("a reason").to_string().contains("of its 90 inodes are free"));
     disk.remove(&[key(0), key(1), key(2)], AUTHORIZATION).await.expect("removed");
     assert!(disk.compact().await.expect("compacted").extents_removed > 0);
     assert_whole(&disk, &shard(written - 1, 7_000)).await;

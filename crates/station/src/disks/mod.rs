@@ -20,7 +20,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use custos_core::station::problem;
+use custos_core::station::ProblemKind;
 use tokio::{
     process::Command,
     time::{sleep, timeout},
@@ -138,7 +138,7 @@ pub(crate) async fn unlock(
             station.resolved(&subject);
             break;
         };
-        station.board.report(problem::MOUNT_FAILED, &subject, format!("not unlocked: {reason}"));
+        station.board.report(ProblemKind::MountFailed, &subject, format!("not unlocked: {reason}"));
         sleep(2 * POLL).await;
     }
     if until == Until::Stopped {
@@ -189,12 +189,12 @@ pub(crate) async fn serve(station: Arc<Station>, number: usize, path: PathBuf, u
             };
             match visit.await {
                 Ok(Visit::Ended) if session.is_docked().await => {
-                    station.board.resolve(problem::MOUNT_FAILED, &camera.name);
+                    station.board.resolve(ProblemKind::MountFailed, &camera.name);
                     session.show(session.state());
                     retry_at = None;
                 }
                 Err(reason) if session.is_docked().await => {
-                    station.board.report(problem::MOUNT_FAILED, &camera.name, reason);
+                    station.board.report(ProblemKind::MountFailed, &camera.name, reason);
                     session.show(CameraState::Failed);
                     retry_at = Some(Instant::now() + RETRY_AFTER);
                 }

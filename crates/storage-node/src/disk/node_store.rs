@@ -271,7 +271,7 @@ impl NodeStore {
         if !matches!(answered, Ok(Ok(()))) {
             let seconds = self.status_time_max.as_secs_f32();
             let reason = format!("it did not return its status within {seconds} s");
-            status.suspect.get_or_insert(reason);
+            status.suspect.get_or_insert(reason.into());
         }
         status
     }
@@ -469,7 +469,8 @@ impl ShardStore for NodeStore {
         status.kind = Some(self.kind);
         let health = self.health.lock();
         status.io_errors = status.io_errors.max(health.failures());
-        status.suspect = status.suspect.or_else(|| health.suspicion(self.opened.elapsed()));
+        status.suspect =
+            status.suspect.or_else(|| health.suspicion(self.opened.elapsed()).map(Into::into));
         status.offline = self.offline.read().clone().or(status.offline);
         status
     }

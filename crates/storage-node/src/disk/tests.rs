@@ -26,7 +26,7 @@ async fn failed_reads_make_a_disk_suspect_and_are_counted() {
         assert!(matches!(store.read(&write.key, None).await, Err(ShardError::Corrupt { .. })));
     }
     let status = store.status().await;
-    assert_eq!(status.suspect.as_deref(), Some("the last 3 reads failed"));
+    assert_eq!(status.suspect, Some("the last 3 reads failed".to_owned().into()));
     assert_eq!(status.io_errors, 3);
     disk.store.set_fault(Fault::None);
     store.read(&write.key, None).await.expect("readable");
@@ -59,7 +59,7 @@ async fn a_hanging_write_makes_the_disk_suspect_and_keeps_its_memory() {
         tokio::task::yield_now().await;
     }
     let suspect = store.status().await.suspect;
-    assert!(suspect.expect("suspect").starts_with("a write has been running"));
+    assert!(suspect.expect("suspect").to_string().starts_with("a write has been running"));
     let rejected = store.write(conformance::shard(2, 1)).await;
     assert!(matches!(rejected, Err(ShardError::Overloaded { .. })), "{rejected:?}");
     hanging.abort();
@@ -99,7 +99,11 @@ async fn a_hanging_disk_is_queried_once_and_its_previous_status_is_returned() {
         let status = store.status().await;
         assert_eq!(status.shards, 1);
         assert!(
-            status.suspect.expect("suspect").contains("did not return its status within 0.3 s")
+            status
+                .suspect
+                .expect("suspect")
+                .to_string()
+                .contains("did not return its status within 0.3 s")
         );
     }
     assert_eq!(disk.hung_calls(), 1);

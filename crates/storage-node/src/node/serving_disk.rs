@@ -1,7 +1,7 @@
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use custos_core::health::FAILS_REPEATEDLY;
+use custos_core::health::{Suspicion, SuspicionKind};
 use custos_core::{ConfiguredDisk, DiskReport, Epoch};
 use custos_ports::ShardStore;
 use custos_repair::DiskWorker;
@@ -120,7 +120,8 @@ impl ServingDisk {
     pub(crate) async fn report(&self) -> ConfiguredDisk {
         let mut report = self.store.status().await;
         if let Some((error, _)) = self.unreliable.get().filter(|it| it.1 > Instant::now()) {
-            report.suspect = Some(format!("{FAILS_REPEATEDLY} ({error}); replace it"));
+            let rest = format!(" ({error}); replace it");
+            report.suspect = Some(Suspicion::new(SuspicionKind::FailsRepeatedly, rest));
         }
         let scrub = Some(self.scrub.status(report.shards));
         let repair = self.repair.lock().upgrade().map(|worker| worker.report());

@@ -209,7 +209,9 @@ async fn new_shards_do_not_depend_on_the_bucket() {
     assert_eq!(held, page.items);
     let status = parts.store.status().await;
     assert_eq!(status.offline, None);
-    assert!(status.suspect.expect("suspect").starts_with("its bucket is out of service"));
+    assert!(
+        status.suspect.expect("suspect").to_string().starts_with("its bucket is out of service")
+    );
     let authorization =
         DeletionAuthorization { reason: RemovalReason::AbortedUpload, ledger_index: LogIndex(0) };
     parts.store.remove(&[write.key], authorization).await.expect("removed");

@@ -1,10 +1,9 @@
-use std::ops::Range;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{ops::Range, sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use custos_core::{
     ChunkIndex, DiskGeneration, DiskId, DiskKind, EvidenceId, PlacementGroupId, RunId,
+    health::{Suspicion, SuspicionKind},
 };
 use custos_objectstore::S3Store;
 use custos_ports::{
@@ -12,11 +11,12 @@ use custos_ports::{
     ShardError, ShardKey, ShardPage, ShardRead, ShardStore, ShardWrite,
 };
 use custos_shardstore::Reopen;
-use tokio::sync::{Mutex, Notify};
-use tokio::time::timeout;
+use tokio::{
+    sync::{Mutex, Notify},
+    time::timeout,
+};
 
-use super::age::ColdAge;
-use super::merge;
+use super::{age::ColdAge, merge};
 use crate::disk::{Backend, OpeningError};
 
 /// Longest wait for the bucket if a response without it is possible.
@@ -248,13 +248,14 @@ impl ShardStore for TieredStore {
         let hot = self.hot.status().await;
         let cold = self.cold.status().await;
         // New shards can be written and read without the bucket.
-        let of_bucket =
-            cold.offline.map(|reason| format!("its bucket is out of service: {reason}"));
-        let of_bucket = of_bucket.or(cold.suspect.map(|reason| format!("its bucket: {reason}")));
+        let of_bucket = cold.offline.map(|reason| format!(" is out of service: {reason}"));
+        let of_bucket = of_bucket.or(cold.suspect.map(|reason| format!(": {reason}")));
         DiskReport {
             kind: Some(DiskKind::Tiered),
             offline: hot.offline,
-            suspect: hot.suspect.or(of_bucket),
+            suspect: hot
+                .suspect
+                .or(of_bucket.map(|rest| Suspicion::new(SuspicionKind::Bucket, rest))),
             shards: hot.shards + cold.shards,
             payload_bytes: hot.payload_bytes + cold.payload_bytes,
             stored_bytes: hot.stored_bytes + cold.stored_bytes,

@@ -2,9 +2,9 @@
 
 use custos_core::{
     Checkpoint, CustodyEntry, EvidenceSummary, ParameterKey, Parameters, Receipt, SignatureCheck,
-    continuity::{Finding, FindingKind, Report},
+    continuity::Report,
     details::{CaseRecording, Ends, Position},
-    media::{Area, Container, MediaInfo},
+    media::Area,
 };
 
 use crate::{FieldError, ProtoField, proto_enum, proto_message, v1};
@@ -15,22 +15,10 @@ proto_message!(EvidenceSummary => v1::Evidence {
 } required { descriptor, opened_at, sealed_at, retain_until } renamed { evidence_id as id, profile as erasure_profile });
 
 proto_enum!(SignatureCheck => v1::SignatureCheck { Valid, Invalid, Missing, NoKey });
-proto_enum!(Container => v1::Container { Mp4, Matroska, MpegTs, Avi });
-proto_message!(MediaInfo => v1::MediaInfo {
-    container, duration_ms, captured_at, video_codec, width, height, audio_codec, area, incomplete,
-});
 proto_message!(Area => v1::Area { south_e7, west_e7, north_e7, east_e7 });
 proto_message!(Receipt => v1::UploadReceipt {
     size, blake3, sha256, log_index, missing_fields, already_sealed, recorder_signature,
 } required { sealed_at } renamed { evidence_id as evidence } header { signed_receipt });
-
-proto_enum!(FindingKind => v1::FindingKind {
-    Gap, Overlap, RepeatedNumber, MissingNumber, ClockJump, OutOfOrder, LateUpload, ClockOffset,
-    NoCaptureTime, NoNumber, NoNotice, EqualContent, TwoPlaces, MediaMismatch, DamagedMedia,
-});
-proto_message!(Finding => v1::Finding {
-    kind, evidence, duration_ms, first_number, last_number, text,
-} renamed { previous as previous_evidence });
 
 proto_message!(Report => v1::RecordingReport {
     segments, captured_from, captured_until, findings,

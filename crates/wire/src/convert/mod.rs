@@ -5,6 +5,8 @@ mod commands;
 mod derived;
 mod evidence;
 mod filing;
+mod findings;
+mod health;
 mod inspections;
 mod reads;
 mod records;
@@ -17,9 +19,7 @@ mod supervision;
 mod tasks;
 mod update_mask;
 
-pub use commands::{
-    AnyCommandParts, CommandParts, CommandRequest, PublicCommand, parse_request_id,
-};
+pub use commands::{CommandParts, CommandRequest, PublicCommand, parse_request_id};
 pub use reads::{GetRequest, ListRequest};
 pub use records::{Resource, parse_etag};
 pub use update_mask::PartialUpdate;

@@ -1,15 +1,13 @@
-//! Tasks, alarms and failed copies.
+//! Tasks and failed copies.
 
 use custos_core::{
-    health::{ClusterAlarm, ClusterAlarmKind},
     records::CopyFailure,
     tasks::{Task, WorkList},
 };
 
 use crate::{FieldError, ProtoField, proto_field::text_in_proto, proto_message, v1};
 
-text_in_proto!(WorkList, ClusterAlarmKind);
-proto_message!(ClusterAlarm => v1::ClusterAlarm { kind, is_error, subject, message });
+text_in_proto!(WorkList);
 proto_message!(CopyFailure => v1::CopyFailure { copy } required { failed });
 
 impl ProtoField<v1::Task> for Task {

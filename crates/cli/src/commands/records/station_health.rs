@@ -47,7 +47,7 @@ impl Station {
             _ => "not registered".to_owned(),
         };
         let kinds: BTreeSet<_> =
-            health.iter().flat_map(|it| &it.problems).map(|it| &it.kind).collect();
+            health.iter().flat_map(|it| &it.problems).map(|it| it.kind.name()).collect();
         let mut row = vec![left("STATION", id), left("STATE", state)];
         row.extend(
             figures(health).into_iter().map(|(name, value)| left(name.to_uppercase(), value)),
@@ -88,7 +88,7 @@ fn figures(health: Option<&StationStatus>) -> Fields {
 
 fn problem(StationProblem { kind, subject, detail, since, .. }: &StationProblem) -> String {
     let since = since.map(|it| format!(" (since {it})")).unwrap_or_default();
-    joined([kind, subject, detail].into_iter().filter(|it| !it.is_empty()), ": ") + &since
+    joined([kind.name(), subject, detail].into_iter().filter(|it| !it.is_empty()), ": ") + &since
 }
 
 async fn statuses(session: &Session<'_>, station: Option<String>) -> Vec<StationStatus> {

@@ -1,6 +1,7 @@
 //! The people whom one administrator has admitted, and the loss of the second administrator.
 
 use custos_core::{
+    health::Severity,
     keys::ProcessReport,
     records::{ChangeState, RecordKind, RecordName, RejectChange},
 };
@@ -46,7 +47,11 @@ impl Office {
 
     fn faults(&self) -> Vec<String> {
         let alarms = ask(&self.cluster.kv, GetAlarms { now: self.now() });
-        alarms.into_iter().filter(|it| it.is_error).map(|it| it.kind).collect()
+        alarms
+            .into_iter()
+            .filter(|it| it.severity == Severity::Error)
+            .map(|it| it.kind.to_string())
+            .collect()
     }
 
     /// Two administrators give `li` the passkey 3.

@@ -20,10 +20,7 @@ use crate::alarms::failure::{Advice, Failure};
 /// Each of these encrypts, and authenticates the server. Level 1 admits groups of 1024 bits for DHE.
 const CIPHERS: &str = "HIGH:!aNULL:!PSK:!SRP:@SECLEVEL=1";
 const ERROR_BYTES_MAX: u64 = 4096;
-const INSTALL: Advice = [
-    "alarms.mail.legacy_tls needs the package openssl",
-    "alarms.mail.legacy_tls 需要安装 openssl 软件包",
-];
+const INSTALL: Advice = "alarm-tls-install";
 
 pub(super) async fn open(
     server: &MailServer,

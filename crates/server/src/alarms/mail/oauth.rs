@@ -12,10 +12,7 @@ use crate::{
 };
 
 const SCOPE_DEFAULT: &str = "https://outlook.office365.com/.default";
-const CREDENTIALS: Advice = [
-    "check [alarms.mail.oauth], and whether the client secret in password_file has expired",
-    "请检查 [alarms.mail.oauth]，以及 password_file 中的客户端密码是否已过期",
-];
+const CREDENTIALS: Advice = "alarm-mail-credentials";
 
 pub(super) async fn token(
     config: &OauthConfig,

@@ -16,26 +16,11 @@ use crate::alarms::failure::{Advice, Failure};
 const REPLY_BYTES_MAX: u64 = 64 << 10;
 const QUIT_TIME_MAX: Duration = Duration::from_secs(2);
 
-pub(super) const SCHEME: Advice = [
-    "check that the scheme suits the port: usually smtps:// for 465, and smtp:// for 587 and 25",
-    "请检查协议与端口是否匹配：465 通常用 smtps://，587 和 25 用 smtp://",
-];
-const HELLO: Advice = [
-    "set alarms.mail.hello_name to a name of this machine that the mail server accepts",
-    "请将 alarms.mail.hello_name 设为邮件服务器认可的本机域名",
-];
-const PASSWORD: Advice = [
-    "check the account and its password; many services need an authorization code or app password",
-    "请检查账号和密码；QQ、网易等邮箱须开启 SMTP 并使用授权码",
-];
-const NO_PASSWORDS: Advice = [
-    "for Microsoft 365, add the table [alarms.mail.oauth]; otherwise use a relay that needs no account",
-    "Microsoft 365 请添加 [alarms.mail.oauth]；其他服务器请改用无需账号的中继",
-];
-const TOKEN: Advice = [
-    "allow the application to send by SMTP from this mailbox",
-    "请授权该应用通过 SMTP 以此邮箱发信",
-];
+pub(super) const SCHEME: Advice = "alarm-mail-scheme";
+const HELLO: Advice = "alarm-mail-hello";
+const PASSWORD: Advice = "alarm-mail-password";
+const NO_PASSWORDS: Advice = "alarm-mail-no-passwords";
+const TOKEN: Advice = "alarm-mail-token";
 
 pub(super) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}

@@ -23,22 +23,10 @@ use crate::alarms::{
     failure::{Advice, Failure},
 };
 
-pub(super) const TRUST: Advice = [
-    "put the certificate of the mail server, or of its authority, into alarms.mail.ca_file",
-    "请用 alarms.mail.ca_file 指定邮件服务器的证书或其签发机构的证书",
-];
-pub(super) const NAME: Advice = [
-    "write the host in alarms.mail.server as its certificate names it",
-    "alarms.mail.server 中的主机名须与证书上的名称一致",
-];
-pub(super) const DATES: Advice = [
-    "check the clock of this machine, or have the certificate renewed",
-    "请检查本机时间，或更新邮件服务器的证书",
-];
-const LEGACY: Advice = [
-    "if the mail server has only older forms of TLS, set alarms.mail.legacy_tls = true",
-    "如邮件服务器只支持较旧的加密方式，请设置 alarms.mail.legacy_tls = true",
-];
+pub(super) const TRUST: Advice = "alarm-tls-trust";
+pub(super) const NAME: Advice = "alarm-tls-name";
+pub(super) const DATES: Advice = "alarm-tls-dates";
+const LEGACY: Advice = "alarm-tls-legacy";
 
 pub(super) async fn connect(
     stream: Stream,
