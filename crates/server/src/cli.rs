@@ -34,7 +34,7 @@ disk full).
 
 Environment: CUSTOS_LOG sets the log filter, such as `info` or `info,custos_gateway=debug`.
 CUSTOS_CPU_MASK lists features of the processor that SHA-256, AES-GCM and parity must not use: sha,
-avx2, vaes or avx512.
+avx2, vaes or avx512. CUSTOS_RUSTLS_ONLY=1 leaves all TLS records to the library rustls.
 OTEL_EXPORTER_OTLP_ENDPOINT sets the OTLP collector if no flag or file does. CUSTOS_CLUSTER_FILE
 names a file on the system disk that keeps a server with the role `storage` from founding
 a new cluster when its volumes are missing.";
@@ -113,7 +113,7 @@ No command removes a key from a file. docs/operating/keys.md describes the rotat
 
 /// The server of Custos, a distributed, write-once store for video evidence.
 #[derive(Debug, Parser)]
-#[command(name = "custosd", version, after_help = EXAMPLES, max_term_width = 100)]
+#[command(name = "custosd", version = env!("CUSTOS_VERSION"), after_help = EXAMPLES, max_term_width = 100)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
 pub(crate) struct Cli {
     #[command(subcommand)]

@@ -30,7 +30,7 @@ use crate::failure::Failure;
 
 /// The station agent of Custos: uploads what cameras and folders have, and wipes them
 #[derive(Debug, Parser)]
-#[command(name = "custos-station", version)]
+#[command(name = "custos-station", version = env!("CUSTOS_VERSION"))]
 struct Cli {
     /// Client configuration [default: client.toml beside the configuration of the agent]
     #[arg(long, global = true, value_name = "FILE", env = CONFIG_ENV)]

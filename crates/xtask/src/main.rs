@@ -4,6 +4,7 @@
 //! depend on other crates of Custos, because it must compile quickly and before system packages are
 //! installed. Start at [`run`]; [`verify`] has the list of checks.
 
+mod advisories;
 mod build;
 mod build_progress;
 mod console;
@@ -50,6 +51,9 @@ cargo xtask COMMAND
                     Run all tests in full size, with all seeds and scenarios (several hours)
   verify            Run all checks, and one short case of each test
   lint              Check the Python, JavaScript and shell files, and what pages need of a browser
+  advisories [DATABASE]
+                    Compare the locked packages with the advisories of RustSec; DATABASE is the
+                    address or path of another clone of its repository
   verifier          Write the pinned library for Ed25519 into docs/verifiers/verify.html
   fix               Format the code and apply the automatic fixes of clippy
   setup             Install the system packages that the build needs
@@ -120,6 +124,7 @@ fn run(mut arguments: Vec<OsString>) -> Result<()> {
         }
         "package" => package::run(&workspace, &arguments),
         "windows" => windows::run(&workspace, &arguments),
+        "advisories" => advisories::run(&workspace, &arguments),
         "fuzz" => fuzz::run(&workspace, &arguments),
         "sim" => sim::run(&workspace, &arguments),
         name if !arguments.is_empty() => bail!("`{name}` takes no arguments\n\n{HELP}"),

@@ -5,8 +5,8 @@ namespace: custos
 resources: [../base]
 components: [../components/backup]
 images:
-  - {name: custos, newName: localhost/custos, newTag: 0.1.0}
-  - {name: custos-media, newName: localhost/custos-media, newTag: 0.1.0}
+  - {name: custos, newName: localhost/custos, newTag: 0.3.0}
+  - {name: custos-media, newName: localhost/custos-media, newTag: 0.3.0}
 replicas:
   - {name: custos-media, count: 0}
   - {name: custos-storage, count: 3}

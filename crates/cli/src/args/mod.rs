@@ -114,7 +114,7 @@ Examples:
 
 /// Store, verify and manage evidence in Custos, read its custody log, and operate the cluster.
 #[derive(Debug, Parser)]
-#[command(name = "custos", version, after_help = HELP, max_term_width = 100)]
+#[command(name = "custos", version = env!("CUSTOS_VERSION"), after_help = HELP, max_term_width = 100)]
 pub(crate) struct Cli {
     #[command(flatten)]
     pub(crate) global: GlobalArgs,
