@@ -18,7 +18,7 @@ const SNAPSHOT_ENTRIES: u64 = 500;
 
 pub(super) async fn fill(dir: &Path, model: &Model) -> Result<()> {
     let (start, ledger) = (Instant::now(), LocalLedger::open(dir, SNAPSHOT_ENTRIES).await?);
-    let execute = async |command: AnyCommand| {
+    let execute = async |command: RecordsCommand| {
         let command = Command::Records { command: Box::new(command), expected_revision: None };
         let actor = Actor { role: Role::Developer, ..Actor::system() };
         let envelope = Envelope { actor, ..Commands::new(0, Content::random()?).envelope(command) };

@@ -253,11 +253,8 @@ async fn search(
         let (mut page_token, mut after) = (String::new(), None);
         loop {
             let request = SearchEvidenceRequest {
-                filter: Some(filter.to_proto()),
-                oldest_first: false,
-                page_size: PAGE_ITEMS as u32,
                 page_token,
-                refinement: None,
+                ..custos_wire::search::request(&filter, PAGE_ITEMS as u32)
             };
             let (start, response) = (Instant::now(), readers[reader].call(request).await?);
             let latency = start.elapsed();

@@ -12,7 +12,7 @@ use anyhow::{Result, ensure};
 use custos_core::{
     CalendarUnit, Period, Timestamp,
     records::{CreateSample, RecordsPolicy, SampleGroup},
-    statistics::{AnyFigure, Dimension, Figure, GetStatistics, StatisticsFilter},
+    statistics::{Dimension, Figure, GetStatistics, StatisticsFilter},
 };
 use fastrand::Rng;
 use futures::TryStreamExt;
@@ -92,8 +92,8 @@ pub(crate) async fn run(args: &StatisticsArgs, output: Output) -> Result<()> {
     let filter = |period| StatisticsFilter { period, selectors: Vec::new() };
     let total =
         auditor.statistics(&GetStatistics { filter: filter(year), group_by: None }).await?.total;
-    for figure in AnyFigure::COUNTS.iter().take_while(|it| **it != Figure::Reviewed.into()) {
-        let (counted, generated) = (total.get(*figure), expected.get(*figure));
+    for figure in Figure::COUNTS.iter().take_while(|it| **it != Figure::Reviewed) {
+        let (counted, generated) = (total[*figure], expected[*figure]);
         ensure!(counted == generated, "{figure}: counted {counted}, generated {generated}");
     }
 

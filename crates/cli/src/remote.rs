@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use custos_core::{
     CustodyEntry, ErrorKind, EvidenceId, EvidenceSummary, LogIndex,
     records::{
-        AnyCommand, CreateExport, DoubtfulTimes, ExportRecords, GrantScope, Record, RecordKind,
+        CreateExport, DoubtfulTimes, ExportRecords, GrantScope, Record, RecordKind, RecordsCommand,
         Revision,
     },
     statistics::{GetStatistics, Statistics},
@@ -174,17 +174,17 @@ impl import::Records for Remote<'_> {
 
     async fn execute(
         &self,
-        command: AnyCommand,
+        command: RecordsCommand,
         base: Option<&Revision>,
     ) -> Result<(LogIndex, Option<Revision>)> {
         match command {
-            AnyCommand::UpdateOrgUnit(it) => execute(self.0, it, base).await,
-            AnyCommand::UpdatePerson(it) => execute(self.0, it, base).await,
-            AnyCommand::UpdateRecorder(it) => execute(self.0, it, base).await,
-            AnyCommand::UpdateStation(it) => execute(self.0, it, base).await,
-            AnyCommand::CreateCase(it) => execute(self.0, it, base).await,
-            AnyCommand::UpdateCase(it) => execute(self.0, it, base).await,
-            AnyCommand::SetCaseParties(it) => execute(self.0, it, base).await,
+            RecordsCommand::UpdateOrgUnit(it) => execute(self.0, it, base).await,
+            RecordsCommand::UpdatePerson(it) => execute(self.0, it, base).await,
+            RecordsCommand::UpdateRecorder(it) => execute(self.0, it, base).await,
+            RecordsCommand::UpdateStation(it) => execute(self.0, it, base).await,
+            RecordsCommand::CreateCase(it) => execute(self.0, it, base).await,
+            RecordsCommand::UpdateCase(it) => execute(self.0, it, base).await,
+            RecordsCommand::SetCaseParties(it) => execute(self.0, it, base).await,
             other => unreachable!("no file contains {other:?}"),
         }
     }

@@ -1,90 +1,9 @@
+mod event;
+
 use std::fmt;
 
+pub use self::event::CustodyEvent;
 use crate::{EvidenceId, LogIndex, Timestamp, named::named_enum};
-
-named_enum!(
-    /// Action that a custody log entry records. The order matches the stored numbers.
-    CustodyAction {
-        /// The cluster and its custody log were created.
-        Genesis = "genesis",
-        UploadOpened = "upload-opened",
-        Sealed = "sealed",
-        UploadAborted = "upload-aborted",
-        /// A range of evidence was streamed for viewing.
-        Viewed = "viewed",
-        /// A command was rejected by a rule.
-        Rejected = "rejected",
-        ClusterChanged = "cluster-changed",
-        DamageFound = "damage-found",
-        DamageRepaired = "damage-repaired",
-        /// A unit, person, recorder, station or key was registered or updated.
-        DirectoryChanged = "directory-changed",
-        PolicySet = "policy-set",
-        /// Cluster time was confirmed after a large step.
-        ClockConfirmed = "clock-confirmed",
-        CaseOpened = "case-opened",
-        /// A case was updated or changed its stage.
-        CaseChanged = "case-changed",
-        CaseClosed = "case-closed",
-        CaseArchived = "case-archived",
-        CaseReopened = "case-reopened",
-        Assigned = "assigned",
-        Noted = "noted",
-        /// The descriptor of evidence was updated.
-        EvidenceUpdated = "evidence-updated",
-        Related = "related",
-        /// Evidence or a case was classified, or a lower classification was requested.
-        Classified = "classified",
-        RetentionExtended = "retention-extended",
-        /// A copy of evidence on other media was registered.
-        CopyRegistered = "copy-registered",
-        HoldPlaced = "hold-placed",
-        /// The release of a hold needs a second approval.
-        HoldReleaseRequested = "hold-release-requested",
-        HoldReleased = "hold-released",
-        GrantRequested = "grant-requested",
-        GrantApproved = "grant-approved",
-        GrantDenied = "grant-denied",
-        GrantRevoked = "grant-revoked",
-        /// A range of evidence was exported as a copy.
-        Copied = "copied",
-        /// The original was exported.
-        TakenOut = "taken-out",
-        DispositionProposed = "disposition-proposed",
-        DispositionApproved = "disposition-approved",
-        DispositionCancelled = "disposition-cancelled",
-        /// The destruction of evidence was authorized.
-        DispositionExecuted = "disposition-executed",
-        /// Evidence was destroyed.
-        Destroyed = "destroyed",
-        /// A stream of changes was opened.
-        WatchOpened = "watch-opened",
-        /// A browser started a session.
-        SignedIn = "signed-in",
-        SignedOut = "signed-out",
-        /// A link for an external party was created. Its first use is a view.
-        LinkCreated = "link-created",
-        LinkRevoked = "link-revoked",
-        LegalReviewRecorded = "legal-review-recorded",
-        /// The design of a sample was fixed. The checkpoint that ends with this entry is its seed.
-        SampleOrdered = "sample-ordered",
-        SampleDrawn = "sample-drawn",
-        Reviewed = "reviewed",
-        FindingOpened = "finding-opened",
-        FindingAnswered = "finding-answered",
-        /// An overdue finding has risen to the unit above.
-        FindingEscalated = "finding-escalated",
-        FindingClosed = "finding-closed",
-        /// Metadata was exported in bulk.
-        RecordsExported = "records-exported",
-        /// Another gateway has read chunks of new evidence, and found the sealed bytes.
-        ReadBack = "read-back",
-        /// A change of the directory or the policy needs a second administrator.
-        ChangeProposed = "change-proposed",
-        ChangeApproved = "change-approved",
-        ChangeRejected = "change-rejected",
-    }
-);
 
 named_enum!(
     /// Name of a parameter of a custody log entry.
@@ -227,7 +146,8 @@ pub struct CustodyEntry {
     /// Cluster time, or a later time if there is a [`corrected_time`](Self::corrected_time). It
     /// never decreases.
     pub time: Timestamp,
-    pub action: CustodyAction,
+    /// One of [`CustodyEvent::ACTIONS`]. [`event`](Self::event) tells more.
+    pub action: CustodyEvent,
     pub evidence_id: Option<EvidenceId>,
     /// Part of the private part; `None` if that part was destroyed or the reader lacks access.
     pub actor: Option<String>,
@@ -240,6 +160,12 @@ pub struct CustodyEntry {
 }
 
 impl CustodyEntry {
+    /// Returns what has happened. Without the private part, only the action is known.
+    #[must_use]
+    pub fn event(&self) -> CustodyEvent {
+        CustodyEvent::of_stored(self.action, &self.parameters)
+    }
+
     /// Formats the parameters in one line for people.
     #[must_use]
     pub fn detail(&self) -> Option<String> {

@@ -1,4 +1,5 @@
-//! The fields of a descriptor that are newer than [`Descriptor`] (rules R4, R5, R33; ADR 47).
+//! What an uploader can add to a [`Descriptor`] without making it another upload (rules R4, R5, R33;
+//! ADR 47).
 
 use std::{fmt, str::FromStr};
 

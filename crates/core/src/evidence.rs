@@ -3,7 +3,7 @@ use serde::Serialize;
 use crate::{
     Actor, Blake3Hash, ChunkSize, Descriptor, ErasureProfile, EvidenceId, LogIndex,
     PlacementGroupId, Salt, Sha256Hash, Timestamp,
-    media::MediaInfo,
+    media::FileProperties,
     named::named_enum,
     records::{Record, Revision},
 };
@@ -51,7 +51,7 @@ pub struct SealedParts {
     /// Shards of all chunks that were not yet written when their chunk was acknowledged.
     pub missing_shards: u32,
     /// `None` if the content has no known media format.
-    pub media: Option<Box<MediaInfo>>,
+    pub media: Option<Box<FileProperties>>,
     /// Length of the recovery record at the end of the manifest; 0 without a recovery key.
     pub recovery_bytes: u32,
 }
@@ -139,7 +139,7 @@ impl EvidenceRecord {
     /// Whether it is video or audio by its kind or by its content, so that another kind hides nothing.
     #[must_use]
     pub fn is_audio_visual(&self) -> bool {
-        let has_tracks = |it: &MediaInfo| it.video_codec.is_some() || it.audio_codec.is_some();
+        let has_tracks = |it: &FileProperties| it.video_codec.is_some() || it.audio_codec.is_some();
         self.descriptor.kind.is_audio_visual()
             || self.parts.media.as_deref().is_some_and(has_tracks)
     }
@@ -188,7 +188,7 @@ pub struct EvidenceSummary {
     /// Shards that were not yet written when their chunk was acknowledged.
     pub missing_shards: u32,
     /// `None` if the content has no known media format.
-    pub media: Option<Box<MediaInfo>>,
+    pub media: Option<Box<FileProperties>>,
     pub recorder_signature: Option<SignatureCheck>,
     /// Current revision of the mutable metadata.
     pub metadata: Option<Revision>,

@@ -1,6 +1,6 @@
 //! Limits of the store (invariant I10). Sizes are in bytes, `_ITEMS_` are counts.
 
-use crate::records::AnyCommand;
+use crate::records::RecordsCommand;
 
 pub const EVIDENCE_BYTES_MAX: u64 = 1 << 40;
 /// Most chunks of an evidence item. It is the lower limit only for chunks of 1 MiB.
@@ -52,11 +52,11 @@ pub const ARRIVAL_DAYS_MAX: u32 = 3660;
 
 /// Returns the size limit of a command on records.
 #[must_use]
-pub fn command_bytes_max(command: &AnyCommand) -> usize {
+pub fn command_bytes_max(command: &RecordsCommand) -> usize {
     match command {
-        AnyCommand::UpdatePolicy(_)
-        | AnyCommand::UpdatePolicySettings(_)
-        | AnyCommand::ApproveChange(_) => POLICY_COMMAND_BYTES_MAX,
+        RecordsCommand::UpdatePolicy(_)
+        | RecordsCommand::UpdatePolicySettings(_)
+        | RecordsCommand::ApproveChange(_) => POLICY_COMMAND_BYTES_MAX,
         _ => COMMAND_BYTES_MAX,
     }
 }

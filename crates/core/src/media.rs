@@ -10,70 +10,10 @@ pub use self::properties::{
     FileProperties, Format, Inspection, TimeSource, UtcOffset, Zone, ZoneSource, is_no_recording,
     segments_of,
 };
-use crate::{ParseError, Timestamp, named::named_enum};
+use crate::ParseError;
 
 /// Longest name of a codec.
 pub const CODEC_BYTES_MAX: usize = 32;
-
-named_enum!(
-    /// The values of [`Format`] that every client knows.
-    Container {
-        /// Includes QuickTime (MOV) and 3GP.
-        Mp4 = "mp4",
-        /// Includes WebM.
-        Matroska = "matroska",
-        MpegTs = "mpeg-ts",
-        Avi = "avi",
-    }
-);
-
-/// The part of [`FileProperties`] that every client knows. Absent ones are not stated in the file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct MediaInfo {
-    pub container: Container,
-    pub duration_ms: Option<u64>,
-    /// Start of the capture.
-    pub captured_at: Option<Timestamp>,
-    /// Codec of the first video track, such as `h264`.
-    pub video_codec: Option<String>,
-    pub width: Option<u32>,
-    pub height: Option<u32>,
-    /// Codec of the first audio track, such as `aac`. `None` if the file has no sound.
-    pub audio_codec: Option<String>,
-    /// Bounding box of the GPS positions.
-    pub area: Option<Area>,
-    /// The file is damaged, or a limit ended the reading. Properties can be missing.
-    pub incomplete: bool,
-}
-
-impl MediaInfo {
-    /// A file of which only the format is known.
-    #[must_use]
-    pub fn of_container(container: Container) -> Self {
-        Self {
-            container,
-            duration_ms: None,
-            captured_at: None,
-            video_codec: None,
-            width: None,
-            height: None,
-            audio_codec: None,
-            area: None,
-            incomplete: false,
-        }
-    }
-
-    /// Whether the ledger accepts the values.
-    #[must_use]
-    pub fn is_valid(&self) -> bool {
-        let is_name = |name: &String| {
-            (1..=CODEC_BYTES_MAX).contains(&name.len())
-                && name.bytes().all(|c| c.is_ascii_graphic())
-        };
-        self.video_codec.iter().chain(&self.audio_codec).all(is_name)
-            && self.area.is_none_or(Area::is_valid)
-    }
-}
 
 /// A time from the start of a recording in milliseconds, written as `1:05`, `1:05.250` or
 /// `2:01:05`.

@@ -5,7 +5,7 @@ use std::{fmt, str::FromStr};
 use crate::{
     EvidenceId, EvidenceKind, EvidenceSummary, ParseError, Rejection, RejectionCode, Rule, Stage,
     Timestamp,
-    continuity::{Cause, Finding, FindingKind},
+    continuity::{Finding, FindingKind},
     descriptor::check_text,
     limits::{DESCRIPTOR_NAME_BYTES_MAX, DESCRIPTOR_NOTE_BYTES_MAX},
     records::{CaseType, Classification},
@@ -15,11 +15,11 @@ use crate::{
 
 /// Most phrases of a search.
 pub const PHRASES_MAX: usize = 16;
-/// Most items of [`Refinement::among`].
+/// Most items of [`SearchFilter::among`].
 pub const AMONG_MAX: usize = 10_000;
 const DAY_MINUTES: u32 = 24 * 60;
 
-/// Selects evidence that matches all given fields. `custos.v1.SearchFilter` describes them.
+/// Selects evidence that matches all given fields. `evidence_service.proto` describes them.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct SearchFilter {
     pub text: Vec<String>,
@@ -40,6 +40,19 @@ pub struct SearchFilter {
     pub hold: Option<String>,
     pub findings: Vec<FindingKind>,
     pub evidence: Option<EvidenceId>,
+    pub among: Vec<EvidenceId>,
+    pub stage: Option<Stage>,
+    pub volume: Option<String>,
+    pub media_type: Option<String>,
+    pub consent: Option<bool>,
+    pub undescribed: bool,
+    pub important: bool,
+    pub mine: bool,
+    pub unassigned: bool,
+    pub expires_before: Option<Timestamp>,
+    pub expires_since: Option<Timestamp>,
+    pub declassifying: bool,
+    pub lenient: bool,
 }
 
 /// Separates words at the punctuation that Chinese has in place of spaces.
@@ -91,13 +104,21 @@ impl SearchFilter {
             Err(Rejection::new(code, Rule::R15, format!("filter.{field}"), reason))
         };
         for (field, count, max) in [
-            ("text", self.text.len(), PHRASES_MAX),
-            ("findings", self.findings.len(), FindingKind::ALL.len()),
+            ("filter.text", self.text.len(), PHRASES_MAX),
+            ("filter.findings", self.findings.len(), FindingKind::ALL.len()),
+            ("refinement.among", self.among.len(), AMONG_MAX),
         ] {
             if count > max {
                 let reason = format!("has {count} items; must have at most {max}");
-                return reject(RejectionCode::TooManyItems, field, reason);
+                return Err(Rejection::new(RejectionCode::TooManyItems, Rule::R15, field, reason));
             }
+        }
+        for (field, text) in
+            [("refinement.volume", &self.volume), ("refinement.media_type", &self.media_type)]
+        {
+            let checked =
+                text.iter().try_for_each(|it| check_text(field, it, DESCRIPTOR_NAME_BYTES_MAX));
+            checked.map_err(|it| Rejection { rule: Rule::R15, ..it })?;
         }
         let names = [
             ("officer", &self.officer),
@@ -200,71 +221,6 @@ pub struct Search {
     pub after: Option<SortKey>,
     /// Page size; 0 for the default.
     pub limit: usize,
-}
-
-/// The conditions that are newer than [`SearchFilter`]. `custos.v1.SearchRefinement` describes them.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-#[non_exhaustive]
-pub struct Refinement {
-    pub stage: Option<Stage>,
-    pub volume: Option<String>,
-    pub media_type: Option<String>,
-    pub consent: Option<bool>,
-    /// Alternatives to [`SearchFilter::findings`].
-    pub causes: Vec<Cause>,
-    pub undescribed: bool,
-    pub important: bool,
-    pub mine: bool,
-    pub unassigned: bool,
-    pub expires_before: Option<Timestamp>,
-    pub expires_since: Option<Timestamp>,
-    pub declassifying: bool,
-    pub lenient: bool,
-    pub among: Vec<EvidenceId>,
-}
-
-impl Refinement {
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        *self == Self::default()
-    }
-
-    /// Checks lengths and counts.
-    ///
-    /// # Errors
-    /// A rejection of kind `Invalid` that names the field.
-    pub fn check(&self) -> Result<(), Rejection> {
-        for (field, count, max) in [
-            ("refinement.causes", self.causes.len(), Cause::ALL.len()),
-            ("refinement.among", self.among.len(), AMONG_MAX),
-        ] {
-            if count > max {
-                let reason = format!("has {count} items; must have at most {max}");
-                return Err(Rejection::new(RejectionCode::TooManyItems, Rule::R15, field, reason));
-            }
-        }
-        for (field, text) in
-            [("refinement.volume", &self.volume), ("refinement.media_type", &self.media_type)]
-        {
-            let checked =
-                text.iter().try_for_each(|it| check_text(field, it, DESCRIPTOR_NAME_BYTES_MAX));
-            checked.map_err(|it| Rejection { rule: Rule::R15, ..it })?;
-        }
-        Ok(())
-    }
-}
-
-/// A search with all conditions.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct RefinedSearch {
-    pub search: Search,
-    pub refinement: Refinement,
-}
-
-impl From<Search> for RefinedSearch {
-    fn from(search: Search) -> Self {
-        Self { search, refinement: Refinement::default() }
-    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

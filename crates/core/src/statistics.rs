@@ -1,127 +1,23 @@
 //! The figures of supervision (rules R15, R17, R25). `docs/reference/statistics.md` has their formulas.
 
-mod any_figure;
+mod figure;
 
 use std::ops::{AddAssign, Index, IndexMut};
 
 use serde::Serialize;
 
-pub use self::any_figure::{AnyFigure, ListAnyCounted};
+pub use self::figure::{Figure, Population};
 use crate::{
     Calendar, EvidenceSummary, Period, Rejection, RejectionCode, Rule, Timestamp,
     continuity::Finding,
     limits::DESCRIPTOR_NAME_BYTES_MAX,
     named::named_enum,
-    records::{AssessmentWeight, CaseState, Revision},
+    records::{AssessmentWeight, CaseState, MissingItem, Revision},
 };
 
 /// Most selectors of a filter, and most values of a selector.
 const SELECTORS_MAX: usize = 16;
 const HOUR_MS: f64 = 3_600_000.0;
-
-named_enum!(
-    /// A count of records, or from [`UploadRate`](Self::UploadRate) on a ratio of counts.
-    Figure {
-        Items = "items",
-        AudioVisual = "audio-visual",
-        /// Counted in milliseconds.
-        Hours = "hours",
-        MissingSegments = "missing-segments",
-        Unassigned = "unassigned",
-        LateUploads = "late-uploads",
-        Gaps = "gaps",
-        MissingNotices = "missing-notices",
-        Reviewed = "reviewed",
-        FailedReviews = "failed-reviews",
-        Cases = "cases",
-        IncompleteCases = "incomplete-cases",
-        ArchivesDue = "archives-due",
-        LateArchives = "late-archives",
-        Recorders = "recorders",
-        SilentRecorders = "silent-recorders",
-        Findings = "findings",
-        OverdueFindings = "overdue-findings",
-        /// 上传率
-        UploadRate = "upload-rate",
-        /// 关联率
-        AssignmentRate = "assignment-rate",
-        /// 及时率
-        TimelinessRate = "timeliness-rate",
-        ContinuityRate = "continuity-rate",
-        /// 抽查率
-        ReviewRate = "review-rate",
-        PassRate = "pass-rate",
-        CompletenessRate = "completeness-rate",
-        ArchiveRate = "archive-rate",
-        RecorderUse = "recorder-use",
-        CorrectionRate = "correction-rate",
-    }
-);
-
-const COUNTS: usize = Figure::UploadRate as usize;
-
-/// The records that a figure counts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Population {
-    Evidence,
-    CasesOpened,
-    CasesDue,
-    Recorders,
-    Findings,
-}
-
-impl Figure {
-    /// The figures that are not rates.
-    pub const COUNTS: &[Self] = Self::ALL.split_at(COUNTS).0;
-    pub const RATES: &[Self] = Self::ALL.split_at(COUNTS).1;
-
-    /// Returns the two counts of a rate: the one that explains it, and the one that it relates to.
-    #[must_use]
-    pub fn sources(self) -> Option<[Self; 2]> {
-        Some(match self {
-            Self::UploadRate => [Self::MissingSegments, Self::AudioVisual],
-            Self::AssignmentRate => [Self::Unassigned, Self::Items],
-            Self::TimelinessRate => [Self::LateUploads, Self::AudioVisual],
-            Self::ContinuityRate => [Self::Gaps, Self::AudioVisual],
-            Self::ReviewRate => [Self::Reviewed, Self::AudioVisual],
-            Self::PassRate => [Self::FailedReviews, Self::Reviewed],
-            Self::CompletenessRate => [Self::IncompleteCases, Self::Cases],
-            Self::ArchiveRate => [Self::LateArchives, Self::ArchivesDue],
-            Self::RecorderUse => [Self::SilentRecorders, Self::Recorders],
-            Self::CorrectionRate => [Self::OverdueFindings, Self::Findings],
-            _ => return None,
-        })
-    }
-
-    /// Returns the count whose records explain this figure.
-    #[must_use]
-    pub fn listed(self) -> Self {
-        self.sources().map_or(self, |[explaining, _]| explaining)
-    }
-
-    #[must_use]
-    pub fn population(self) -> Population {
-        match self.listed() {
-            Self::Cases | Self::IncompleteCases => Population::CasesOpened,
-            Self::ArchivesDue | Self::LateArchives => Population::CasesDue,
-            Self::Recorders | Self::SilentRecorders => Population::Recorders,
-            Self::Findings | Self::OverdueFindings => Population::Findings,
-            _ => Population::Evidence,
-        }
-    }
-
-    /// Formats a value: `97.5 %`, `12.3` hours, `17`, or a dash.
-    #[must_use]
-    pub fn format(self, value: Option<f64>) -> String {
-        match value {
-            None => "–".to_owned(),
-            Some(rate) if self.sources().is_some() => format!("{} %", percent(rate)),
-            Some(hours) if self == Self::Hours && hours < 1.0 => format!("{hours:.2}"),
-            Some(hours) if self == Self::Hours => format!("{hours:.1}"),
-            Some(count) => format!("{count:.0}"),
-        }
-    }
-}
 
 /// Formats a ratio with one decimal. Only 0 and 1 are shown as `0.0` and `100.0`.
 #[must_use]
@@ -263,9 +159,9 @@ impl StatisticsFilter {
     }
 }
 
-/// One number for each of [`AnyFigure::COUNTS`].
+/// One number for each of [`Figure::COUNTS`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Counts([u64; AnyFigure::COUNTS.len()]);
+pub struct Counts([u64; Figure::COUNTS.len()]);
 
 impl Index<Figure> for Counts {
     type Output = u64;
@@ -288,6 +184,11 @@ impl AddAssign<&Self> for Counts {
 }
 
 impl Counts {
+    /// Asks for each count.
+    pub fn from_fn(count: impl Fn(Figure) -> u64) -> Self {
+        Self(std::array::from_fn(|at| count(Figure::COUNTS[at])))
+    }
+
     #[must_use]
     pub fn with(mut self, figure: Figure, count: impl Into<u64>) -> Self {
         self[figure] = count.into();
@@ -392,6 +293,8 @@ pub struct CountedRecord {
     pub reviews: Vec<Revision>,
     /// What a case lacks in the stages that it has left. `note` for video or audio without one.
     pub missing: Vec<String>,
+    /// For a case, the same as data.
+    pub missing_items: Vec<MissingItem>,
 }
 
 impl CountedRecord {

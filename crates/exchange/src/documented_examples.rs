@@ -5,8 +5,8 @@ use std::fs;
 use custos_core::{
     Actor, Role, Timestamp,
     records::{
-        AnyCommand, Record, RecordKind, RecordName, RecordsPolicy, RecordsQuery, RecordsResponse,
-        UpdatePolicy,
+        Record, RecordKind, RecordName, RecordsCommand, RecordsPolicy, RecordsQuery,
+        RecordsResponse, UpdatePolicy,
     },
 };
 use custos_ledger::{Command, Envelope, MemoryKv, Outcome, Query, QueryResponse, apply, query};
@@ -36,7 +36,7 @@ impl Store {
         store
     }
 
-    fn execute(&mut self, expected_revision: Option<u32>, command: AnyCommand) {
+    fn execute(&mut self, expected_revision: Option<u32>, command: RecordsCommand) {
         let actor = Actor { name: "dev".to_owned(), role: Role::Developer, fingerprint: [1; 32] };
         let command = Box::new(command);
         self.command(actor, Command::Records { command, expected_revision });

@@ -10,9 +10,9 @@ use std::time::Duration;
 use custos_core::{
     Actor, ClusterMap, DiskState, ErrorKind, EvidenceId, RejectionCode, Timestamp,
     records::{
-        AnyCommand, ClockQuery, CompleteDestruction, DestructionRecord, Disposition,
-        DispositionState, EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind,
-        RecordList, RecordName,
+        ClockQuery, CompleteDestruction, DestructionRecord, Disposition, DispositionState,
+        EvidenceMetadata, ExecuteDisposition, ListPage, Record, RecordKind, RecordList, RecordName,
+        RecordsCommand,
     },
 };
 use custos_ledger::{
@@ -218,6 +218,6 @@ impl Gateway {
     }
 }
 
-fn records(command: impl Into<AnyCommand>) -> Command {
+fn records(command: impl Into<RecordsCommand>) -> Command {
     Command::Records { command: Box::new(command.into()), expected_revision: None }
 }

@@ -3,7 +3,7 @@
 
 use custos_core::{
     Actor,
-    records::{AnyCommand, Grant},
+    records::{Grant, RecordsCommand},
 };
 use custos_ledger::{
     maintenance::PROTOCOL_3,
@@ -71,7 +71,7 @@ impl Gateway {
     pub async fn consequences(
         &self,
         actor: &Actor,
-        mut commands: Vec<AnyCommand>,
+        mut commands: Vec<RecordsCommand>,
     ) -> Result<Consequences, GatewayError> {
         commands.retain(has_consequences);
         if commands.is_empty() || self.protocol().await? < PROTOCOL_3 {

@@ -5,7 +5,7 @@ use custos_core::{
     Actor,
     limits::PAGE_ITEMS_MAX,
     records::{Record, RecordKind},
-    search::{RefinedSearch, Refinement, Search, SortKey},
+    search::{Search, SortKey},
     tasks::{Task, WorkList},
 };
 use custos_ledger::{
@@ -21,13 +21,12 @@ use crate::{Gateway, GatewayError};
 const EMPTY_PAGES_MAX: usize = 10;
 
 /// Returns the search for the candidates of a list, if it has one.
-fn search_for(query: &ListTasks) -> Option<RefinedSearch> {
+fn search_for(query: &ListTasks) -> Option<Search> {
     let mut search = Search { oldest_first: true, limit: query.limit, ..Search::default() };
-    let mut refinement = Refinement::default();
     search.filter.org_unit.clone_from(&query.org_unit);
     match query.list {
-        WorkList::Undescribed => refinement.undescribed = true,
-        WorkList::EvidenceToDeclassify => refinement.declassifying = true,
+        WorkList::Undescribed => search.filter.undescribed = true,
+        WorkList::EvidenceToDeclassify => search.filter.declassifying = true,
         // Most of the results have a copy, so a page needs more of them than it has tasks.
         WorkList::HeldWithoutCopy => {
             search.filter.held = Some(true);
@@ -38,7 +37,7 @@ fn search_for(query: &ListTasks) -> Option<RefinedSearch> {
         }
         _ => return None,
     }
-    Some(RefinedSearch { search, refinement })
+    Some(search)
 }
 
 impl Gateway {
@@ -104,12 +103,12 @@ impl Gateway {
     async fn found_tasks(
         &self,
         reader: &Actor,
-        mut refined: RefinedSearch,
+        mut search: Search,
         mut query: ListTasks,
     ) -> Result<TaskPage, GatewayError> {
-        refined.search.after =
+        search.after =
             ProtoField::from_proto(query.after.take()).map_err(|it| it.in_field("page_token"))?;
-        let found = self.read_as(reader, refined).await?;
+        let found = self.read_as(reader, search).await?;
         let keys = found
             .results
             .iter()

@@ -149,7 +149,7 @@ impl Ledger for IndexedLedger {
         let log = self.log.clone();
         self.run_in_turn(move |index| match query {
             Query::FindEntries(_) | Query::Releases => log.answer(&reader, &query),
-            Query::Search(it) => index.search(&reader, &*it).map(QueryResponse::Search),
+            Query::Search(it) => index.search(&reader, &it).map(QueryResponse::Search),
             Query::Statistics(it) => {
                 index.statistics(&reader, &it).map(|it| QueryResponse::Statistics(Box::new(it)))
             }

@@ -4,7 +4,7 @@ use custos_core::{
     NodeIdentity, PlacementGroupId, RunId, SealedParts, ShardDamage, ShardKey, UploadKey,
     UploadSession, ViewSession,
     feed::Feed,
-    records::{AnyCommand, GrantScope, RecordsPolicy, Revision},
+    records::{GrantScope, RecordsCommand, RecordsPolicy, Revision},
 };
 
 use crate::{
@@ -246,7 +246,7 @@ pub enum Command {
     /// A command on cases, evidence, holds, grants, dispositions or registers.
     Records {
         /// The command.
-        command: Box<AnyCommand>,
+        command: Box<RecordsCommand>,
         /// The revision that the changed record must have.
         expected_revision: Option<u32>,
     },

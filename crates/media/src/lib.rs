@@ -36,7 +36,7 @@ mod wav;
 use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use custos_core::media::{FileProperties, Format, MediaInfo, TimeSource};
+use custos_core::media::{FileProperties, Format, TimeSource};
 use custos_core::{EvidenceKind, Timestamp};
 
 pub use crate::extensions::{kind_of_name, likely_kind};
@@ -158,8 +158,8 @@ pub fn inspect(size: u64, scanner: &Scanner, read_block: ReadBlock) -> Option<Fi
 }
 
 /// As [`inspect`], but only for the formats that every client knows.
-pub fn probe(size: u64, read_block: ReadBlock) -> Option<MediaInfo> {
-    parse(Reader::new(size, read_block))?.media_info()
+pub fn probe(size: u64, read_block: ReadBlock) -> Option<FileProperties> {
+    parse(Reader::new(size, read_block))?.summary()
 }
 
 /// Tells video, audio and photos apart by their content. Returns `None` if it does not tell.

@@ -9,7 +9,7 @@ mod timeline;
 
 use std::collections::BTreeMap;
 
-use custos_core::media::{Container, MediaInfo};
+use custos_core::media::{FileProperties, Format};
 use mpeg2ts_reader::descriptor::{Descriptor, DescriptorError};
 use mpeg2ts_reader::mpegts_crc;
 use mpeg2ts_reader::packet::Packet;
@@ -51,7 +51,7 @@ fn packet(bytes: &[u8]) -> Option<Packet<'_>> {
 pub(crate) fn parse(file: &mut Reader, info: &mut Properties, scanner: &Scanner) -> Option<()> {
     let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
     file.incomplete |= !file.size.is_multiple_of(stride as u64);
-    let mut codecs = MediaInfo::of_container(Container::MpegTs);
+    let mut codecs = FileProperties::of_format(Format::MpegTs);
     let mut program =
         find_unit(file, stride, SEARCH_BLOCKS_MAX, |_, unit| program(unit, &mut codecs, stride))?;
     (info.video_codec, info.audio_codec) = (codecs.video_codec, codecs.audio_codec);
@@ -156,7 +156,7 @@ struct Program {
 }
 
 /// Reads a program map table, which its table ID and checksum identify.
-fn program(unit: &[u8], info: &mut MediaInfo, stride: usize) -> Option<Program> {
+fn program(unit: &[u8], info: &mut FileProperties, stride: usize) -> Option<Program> {
     let section @ [2, ..] = unit.get(1 + usize::from(*unit.first()?)..)? else { return None };
     let length = 3 + (be(section, 1, 2)? & 0xfff) as usize;
     let section = section.get(..length).filter(|section| mpegts_crc::sum32(section) == 0)?;

@@ -12,7 +12,7 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use custos_core::limits::CLIP_RANGES_MAX;
-use custos_core::media::Container;
+use custos_core::media::Format;
 use custos_core::records::Clip;
 
 pub use self::error::ClipError;
@@ -103,12 +103,12 @@ impl Playlist {
 pub fn clip(size: u64, ms: &Range<u64>, read_block: ReadBlock) -> Result<ClipFile, ClipError> {
     let [start, end] = [ms.start, ms.end].map(|it| nanos(it.try_into().unwrap_or(i64::MAX), 1000));
     let mut file = Reader::for_playback(size, read_block);
-    let cut = || match crate::recognize(&mut file).and_then(|it| it.container()) {
+    let cut = || match crate::recognize(&mut file) {
         _ if start >= end => Err(ClipError::NoFrames),
-        Some(Container::Mp4) => mp4::cutting::clip(&mut file, &(start..end)),
-        Some(Container::Matroska) => matroska::cutting::clip(&mut file, &(start..end)),
-        Some(Container::MpegTs) => mpeg_ts::cutting::clip(&mut file, &(start..end)),
-        Some(Container::Avi) | None => Err(ClipError::Format),
+        Some(Format::Mp4) => mp4::cutting::clip(&mut file, &(start..end)),
+        Some(Format::Matroska) => matroska::cutting::clip(&mut file, &(start..end)),
+        Some(Format::MpegTs) => mpeg_ts::cutting::clip(&mut file, &(start..end)),
+        _ => Err(ClipError::Format),
     };
     match catch_unwind(AssertUnwindSafe(cut)).unwrap_or(Err(ClipError::Damaged)) {
         _ if !file.is_readable() => Err(ClipError::Limit),
@@ -119,7 +119,7 @@ pub fn clip(size: u64, ms: &Range<u64>, read_block: ReadBlock) -> Result<ClipFil
 
 /// Cuts the clip of a grant that Custos 0.1.0 has made, exactly as that version did.
 pub fn clip_v1(
-    container: Container,
+    container: Format,
     size: u64,
     granted: &Clip,
     read_block: ReadBlock,
@@ -127,20 +127,20 @@ pub fn clip_v1(
     let (ms, end_ms) = (&(granted.start_ms..granted.end_ms), granted.covered_end_ms);
     guarded(size, read_block, |file| match container {
         _ if ms.is_empty() => None,
-        Container::Mp4 => mp4::cutting::v1::clip(file, ms),
-        Container::Matroska => matroska::cutting::v1::clip(file, ms, end_ms),
-        Container::MpegTs => mpeg_ts::cutting::v1::clip(file, ms, end_ms),
-        Container::Avi => None,
+        Format::Mp4 => mp4::cutting::v1::clip(file, ms),
+        Format::Matroska => matroska::cutting::v1::clip(file, ms, end_ms),
+        Format::MpegTs => mpeg_ts::cutting::v1::clip(file, ms, end_ms),
+        _ => None,
     })
 }
 
 /// Returns the playlist of a transport stream or a fragmented MP4. Other files have an index, or
 /// cannot be divided.
-pub fn playlist(container: Container, size: u64, read_block: ReadBlock) -> Option<Playlist> {
+pub fn playlist(container: Format, size: u64, read_block: ReadBlock) -> Option<Playlist> {
     guarded(size, read_block, |file| match container {
-        Container::Mp4 => mp4::cutting::playlist(file),
-        Container::MpegTs => mpeg_ts::cutting::playlist(file),
-        Container::Matroska | Container::Avi => None,
+        Format::Mp4 => mp4::cutting::playlist(file),
+        Format::MpegTs => mpeg_ts::cutting::playlist(file),
+        _ => None,
     })
 }
 

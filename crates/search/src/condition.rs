@@ -6,7 +6,7 @@ use custos_core::{
     Actor, EvidenceId, EvidenceKind, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{CaseState, CaseType, Classification, EvidenceFilter, Hold},
     reference::ReferenceKind,
-    search::{RefinedSearch, Refinement, SearchFilter, TimeOfDay},
+    search::{Search, SearchFilter, TimeOfDay},
     statistics::Dimension,
 };
 use custos_ledger::{
@@ -71,10 +71,9 @@ pub(crate) fn of_search(
     kv: &impl KvRead,
     actor: &Actor,
     reader: &Reader<'_>,
-    RefinedSearch { search, refinement }: &RefinedSearch,
+    search: &Search,
 ) -> Result<Condition, Rejection> {
     search.filter.check()?;
-    refinement.check()?;
     let scope = reader.scope(kv)?;
     let SearchFilter {
         text,
@@ -95,9 +94,20 @@ pub(crate) fn of_search(
         hold,
         findings,
         evidence,
+        among,
+        stage,
+        volume,
+        media_type,
+        consent,
+        undescribed,
+        important,
+        mine,
+        unassigned,
+        expires_before,
+        expires_since,
+        declassifying,
+        lenient,
     } = &search.filter;
-    let Refinement { stage, volume, media_type, consent, causes, undescribed, important, .. } =
-        refinement;
     // Own evidence can belong to a case that the reader may not read.
     let in_readable_case = |condition| in_case(All(vec![condition, in_units(&scope)]));
     let station = station.as_ref().map(|it| Actor {
@@ -105,8 +115,6 @@ pub(crate) fn of_search(
         role: Role::Station,
         ..Actor::system()
     });
-    let Refinement { mine, unassigned, expires_before, declassifying, lenient, among, .. } =
-        refinement;
     // A registered ID means only itself.
     let is_part = |kind, text: &str| *lenient && registered(kv, kind, text).is_empty();
     let fields = [
@@ -146,10 +154,9 @@ pub(crate) fn of_search(
     if let Some(time) = expires_before {
         all.extend([expiring(kv, *time), not(Condition::Among(in_dispositions(kv).collect()))]);
     }
-    all.extend(refinement.expires_since.map(|it| not(expiring(kv, it))));
-    if !findings.is_empty() || !causes.is_empty() {
-        let names = findings.iter().map(|it| it.name()).chain(causes.iter().map(|it| it.name()));
-        all.push(keywords(names.map(|it| Tag::Finding.of(it))));
+    all.extend(expires_since.map(|it| not(expiring(kv, it))));
+    if !findings.is_empty() {
+        all.push(keywords(findings.iter().map(|it| Tag::Finding.of(it))));
     }
     if *undescribed {
         let pending =

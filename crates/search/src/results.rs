@@ -5,7 +5,7 @@ use std::collections::{BinaryHeap, HashMap};
 use custos_core::{
     EvidenceId, Timestamp,
     continuity::Finding,
-    search::{RefinedSearch, Search, SearchPage, SearchResult, SortKey},
+    search::{Search, SearchPage, SearchResult, SortKey},
 };
 use custos_ledger::{
     KvRead,
@@ -36,7 +36,7 @@ type Rank = (i64, u128);
 pub(crate) fn page(
     kv: &impl KvRead,
     reader: &Reader<'_>,
-    RefinedSearch { search, refinement }: &RefinedSearch,
+    search: &Search,
     view: &View,
     condition: &Condition,
 ) -> Result<SearchPage> {
@@ -45,17 +45,15 @@ pub(crate) fn page(
     let mut may_read =
         |id| *readable.entry(id).or_insert_with(|| reader.evidence(kv, id).is_some());
     let (limit, kinds) = (page_items(search.limit), &search.filter.findings);
-    let wants_all = kinds.is_empty() && refinement.causes.is_empty();
-    let is_sought = |it: &Finding| {
-        kinds.contains(&it.kind) || it.cause().is_some_and(|it| refinement.causes.contains(&it))
-    };
+    let wants_all = kinds.is_empty();
+    let is_sought = |it: &Finding| kinds.contains(&it.kind) || kinds.contains(&it.kind.general());
     // The index does not know a retention that was extended by a policy that no longer applies.
     let expires = |id| {
         let end = || Item::load(kv, id).map(|it| it.retention(kv)[1]);
-        refinement.expires_before.is_none_or(|time| end().is_some_and(|it| it < time))
+        search.filter.expires_before.is_none_or(|time| end().is_some_and(|it| it < time))
     };
     let wanted = limit
-        + if wants_all && refinement.expires_before.is_none() { 1 } else { HIDDEN_MATCHES_MAX };
+        + if wants_all && search.filter.expires_before.is_none() { 1 } else { HIDDEN_MATCHES_MAX };
     let first = first_matches(search, matches, wanted);
     let (mut results, mut bytes, mut last, mut has_more) =
         (Vec::new(), 0, None, first.len() == wanted);
@@ -76,7 +74,7 @@ pub(crate) fn page(
                 (has_more, last) = (true, results.last().map(key));
                 break;
             }
-            if refinement.undescribed
+            if search.filter.undescribed
                 && let Some(item) = Item::load(kv, key.evidence)
             {
                 evidence.missing_fields =

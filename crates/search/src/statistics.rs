@@ -18,8 +18,8 @@ use custos_core::{
     Actor, EvidenceId, Period, Rejection, RejectionCode, Rule, Timestamp,
     records::{CaseState, Record, RecordKind, RecordsPolicy, Revision},
     statistics::{
-        AnyFigure, CountedPage, CountedRecord, Dimension, Figure, ListAnyCounted, Population,
-        Selector, Statistics, StatisticsFilter, StatisticsRow,
+        CountedPage, CountedRecord, Dimension, Figure, ListCounted, Population, Selector,
+        Statistics, StatisticsFilter, StatisticsRow,
     },
 };
 use custos_ledger::{
@@ -181,7 +181,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
     /// Returns enough of the first cases that can count for a figure to fill a page, in order.
     fn first_cases(
         &self,
-        figure: AnyFigure,
+        figure: Figure,
         after: Option<&Position>,
         limit: usize,
     ) -> Result<Vec<Position>> {
@@ -240,7 +240,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
         }
     }
 
-    pub(crate) fn page(&self, query: &ListAnyCounted) -> Result<CountedPage> {
+    pub(crate) fn page(&self, query: &ListCounted) -> Result<CountedPage> {
         let (figure, limit) = (query.figure.listed(), page_items(query.limit));
         let after = query.after.as_deref().and_then(|it| it.split_once('_'));
         let after = after
@@ -297,7 +297,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
 
     fn first_evidence(
         &self,
-        figure: AnyFigure,
+        figure: Figure,
         after: Option<Position>,
         wanted: usize,
     ) -> Result<Vec<(Timestamp, EvidenceId, &'a Part, usize)>> {
@@ -328,7 +328,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
 
     fn load_evidence(
         &self,
-        figure: AnyFigure,
+        figure: Figure,
         part: &Part,
         doc: usize,
     ) -> Result<Option<CountedRecord>> {
@@ -351,6 +351,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
             findings,
             reviews: self.reader.reviews(kv, id),
             missing: Vec::from_iter(item.lacks_note(kv).then(|| "note".to_owned())),
+            missing_items: Vec::new(),
         }))
     }
 
@@ -406,6 +407,7 @@ impl<'a, K: KvRead> Counter<'a, K> {
             findings: Vec::new(),
             reviews: Vec::new(),
             missing: Vec::new(),
+            missing_items: Vec::new(),
         };
         let matches = |selector: &Selector| {
             or_empty(counted.values(selector.dimension))
@@ -416,8 +418,8 @@ impl<'a, K: KvRead> Counter<'a, K> {
         }
         let (all, faulty, is_faulty) = match (&counted.record.record, population) {
             (Record::Case(it), Population::CasesOpened) => {
-                counted.missing =
-                    catalogue::overdue_in(kv, it).iter().map(ToString::to_string).collect();
+                counted.missing_items = catalogue::overdue_in(kv, it);
+                counted.missing = counted.missing_items.iter().map(ToString::to_string).collect();
                 (Figure::Cases, Figure::IncompleteCases, !counted.missing.is_empty())
             }
             (Record::Case(it), _) => {
@@ -479,5 +481,5 @@ fn approximate_bytes(record: &CountedRecord) -> usize {
     record.reviews.iter().chain([&record.record]).map(encoded_bytes).sum::<usize>()
         + record.evidence.as_ref().map_or(0, catalogue::approximate_bytes)
         + texts.map(|it| it.len() + 4).sum::<usize>()
-        + 100 * record.findings.len()
+        + 100 * (record.findings.len() + record.missing_items.len())
 }

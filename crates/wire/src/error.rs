@@ -17,7 +17,7 @@ const MESSAGE_BYTES_MAX: usize = 1024;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// An error that is sent over gRPC. The kind determines the status code, and the `google.rpc` error
-/// details have the other fields (`docs/reference/api.md`, "Errors").
+/// details have the other fields (`docs/reference/api.md`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WireError {
     pub kind: ErrorKind,

@@ -10,11 +10,12 @@
 mod convert;
 mod error;
 mod proto_field;
+pub mod search;
 pub mod statement;
 
 pub use convert::{
-    AnyCommandParts, CommandParts, CommandRequest, GetRequest, ListRequest, PartialUpdate,
-    PublicCommand, Resource, parse_etag, parse_request_id,
+    CommandParts, CommandRequest, GetRequest, ListRequest, PartialUpdate, PublicCommand, Resource,
+    parse_etag, parse_request_id,
 };
 pub use error::WireError;
 pub use proto_field::{FieldError, ProtoField, parse_field};

@@ -3,7 +3,7 @@
 
 use custos_core::{
     Blake3Hash, EvidenceId, UploadKey,
-    records::{AnyCommand, GrantScope, RecordsCommand, rules::Signature},
+    records::{GrantScope, RecordsCommand, rules::Signature},
 };
 use serde_json::json;
 
@@ -21,9 +21,9 @@ pub const REINSPECTION: &str = "read the properties again";
 
 macro_rules! all_fields {
     ($($name:ident $permission:tt { $($field:ident),+ })+) => {
-        fn all_fields(command: &AnyCommand) -> Statement {
+        fn all_fields(command: &RecordsCommand) -> Statement {
             match command {$(
-                AnyCommand::$name(it) => {
+                RecordsCommand::$name(it) => {
                     json!({ "command": command.name(), $(stringify!($field): it.$field),+ })
                 }
             )+}
@@ -35,27 +35,26 @@ custos_core::with_commands!(all_fields);
 /// Returns `None` for a command that needs no signature. A signature covers all fields, except for
 /// the commands that are named here.
 #[must_use]
-#[doc(hidden)]
-pub fn of_command(command: &AnyCommand, expected_revision: Option<u32>) -> Option<Statement> {
+pub fn of_command(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
     if command.rules().signature == Signature::None {
         return None;
     }
     let name = command.name();
     let mut statement = match command {
-        AnyCommand::RecoverKey(it) => json!({ "command": name, "reason": it.reason }),
-        AnyCommand::UpdateCase(it) => json!({
+        RecordsCommand::RecoverKey(it) => json!({ "command": name, "reason": it.reason }),
+        RecordsCommand::UpdateCase(it) => json!({
             "command": name, "case": it.case, "add_officers": it.add_officers, "reason": it.reason,
         }),
-        AnyCommand::ApproveGrant(it) => json!({
+        RecordsCommand::ApproveGrant(it) => json!({
             "command": name, "grant": it.grant, "reason": it.reason,
             "valid_until_ms": it.valid_until.map(|it| it.as_millis()), "max_uses": it.max_uses,
         }),
         // Packages disclose signatures, so these two leave out the parties and the reviewer's text.
-        AnyCommand::CreateCase(it) => json!({
+        RecordsCommand::CreateCase(it) => json!({
             "command": name, "case": it.case, "org_unit": it.org_unit, "officers": it.officers,
             "classification": it.classification,
         }),
-        AnyCommand::CreateReview(it) => json!({
+        RecordsCommand::CreateReview(it) => json!({
             "command": name, "evidence": it.evidence, "tags": it.tags,
         }),
         _ => all_fields(command),
@@ -68,10 +67,9 @@ pub fn of_command(command: &AnyCommand, expected_revision: Option<u32>) -> Optio
 
 /// Returns what a client signs for a command. For a clip, that is the view of its index.
 #[must_use]
-#[doc(hidden)]
-pub fn to_sign(command: &AnyCommand, expected_revision: Option<u32>) -> Option<Statement> {
+pub fn to_sign(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
     match command {
-        AnyCommand::CreateGrant(it) if it.clip.is_some() => {
+        RecordsCommand::CreateGrant(it) if it.clip.is_some() => {
             Some(view(*it.evidence.first()?, GrantScope::View, None, Some(CLIP_INDEX)))
         }
         _ => of_command(command, expected_revision),
@@ -80,7 +78,7 @@ pub fn to_sign(command: &AnyCommand, expected_revision: Option<u32>) -> Option<S
 
 /// Returns the field of a command that takes the most space, to name it if the command is too large.
 #[must_use]
-pub fn largest_field(command: &AnyCommand) -> String {
+pub fn largest_field(command: &RecordsCommand) -> String {
     let fields = all_fields(command);
     let (mut name, mut value) = ("command", &fields);
     let size = |(_, value): &(&String, &Statement)| value.to_string().len();
@@ -88,18 +86,6 @@ pub fn largest_field(command: &AnyCommand) -> String {
         (name, value) = (largest.0, largest.1);
     }
     name.to_owned()
-}
-
-/// Returns what the signature of a command covers, or `None` if it needs none.
-#[must_use]
-pub fn of_records(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
-    of_command(&command.clone().into(), expected_revision)
-}
-
-/// Returns what a client signs for a command. For a clip, that is the view of its index.
-#[must_use]
-pub fn of_request(command: &RecordsCommand, expected_revision: Option<u32>) -> Option<Statement> {
-    to_sign(&command.clone().into(), expected_revision)
 }
 
 /// It has no range, because a view gives the gateway the key of the whole evidence.

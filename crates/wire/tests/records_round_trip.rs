@@ -7,8 +7,8 @@ use std::fmt::Debug;
 use custos_core::{
     EvidenceKind, Role, Stage,
     records::{
-        AnyCommand, CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState,
-        HoldReason, IncompleteDescriptor, LegalOpinion, RecordKind, RelationKind, Requirement,
+        CaseState, CaseType, Classification, DispositionState, GrantScope, GrantState, HoldReason,
+        IncompleteDescriptor, LegalOpinion, RecordKind, RecordsCommand, RelationKind, Requirement,
         ReviewTag, Revision, SampleGroup, SampleItemState,
     },
 };
@@ -20,10 +20,10 @@ use generators::{Source, records_commands, revisions};
 const REVISION: u32 = 7;
 
 /// Converts a command to its public request and back.
-fn check_command<C: PublicCommand + Into<AnyCommand>>(command: C) {
+fn check_command<C: PublicCommand + Into<RecordsCommand>>(command: C) {
     let request_id = uuid::Uuid::from_bytes([0xa5; 16]);
     let request = command.to_request(request_id.to_string(), REVISION.to_string());
-    let parts = request.into_any_parts().expect("just converted");
+    let parts = request.into_parts().expect("just converted");
     let command = command.into();
     let name = format!("{command:?}");
     let has_etag = ![
@@ -71,8 +71,8 @@ macro_rules! check_if_public {
 
 macro_rules! check_public {
     ($($name:ident $permission:tt $fields:tt)+) => {
-        fn check_public(command: AnyCommand) {
-            match command { $(AnyCommand::$name(it) => check_if_public!($name)(it)),+ }
+        fn check_public(command: RecordsCommand) {
+            match command { $(RecordsCommand::$name(it) => check_if_public!($name)(it)),+ }
         }
     };
 }
@@ -128,7 +128,7 @@ fn enum_values_round_trip() {
 }
 
 fn field_of(request: impl CommandRequest) -> String {
-    request.into_any_parts().expect_err("invalid").field
+    request.into_parts().expect_err("invalid").field
 }
 
 #[test]

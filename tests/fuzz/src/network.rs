@@ -77,7 +77,7 @@ pub(crate) fn grpc_body_seeds() -> Vec<Vec<u8>> {
 /// Requests that are not commands on records. The target `command` has those.
 const REQUESTS: &[fn(&[u8]) -> bool] = &[
     converted::<v1::Descriptor, Descriptor>,
-    converted::<v1::SearchFilter, SearchFilter>,
+    searched,
     converted::<v1::GetStatisticsRequest, GetStatistics>,
     listed::<v1::ListCasesRequest>,
     listed::<v1::ListHoldsRequest>,
@@ -101,6 +101,15 @@ fn converted<M: Message + Default, T: ProtoField<M> + PartialEq + Debug>(bytes: 
     true
 }
 
+fn searched(bytes: &[u8]) -> bool {
+    let sent = (v1::SearchFilter::decode(bytes).ok(), v1::SearchRefinement::decode(bytes).ok());
+    let parsed = [(sent.0.clone(), None), (None, sent.1)].map(SearchFilter::from_proto);
+    for filter in parsed.iter().flatten() {
+        assert_eq!(SearchFilter::from_proto(filter.to_proto()).as_ref(), Ok(filter));
+    }
+    sent.0.is_some() && parsed[0].is_ok()
+}
+
 fn listed<M: ListRequest>(bytes: &[u8]) -> bool {
     M::decode(bytes).is_ok_and(|it| it.into_query().is_ok())
 }
@@ -109,7 +118,7 @@ fn completed<M: PartialUpdate<Fields: Default>>(bytes: &[u8]) -> bool {
     let Ok(mut request) = M::decode(bytes) else { return false };
     request.base().is_ok()
         && request.complete(M::Fields::default()).is_ok()
-        && request.into_any_parts().is_ok()
+        && request.into_parts().is_ok()
 }
 
 pub(crate) fn request_seeds() -> Vec<Vec<u8>> {

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use custos_core::{
     Actor, Descriptor, EvidenceId, EvidenceKind, Role, Rule, Stage, Timestamp,
     records::*,
-    statistics::{AnyFigure, Counts, Figure},
+    statistics::{Counts, Figure},
 };
 use custos_ledger::{Command, Envelope, Outcome, ViewRequest};
 use custos_ports::{Clock, Ledger};
@@ -167,14 +167,14 @@ impl Day<'_> {
         self.ledger.handle.submit(envelope.clone()).await.with_context(|| format!("{envelope:?}"))
     }
 
-    async fn execute(&self, command: impl Into<AnyCommand>) -> Result<Option<Record>> {
+    async fn execute(&self, command: impl Into<RecordsCommand>) -> Result<Option<Record>> {
         self.execute_as(actor("generator", Role::Developer), command).await
     }
 
     async fn execute_as(
         &self,
         actor: Actor,
-        command: impl Into<AnyCommand>,
+        command: impl Into<RecordsCommand>,
     ) -> Result<Option<Record>> {
         let command =
             Command::Records { command: Box::new(command.into()), expected_revision: None };
@@ -303,15 +303,14 @@ impl Day<'_> {
                 ..video.clone()
             };
             ms += length;
-            let counts =
-                Counts::from_fn(|it| u64::from(it == AnyFigure::MissingNotes && segment > 0))
-                    .with(Figure::AudioVisual, true)
-                    .with(Figure::Hours, length.unsigned_abs())
-                    .with(Figure::MissingSegments, missing)
-                    .with(Figure::Unassigned, is_unassigned)
-                    .with(Figure::LateUploads, hours > self.late_after_hours)
-                    .with(Figure::Gaps, has_gap)
-                    .with(Figure::MissingNotices, segment == 0 && !has_notice);
+            let counts = Counts::from_fn(|it| u64::from(it == Figure::MissingNotes && segment > 0))
+                .with(Figure::AudioVisual, true)
+                .with(Figure::Hours, length.unsigned_abs())
+                .with(Figure::MissingSegments, missing)
+                .with(Figure::Unassigned, is_unassigned)
+                .with(Figure::LateUploads, hours > self.late_after_hours)
+                .with(Figure::Gaps, has_gap)
+                .with(Figure::MissingNotices, segment == 0 && !has_notice);
             let id = self.put(station, descriptor, counts, &mut r).await?;
             if r.u8(..15) == 0 {
                 self.pending.borrow_mut().push(Pending::Review(id));

@@ -1,9 +1,9 @@
 use clap::{Args, builder::PossibleValuesParser};
 use custos_core::{
     EvidenceId, EvidenceKind, Stage, Timestamp,
-    continuity::{Cause, FindingKind},
+    continuity::FindingKind,
     records::{CaseType, Classification},
-    search::{Refinement, SearchFilter, TimeOfDay, words},
+    search::{SearchFilter, TimeOfDay, words},
 };
 
 use super::{records::named, when};
@@ -129,20 +129,10 @@ pub(crate) struct FindArgs {
 }
 
 fn finding_names() -> PossibleValuesParser {
-    let kinds = FindingKind::ALL.iter().map(|it| it.name());
-    PossibleValuesParser::new(kinds.chain(Cause::ALL.iter().map(|it| it.name())))
+    PossibleValuesParser::new(FindingKind::ALL.iter().map(|it| it.name()))
 }
 
 impl FindArgs {
-    pub(crate) fn refinement(&self) -> Refinement {
-        let mut it = Refinement::default();
-        (it.stage, it.undescribed, it.important) = (self.stage, self.undescribed, self.important);
-        (it.volume, it.media_type) = (self.volume.clone(), self.media_type.clone());
-        it.consent = (self.consent || self.no_consent).then_some(self.consent);
-        it.causes = self.finding.iter().filter_map(|name| Cause::from_name(name)).collect();
-        it
-    }
-
     pub(crate) fn into_filter(mut self) -> SearchFilter {
         self.text = self.text.iter().flat_map(|it| words(it)).map(str::to_owned).collect();
         // As in `South - Gate`.
@@ -170,11 +160,19 @@ impl FindArgs {
             hold: self.hold,
             held: (self.held || self.not_held).then_some(self.held),
             findings: if self.any_finding {
-                FindingKind::ALL.to_vec()
+                FindingKind::all_general()
             } else {
                 self.finding.iter().filter_map(|it| FindingKind::from_name(it)).collect()
             },
+
             evidence,
+            stage: self.stage,
+            volume: self.volume,
+            media_type: self.media_type,
+            consent: (self.consent || self.no_consent).then_some(self.consent),
+            undescribed: self.undescribed,
+            important: self.important,
+            ..SearchFilter::default()
         }
     }
 }

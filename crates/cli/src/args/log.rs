@@ -31,7 +31,7 @@ Examples:
   custos log show --record case/C-2026-17
   custos log show --from 1000 --limit 50
 
-JSON, one line per entry: index, time, action, evidence_id, record (KIND/ID), actor,
+JSON, one line per entry: index, time, action, event, evidence_id, record (KIND/ID), actor,
 detail, leaf (hexadecimal), time_doubtful (the clock was wrong or unconfirmed), and
 corrected_time (set while `time`, which never decreases, is ahead after a correction).";
 

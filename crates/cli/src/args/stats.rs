@@ -4,7 +4,7 @@ use clap::{Args, Subcommand};
 use custos_core::{
     Stage,
     records::{CaseState, CaseType},
-    statistics::{AnyFigure, Dimension, Selector},
+    statistics::{Dimension, Figure, Selector},
 };
 
 use super::records::named;
@@ -45,8 +45,8 @@ pub(crate) struct StatsArgs {
     #[arg(long, value_name = "GROUP", value_parser = named(Dimension::ALL, Dimension::name))]
     pub(crate) by: Option<Dimension>,
     /// Show only this figure; can be repeated
-    #[arg(long = "figure", value_name = "FIGURE", value_parser = named(AnyFigure::ALL, AnyFigure::name))]
-    pub(crate) figures: Vec<AnyFigure>,
+    #[arg(long = "figure", value_name = "FIGURE", value_parser = named(Figure::ALL, Figure::name))]
+    pub(crate) figures: Vec<Figure>,
     /// Compare with the period before
     #[arg(long)]
     pub(crate) compare: bool,
@@ -60,8 +60,8 @@ pub(crate) enum StatsCommand {
     #[command(after_help = HELP)]
     Ls {
         /// A rate lists the count that explains it
-        #[arg(value_parser = named(AnyFigure::ALL, AnyFigure::name))]
-        figure: AnyFigure,
+        #[arg(value_parser = named(Figure::ALL, Figure::name))]
+        figure: Figure,
         /// Maximum number of items [default: all]
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
         limit: Option<u64>,

@@ -1,7 +1,7 @@
 use std::cell::Cell;
 
 use custos_core::{
-    Checkpoint, CustodyAction, CustodyEntry, EvidenceSummary, LogIndex, records::DoubtfulTimes,
+    Checkpoint, CustodyEntry, CustodyEvent, EvidenceSummary, LogIndex, records::DoubtfulTimes,
 };
 use custos_gateway_client::SignedCheckpoint;
 use custos_verify::key_set;
@@ -30,7 +30,8 @@ struct EntryObject {
     time: custos_core::Timestamp,
     corrected_time: Option<custos_core::Timestamp>,
     time_doubtful: bool,
-    action: CustodyAction,
+    action: CustodyEvent,
+    event: CustodyEvent,
     evidence_id: Option<custos_core::EvidenceId>,
     record: Option<String>,
     actor: Option<String>,
@@ -92,7 +93,7 @@ async fn show(session: &Session<'_>, args: LogShowArgs) -> Result<()> {
     // Attempts to use evidence that does not exist are entries, too.
     let has_actions = Cell::new(false);
     let pages = session.client.custody_entries(request).inspect_ok(|page| {
-        let is_action = |entry: &CustodyEntry| entry.action != CustodyAction::Rejected;
+        let is_action = |entry: &CustodyEntry| entry.action != CustodyEvent::Rejected;
         has_actions.set(has_actions.get() || page.iter().any(is_action));
     });
     let doubtful = session.client.doubtful_times().await?;
@@ -113,6 +114,7 @@ impl EntryObject {
     fn new(entry: CustodyEntry, doubtful: &DoubtfulTimes) -> Self {
         Self {
             detail: entry.detail(),
+            event: entry.event(),
             corrected_time: entry.corrected_time(),
             time_doubtful: doubtful.contains(entry.index),
             index: entry.index,
@@ -131,7 +133,7 @@ fn row(entry: &CustodyEntry, doubtful: &DoubtfulTimes) -> Row {
     vec![
         right("INDEX", entry.index),
         left("TIME", marked(entry.shown_time(), doubtful.contains(entry.index))),
-        left("ACTION", entry.action),
+        left("ACTION", entry.event()),
         left("ACTOR", entry.actor.or_dash()),
         left("ABOUT", joined(evidence.into_iter().chain(entry.record.clone()), " ")),
         left("DETAIL", entry.detail().or_dash()),
@@ -156,7 +158,7 @@ async fn prove(session: &Session<'_>, args: &LogProveArgs) -> Result<()> {
             ("size", size.to_string()),
             ("content", proof::content_commitment(session, evidence_id, blake3, sha256).await?),
         ];
-        proof::check_entry(&proof, evidence.evidence_id, CustodyAction::Sealed, &expected)?;
+        proof::check_entry(&proof, evidence.evidence_id, CustodyEvent::Sealed, &expected)?;
         fields.push(("seals", evidence.evidence_id.to_string()));
     }
     session.console.print(&ProofObject::from(&proof), proof::lines(fields, &proof))

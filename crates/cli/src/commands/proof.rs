@@ -1,6 +1,6 @@
 //! Checks and shows inclusion proofs of the custody log.
 
-use custos_core::{Blake3Hash, Checkpoint, CustodyAction, EvidenceId, InclusionProof, Sha256Hash};
+use custos_core::{Blake3Hash, Checkpoint, CustodyEvent, EvidenceId, InclusionProof, Sha256Hash};
 use custos_ledger::{CustodyLeaf, Subject, merkle};
 use custos_verify::entry::Content;
 use data_encoding::{BASE64, HEXLOWER};
@@ -17,7 +17,7 @@ use crate::{
 pub(super) fn check_entry(
     proof: &InclusionProof,
     evidence_id: EvidenceId,
-    action: CustodyAction,
+    action: CustodyEvent,
     expected: &[(&str, String)],
 ) -> Result<()> {
     let other = |reason| CliError::OtherEntry { evidence_id, index: proof.index.0, reason };
@@ -102,7 +102,7 @@ mod tests {
         let leaf = CustodyLeaf {
             index: LogIndex(2),
             time: Timestamp::from_millis(1_000),
-            action: CustodyAction::Sealed,
+            action: CustodyEvent::Sealed,
             evidence_id: Some(evidence),
             record: Some("disposition/D1".to_owned()),
             subject: Subject::Sealed(sealed.clone()),
@@ -113,7 +113,7 @@ mod tests {
         let check = |leaf: Vec<u8>| {
             let checkpoint = Checkpoint { origin: "log".to_owned(), size: 3, root: [0; 32] };
             let proof = InclusionProof { index: LogIndex(2), leaf, path: Vec::new(), checkpoint };
-            check_entry(&proof, evidence, CustodyAction::Sealed, &expected)
+            check_entry(&proof, evidence, CustodyEvent::Sealed, &expected)
         };
         check(leaf.encode()).expect("the expected entry");
         sealed.content_commitment = [9; 32];
@@ -123,7 +123,7 @@ mod tests {
             CustodyLeaf { time: Timestamp::from_millis(1), ..leaf.clone() },
             CustodyLeaf { record: Some("disposition/D2".to_owned()), ..leaf.clone() },
             CustodyLeaf { subject: Subject::Sealed(sealed), ..leaf.clone() },
-            CustodyLeaf { action: CustodyAction::Viewed, subject: Subject::None, ..leaf.clone() },
+            CustodyLeaf { action: CustodyEvent::Viewed, subject: Subject::None, ..leaf.clone() },
         ] {
             let error = check(other.encode()).expect_err("another entry");
             assert_eq!(error.kind(), ErrorKind::Integrity, "{error}");

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use custos_core::{
     ErrorKind,
     limits::DESCRIPTOR_NAME_BYTES_MAX,
-    records::AnyCommand,
+    records::RecordsCommand,
     reference::{REFERENCES_MAX, Reference, ReferenceKind, UnknownReference},
 };
 use custos_gateway_client::ClientError;
@@ -26,7 +26,7 @@ impl Session<'_> {
     }
 
     /// Suggests IDs for the names in rejected commands. A rejection itself names only other spellings.
-    pub(super) async fn suggest_ids(&self, rejected: &[&AnyCommand]) {
+    pub(super) async fn suggest_ids(&self, rejected: &[&RecordsCommand]) {
         let (mut references, mut seen) =
             (Vec::from_iter(rejected.iter().flat_map(|it| references_of(it))), BTreeSet::new());
         references.retain(|it| {
@@ -64,16 +64,16 @@ impl Session<'_> {
 }
 
 /// Returns the units, persons and officers that a directory entry or a case refers to.
-fn references_of(command: &AnyCommand) -> Vec<Reference> {
+fn references_of(command: &RecordsCommand) -> Vec<Reference> {
     let (unit, person, officers): (_, _, &[String]) = match command {
-        AnyCommand::UpdateOrgUnit(it) => (it.org_unit.parent.as_ref(), None, &[]),
-        AnyCommand::UpdatePerson(it) => (Some(&it.person.org_unit), None, &[]),
-        AnyCommand::UpdateStation(it) => (Some(&it.station.org_unit), None, &[]),
-        AnyCommand::UpdateRecorder(it) => {
+        RecordsCommand::UpdateOrgUnit(it) => (it.org_unit.parent.as_ref(), None, &[]),
+        RecordsCommand::UpdatePerson(it) => (Some(&it.person.org_unit), None, &[]),
+        RecordsCommand::UpdateStation(it) => (Some(&it.station.org_unit), None, &[]),
+        RecordsCommand::UpdateRecorder(it) => {
             (Some(&it.recorder.org_unit), it.recorder.issued_to.as_ref(), &[])
         }
-        AnyCommand::CreateCase(it) => (Some(&it.org_unit), Some(&it.custodian), &it.officers),
-        AnyCommand::UpdateCase(it) => (None, it.custodian.as_ref(), &it.add_officers),
+        RecordsCommand::CreateCase(it) => (Some(&it.org_unit), Some(&it.custodian), &it.officers),
+        RecordsCommand::UpdateCase(it) => (None, it.custodian.as_ref(), &it.add_officers),
         _ => return Vec::new(),
     };
     [

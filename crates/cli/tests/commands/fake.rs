@@ -14,7 +14,7 @@ use custos_core::{
     ClusterStatus, DamagedShard, Epoch, ErrorKind, LogIndex, Quarantined, Rejection, Stage,
     Timestamp,
     records::{
-        AnyCommand, Case, CaseState, ClockState, CreateCase, Record, RecordKind, RecordList,
+        Case, CaseState, ClockState, CreateCase, Record, RecordKind, RecordList, RecordsCommand,
         RecordsPolicy, Revision, UpdateCase,
     },
 };
@@ -218,16 +218,21 @@ impl State {
         Ok(LogIndex(self.changes.len() as u64))
     }
 
-    fn execute(&mut self, command: AnyCommand) -> Result<(LogIndex, Option<Revision>), WireError> {
+    fn execute(
+        &mut self,
+        command: RecordsCommand,
+    ) -> Result<(LogIndex, Option<Revision>), WireError> {
         let record = match command.clone() {
-            AnyCommand::UpdateOrgUnit(it) => Record::OrgUnit(it.org_unit),
-            AnyCommand::UpdatePerson(it) => Record::Person(it.person),
-            AnyCommand::UpdateRecorder(it) => Record::Recorder(it.recorder),
-            AnyCommand::UpdateStation(it) => Record::Station(it.station),
-            AnyCommand::UpdatePolicy(it) => Record::Policy(it.policy),
-            AnyCommand::CreateCase(it) => Record::Case(created(it)),
-            AnyCommand::UpdateCase(it) => Record::Case(self.updated(it)?),
-            AnyCommand::ReleaseHold(it) => self.find(RecordKind::Hold, &it.hold)?.record.clone(),
+            RecordsCommand::UpdateOrgUnit(it) => Record::OrgUnit(it.org_unit),
+            RecordsCommand::UpdatePerson(it) => Record::Person(it.person),
+            RecordsCommand::UpdateRecorder(it) => Record::Recorder(it.recorder),
+            RecordsCommand::UpdateStation(it) => Record::Station(it.station),
+            RecordsCommand::UpdatePolicy(it) => Record::Policy(it.policy),
+            RecordsCommand::CreateCase(it) => Record::Case(created(it)),
+            RecordsCommand::UpdateCase(it) => Record::Case(self.updated(it)?),
+            RecordsCommand::ReleaseHold(it) => {
+                self.find(RecordKind::Hold, &it.hold)?.record.clone()
+            }
             _ => return Ok((self.change("", &command)?, None)),
         };
         let (kind, id) = (record.kind(), record.id().to_owned());
@@ -440,7 +445,7 @@ impl Routes {
 
     fn command<R: CommandRequest>(&mut self) {
         self.add(|state, request: R| {
-            let parts = request.into_any_parts()?;
+            let parts = request.into_parts()?;
             state.expected_revisions.push(parts.expected_revision);
             let (log_index, revision) = state.execute(parts.command)?;
             Ok(R::response(log_index, revision.as_ref()))

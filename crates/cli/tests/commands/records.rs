@@ -5,8 +5,8 @@ use std::{fs, os::unix::fs::PermissionsExt};
 use custos_core::{
     Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{
-        AnyCommand, Attribution, Classification, ClockState, EvidenceFilter, Hold, HoldReason,
-        Person, Record, Recorder, Revision, UpdatePerson,
+        Attribution, Classification, ClockState, EvidenceFilter, Hold, HoldReason, Person, Record,
+        Recorder, RecordsCommand, Revision, UpdatePerson,
     },
 };
 use serde_json::{Value, json};
@@ -134,7 +134,7 @@ async fn an_update_keeps_the_fields_that_are_not_given() {
     let state = "person li.na: custodian of traffic, active; custody entry 1\n";
     assert_eq!(run.stdout, state, "{}", run.stderr);
     let person = Person { clearance: Classification::Privacy, title: None, ..person() };
-    let command = AnyCommand::from(UpdatePerson { person });
+    let command = RecordsCommand::from(UpdatePerson { person });
     assert_eq!(fake.state().changes, [change(&command)]);
     let run = fake.custos(&["recorder", "issue", "BWC-1", "--to", "zhao.min"]).await;
     assert_eq!(run.stdout, "recorder BWC-1: issued to zhao.min; custody entry 2\n");

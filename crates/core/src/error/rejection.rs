@@ -9,7 +9,7 @@ use super::{ErrorKind, RejectionCode, Rule};
 use crate::Timestamp;
 
 /// The exact cause of a rejection, for readers that need more than its code, rule and field. The names
-/// are sent (`docs/reference/api.md`, "Errors"), and a reader ignores those that it does not know.
+/// are sent (`docs/reference/api.md`), and a reader ignores those that it does not know.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "detail", rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum RejectionDetail {

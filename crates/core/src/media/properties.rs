@@ -4,7 +4,7 @@ use std::{fmt, str::FromStr};
 
 use serde::Serialize;
 
-use super::{Area, Container, MediaInfo};
+use super::{Area, CODEC_BYTES_MAX};
 use crate::{
     EvidenceKind, EvidenceSummary, LogIndex, ParseError, Timestamp, continuity::Segment,
     named::named_enum,
@@ -42,14 +42,6 @@ named_enum!(
         Other = "other",
     }
 );
-
-impl Format {
-    /// Returns the value for a [`MediaInfo`], if there is one.
-    #[must_use]
-    pub fn container(self) -> Option<Container> {
-        Container::from_name(self.name())
-    }
-}
 
 named_enum!(
     /// Where a file states its time of capture, from the least to the most reliable.
@@ -160,7 +152,6 @@ impl fmt::Display for Zone {
 
 /// What a file says about itself. Absent properties are not stated in it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct FileProperties {
     pub container: Format,
     pub duration_ms: Option<u64>,
@@ -204,51 +195,23 @@ impl FileProperties {
     /// Whether the ledger accepts the values from a gateway.
     #[must_use]
     pub fn is_valid(&self) -> bool {
+        let is_name = |name: &String| {
+            (1..=CODEC_BYTES_MAX).contains(&name.len())
+                && name.bytes().all(|c| c.is_ascii_graphic())
+        };
         self.container != Format::Other
             && self.time_source != Some(TimeSource::Other)
             && self.zone.is_none()
-            && self.in_container(Container::Mp4).is_valid()
+            && self.video_codec.iter().chain(&self.audio_codec).all(is_name)
+            && self.area.is_none_or(Area::is_valid)
     }
 
-    /// Returns `None` for a format that not every client knows.
+    /// Returns what the seal and the lists of evidence can hold. They have only four formats, and no
+    /// origin of the time.
     #[must_use]
-    pub fn media_info(&self) -> Option<MediaInfo> {
-        self.container.container().map(|it| self.in_container(it))
-    }
-
-    fn in_container(&self, container: Container) -> MediaInfo {
-        let Self { duration_ms, captured_at, width, height, area, incomplete, .. } = *self;
-        let (video_codec, audio_codec) = (self.video_codec.clone(), self.audio_codec.clone());
-        MediaInfo {
-            container,
-            duration_ms,
-            captured_at,
-            video_codec,
-            width,
-            height,
-            audio_codec,
-            area,
-            incomplete,
-        }
-    }
-}
-
-impl From<&MediaInfo> for FileProperties {
-    fn from(info: &MediaInfo) -> Self {
-        let MediaInfo { duration_ms, captured_at, width, height, area, incomplete, .. } = *info;
-        let (video_codec, audio_codec) = (info.video_codec.clone(), info.audio_codec.clone());
-        let format = Format::from_name(info.container.name()).unwrap_or_default();
-        Self {
-            duration_ms,
-            captured_at,
-            video_codec,
-            width,
-            height,
-            audio_codec,
-            area,
-            incomplete,
-            ..Self::of_format(format)
-        }
+    pub fn summary(&self) -> Option<Self> {
+        matches!(self.container, Format::Mp4 | Format::Matroska | Format::MpegTs | Format::Avi)
+            .then(|| Self { time_source: None, zone: None, ..self.clone() })
     }
 }
 
@@ -271,7 +234,7 @@ impl Inspection {
     /// Returns the only reading that a server of version 0.1.0 knows.
     #[must_use]
     pub fn at_seal(evidence: &EvidenceSummary) -> Self {
-        Self::new(evidence.log_index, evidence.media.as_deref().map(FileProperties::from))
+        Self::new(evidence.log_index, evidence.media.as_deref().cloned())
     }
 }
 

@@ -11,7 +11,6 @@ mod copy_failure;
 mod disposition;
 mod doubtful_times;
 mod evidence;
-mod first_commands;
 mod grant;
 mod hold;
 mod policy;
@@ -32,7 +31,6 @@ pub use copy_failure::CopyFailure;
 pub use disposition::{Disposition, DispositionState, ExcludedEvidence};
 pub use doubtful_times::{DoubtfulEntries, DoubtfulTimes};
 pub use evidence::{DestructionRecord, EvidenceMetadata, MediaCopy, Note, Relation, RelationKind};
-pub use first_commands::RecordsCommand;
 pub use grant::{ByteRange, Clip, ExternalParty, Grant, GrantScope, GrantState};
 pub use hold::{EvidenceFilter, Hold, HoldReason};
 pub use policy::{

@@ -1,17 +1,19 @@
 //! What the declaration of a command decides. Clients and the ledger read the same rules.
 
 use super::RecordKind;
-use crate::{CustodyAction, EvidenceId};
+use crate::{CustodyEvent, EvidenceId};
 
 /// What a command needs besides its permission, and how the custody log records it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rules<'a> {
+    /// The first version of the protocols that has the command (ADR 31).
+    pub protocol: u32,
     pub signature: Signature,
     pub approval: Approval,
     pub after_restore: AfterRestore,
-    /// The action of the entry that records the completed command.
-    pub action: CustodyAction,
+    /// What the custody log records when the command is completed.
+    pub event: CustodyEvent,
     pub subject: Subject<'a>,
 }
 
@@ -105,13 +107,11 @@ macro_rules! commands {
         }
     )+) => {
         /// A change of cases, evidence, holds, grants, dispositions, the directory or the policy.
-        /// It grows with each new command, so it is only for the crates of Custos.
-        #[doc(hidden)]
         #[derive(Debug, Clone, PartialEq, Eq)]
         #[allow(clippy::large_enum_variant, reason = "the ledger's `Command` has it in a box")]
-        pub enum AnyCommand { $($name($name)),+ }
+        pub enum RecordsCommand { $($name($name)),+ }
 
-        impl AnyCommand {
+        impl RecordsCommand {
             /// Returns the name that signatures and the custody log use.
             #[must_use]
             pub fn name(&self) -> &'static str {
@@ -129,7 +129,7 @@ macro_rules! commands {
             #[derive(Debug, Clone, PartialEq, Eq)]
             pub struct $name { $($(#[$field_doc])* pub $field: $kind),+ }
 
-            impl From<$name> for AnyCommand {
+            impl From<$name> for RecordsCommand {
                 fn from(command: $name) -> Self {
                     Self::$name(command)
                 }
@@ -138,7 +138,6 @@ macro_rules! commands {
 
         /// Calls a macro with `Name(Permission) { fields }` of every command on records, so that no
         /// other crate of Custos keeps a list of them.
-        #[doc(hidden)]
         #[macro_export]
         macro_rules! with_commands {
             ($callback:ident) => {

@@ -13,8 +13,7 @@ use custos_core::{
     Calendar, LogIndex, Timestamp,
     records::{AssessmentWeight, ExportRecords, Record},
     statistics::{
-        AnyFigure, CountedRecord, Counts, Dimension, Figure, GetStatistics, Statistics,
-        StatisticsFilter,
+        CountedRecord, Counts, Dimension, Figure, GetStatistics, Statistics, StatisticsFilter,
     },
 };
 use futures::{TryStreamExt, stream::BoxStream};
@@ -177,7 +176,7 @@ fn values(
     key: &str,
     counts: &Counts,
 ) -> Vec<Value> {
-    let figures = AnyFigure::ALL.iter().map(|it| (it.name(), it.value(counts, dimension)));
+    let figures = Figure::ALL.iter().map(|it| (it.name(), counts.value_by(*it, dimension)));
     let figures = figures.chain([("score", counts.score(&all.weights))]);
     figures.map(|(figure, value)| Value { dimension, key: key.to_owned(), figure, value }).collect()
 }

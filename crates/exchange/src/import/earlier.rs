@@ -4,7 +4,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use custos_core::{
-    records::{AnyCommand, Record},
+    records::{Record, RecordsCommand},
     reference::fold,
 };
 
@@ -27,7 +27,7 @@ impl Names {
     pub(super) fn of(line: &Planned, existing: Option<&Record>) -> Self {
         let mut own = vec![Name::Id(fold(&line.id))];
         let certificate = |number: &String| Name::Certificate(fold(number));
-        if let AnyCommand::UpdatePerson(it) = &line.command {
+        if let RecordsCommand::UpdatePerson(it) = &line.command {
             own.extend(it.person.certificate_no.iter().map(certificate));
         }
         if let Some(Record::Person(it)) = existing {
@@ -40,12 +40,12 @@ impl Names {
 /// The lines that the ledger would have accepted so far.
 #[derive(Default)]
 pub(super) struct Earlier {
-    lines: Vec<(Names, Vec<AnyCommand>)>,
+    lines: Vec<(Names, Vec<RecordsCommand>)>,
     by_name: HashMap<Name, Vec<usize>>,
 }
 
 impl Earlier {
-    pub(super) fn add(&mut self, names: Names, commands: Vec<AnyCommand>) {
+    pub(super) fn add(&mut self, names: Names, commands: Vec<RecordsCommand>) {
         for name in &names.own {
             self.by_name.entry(name.clone()).or_default().push(self.lines.len());
         }
@@ -53,7 +53,7 @@ impl Earlier {
     }
 
     /// Returns, in their order, the commands that these lines depend on, also indirectly.
-    pub(super) fn needed_by<'a>(&'a self, mut pending: Vec<&'a Names>) -> Vec<AnyCommand> {
+    pub(super) fn needed_by<'a>(&'a self, mut pending: Vec<&'a Names>) -> Vec<RecordsCommand> {
         let mut needed = BTreeSet::new();
         while let Some(Names { own, parent }) = pending.pop() {
             let related = own.iter().chain(parent).filter_map(|it| self.by_name.get(it)).flatten();

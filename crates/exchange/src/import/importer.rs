@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use async_trait::async_trait;
 use custos_core::{
     ErrorKind, LogIndex, Rejection,
-    records::{AnyCommand, Record, RecordKind, Revision},
+    records::{Record, RecordKind, RecordsCommand, Revision},
 };
 use custos_ledger::preview::{Preview, PreviewImport, Verdict};
 use futures::{
@@ -40,7 +40,7 @@ pub trait Records: Sync {
     /// entry of the custody log, and the record or the proposed change.
     async fn execute(
         &self,
-        command: AnyCommand,
+        command: RecordsCommand,
         base: Option<&Revision>,
     ) -> Result<(LogIndex, Option<Revision>), Self::Error>;
 

@@ -14,7 +14,7 @@ fn office(name: &str) -> Vec<u8> {
 }
 
 #[track_caller]
-fn commands(kind: ImportKind, file: impl AsRef<[u8]>) -> Vec<AnyCommand> {
+fn commands(kind: ImportKind, file: impl AsRef<[u8]>) -> Vec<RecordsCommand> {
     let plan = plan(kind, file.as_ref(), None).expect("a table");
     assert_eq!(plan.faults, []);
     assert!(!plan.commands.is_empty());
@@ -92,7 +92,9 @@ fn nothing_is_ignored_or_misread_without_a_remark() {
     for title in ["José Müller", "Иван", "中文", "买买提·艾力", "\"Blue\" market"] {
         let file = format!("id,title\na,{title}");
         assert_eq!(remarks(Units, &file), "");
-        let AnyCommand::UpdateOrgUnit(it) = &commands(Units, &file)[0] else { panic!("a unit") };
+        let RecordsCommand::UpdateOrgUnit(it) = &commands(Units, &file)[0] else {
+            panic!("a unit")
+        };
         assert_eq!(it.org_unit.title, title);
     }
     assert_eq!(commands(Units, "id,title\na,A\u{a0}B"), commands(Units, "id,title\na,A B"));

@@ -56,7 +56,7 @@ impl Gateway {
         id: EvidenceId,
         grant: Option<&str>,
     ) -> Result<Derivatives, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         if let Some(found) = self.derivatives(reader, &[id], grant).await?.pop() {
             return Ok(found);
         }
@@ -161,7 +161,7 @@ impl Gateway {
         derivation: Derivation,
         content: Bytes,
     ) -> Result<DerivedFile, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         let upload =
             self.for_client(actor).open_derived(actor, original, derivation.kind, None).await?;
         let parts = [DerivedPart::Data(content), DerivedPart::End(derivation, None)].map(Ok);
@@ -189,7 +189,7 @@ impl Gateway {
     /// # Errors
     /// The cluster is not upgraded yet, or the ledger does not respond.
     pub async fn media_status(&self) -> Result<MediaStatus, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         self.read(GetMediaStatus { now: self.cluster_time() }).await
     }
 

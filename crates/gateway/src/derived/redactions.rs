@@ -71,7 +71,7 @@ impl Gateway {
         actor: &Actor,
         command: Command,
     ) -> Result<RedactionDetails, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         let outcome: Box<DerivedOutcome> = self.submit(actor, command).await?.try_into()?;
         let changed = outcome.redaction.ok_or_else(|| GatewayError::unexpected("a redaction"))?;
         let mut details = self.redaction(actor, &changed.id).await?;
@@ -124,7 +124,7 @@ impl Gateway {
         actor: &Actor,
         id: &str,
     ) -> Result<Proposals, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         let command = ReadProposals { redaction: id.to_owned() };
         let mut outcome: Box<DerivedOutcome> =
             self.submit(actor, command.into()).await?.try_into()?;

@@ -9,9 +9,12 @@ use custos_core::{
     limits::GRPC_MESSAGE_BYTES_MAX,
     search::{Search, SearchFilter},
 };
-use custos_ledger::derived::{
-    AddSibling, Assignment, AssignmentId, ClaimJob, DerivedOutcome, GetAssignment, GetPlan,
-    IsClaimDue, UpdateJob,
+use custos_ledger::{
+    derived::{
+        AddSibling, Assignment, AssignmentId, ClaimJob, DerivedOutcome, GetAssignment, GetPlan,
+        IsClaimDue, UpdateJob,
+    },
+    maintenance::PROTOCOL_2,
 };
 use custos_remote::worker_of;
 use custos_wire::{
@@ -51,7 +54,7 @@ impl Gateway {
         worker: &Actor,
         id: AssignmentId,
     ) -> Result<Assignment, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         let found = self.read_as(worker, GetAssignment { id, now: self.cluster_time() }).await?;
         found.ok_or_else(|| GatewayError::unexpected("GetAssignment"))
     }
@@ -124,7 +127,7 @@ fn parts_of(
 impl WorkerService for Workers {
     async fn claim_job(&self, request: Request<ClaimJobRequest>) -> Reply<ClaimJobResponse> {
         let (worker, request, gateway) = (worker_of(&request)?, request.into_inner(), &self.0);
-        gateway.check_has_inspections().await?;
+        gateway.check_cluster_has(PROTOCOL_2).await?;
         let mut claim = ClaimJob {
             nonce: gateway.inner.deps.entropy.array(),
             host: request.host,
@@ -167,7 +170,7 @@ impl WorkerService for Workers {
         let worker = worker_of(&request)?;
         let UpdateJobRequest { assignment, state, percent, code, detail } = request.into_inner();
         let (assignment, state) = (parse("assignment", assignment)?, parse("state", state)?);
-        self.0.check_has_inspections().await?;
+        self.0.check_cluster_has(PROTOCOL_2).await?;
         self.0
             .submit(&worker, UpdateJob { assignment, state, percent, code, detail }.into())
             .await?;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use custos_core::{
     Actor, EvidenceId,
-    media::Container,
+    media::Format,
     records::{Grant, GrantScope},
 };
 use custos_ledger::ViewRequest;
@@ -76,8 +76,8 @@ impl LinkFile {
     #[must_use]
     pub fn clip_extension(&self) -> &'static str {
         match self.record().parts.media.as_ref().map(|it| it.container) {
-            Some(Container::Matroska) => "mkv",
-            Some(Container::MpegTs) => "ts",
+            Some(Format::Matroska) => "mkv",
+            Some(Format::MpegTs) => "ts",
             _ => "mp4",
         }
     }

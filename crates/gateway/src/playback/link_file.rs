@@ -7,7 +7,7 @@ use custos_core::{
     Actor, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule, Sha256Hash,
     ViewSession,
     derived::DerivedKind,
-    media::Container,
+    media::Format,
     records::{ByteRange, Clip, CreateGrant, GrantScope, Record, RecordKind},
 };
 use custos_ledger::{
@@ -162,7 +162,7 @@ impl Gateway {
         // What the record shows must not cause a view.
         let media = self.evidence(actor, evidence_id).await?.media.filter(|it| !it.incomplete);
         // The record of a transport stream can lack the time before a restart of its clock.
-        let media = media.filter(|it| it.container != Container::MpegTs);
+        let media = media.filter(|it| it.container != Format::MpegTs);
         if let Some(end) = media.and_then(|it| it.duration_ms).filter(|it| *it <= clip.start_ms) {
             return Err(impossible(ClipError::AfterEnd(end)));
         }

@@ -39,11 +39,14 @@ impl Gateway {
         Ok(found.ok_or_else(|| GatewayError::unexpected("GetInspections"))?.items)
     }
 
-    pub(crate) async fn check_has_inspections(&self) -> Result<(), GatewayError> {
-        if self.protocol().await? >= PROTOCOL_2 {
+    pub(crate) async fn check_cluster_has(&self, protocol: u32) -> Result<(), GatewayError> {
+        let current = if protocol > 1 { self.protocol().await? } else { 1 };
+        if current >= protocol {
             return Ok(());
         }
-        let message = "a server of the cluster still runs version 0.1.0; finish the upgrade first";
+        let release = if current == 1 { "version 0.1.0" } else { "an earlier version" };
+        let message =
+            format!("a server of the cluster still runs {release}; finish the upgrade first");
         Err(GatewayError::new(ErrorKind::FailedPrecondition, message))
     }
 
@@ -55,7 +58,7 @@ impl Gateway {
         evidence_id: EvidenceId,
         reason: Option<String>,
     ) -> Result<LogIndex, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         let (purpose, scope) = (Some(REINSPECTION.to_owned()), GrantScope::View);
         let view = ViewRequest { evidence_id, start: 0, end: None, purpose, scope, grant: None };
         // A retry continues the same view.

@@ -4,7 +4,7 @@
 use custos_core::{
     Actor, Descriptor, EvidenceId,
     details::{CaseRecording, DescriptorDetails},
-    search::{RefinedSearch, SearchPage},
+    search::{Search, SearchPage},
 };
 use custos_ledger::{
     details::{GetCaseRecordings, GetDetails},
@@ -69,16 +69,14 @@ impl Gateway {
     pub async fn search(
         &self,
         reader: &Actor,
-        mut search: RefinedSearch,
+        mut search: Search,
     ) -> Result<SearchPage, GatewayError> {
-        search.refinement.check()?;
+        search.filter.check()?;
         // During an upgrade, the exact matches are better than none.
-        if search.refinement.lenient && self.protocol().await? < PROTOCOL_2 {
-            search.refinement.lenient = false;
+        if search.filter.lenient && self.protocol().await? < PROTOCOL_2 {
+            search.filter.lenient = false;
         }
-        if !search.refinement.is_empty() {
-            self.check_has_inspections().await?;
-        }
+        self.check_cluster_has(custos_wire::search::protocol(&search.filter)).await?;
         self.read_as(reader, search).await
     }
 }

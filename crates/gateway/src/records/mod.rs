@@ -10,10 +10,10 @@ mod references;
 
 use custos_core::{
     Actor, LogIndex, Rejection, RejectionCode, Rule,
-    records::{AnyCommand, HistoryPage, RecordKind, RecordName, RecordPage, Revision},
+    records::{HistoryPage, RecordKind, RecordName, RecordPage, RecordsCommand, Revision},
 };
 use custos_ledger::{Command, Envelope, Outcome};
-use custos_wire::AnyCommandParts;
+use custos_wire::CommandParts;
 
 pub use certificate::{CertificateAuthority, SignedCertificate};
 pub use recording::CheckedRecording;
@@ -29,10 +29,10 @@ impl Gateway {
     pub async fn execute(
         &self,
         actor: &Actor,
-        parts: AnyCommandParts,
+        parts: CommandParts,
     ) -> Result<(LogIndex, Option<Revision>), GatewayError> {
-        let AnyCommandParts { request_id, expected_revision, mut command } = parts;
-        if let AnyCommand::CreateGrant(application) = &mut command {
+        let CommandParts { request_id, expected_revision, mut command } = parts;
+        if let RecordsCommand::CreateGrant(application) = &mut command {
             self.complete_clip(actor, request_id, application).await?;
         }
         let command = Command::Records { command: Box::new(command), expected_revision };

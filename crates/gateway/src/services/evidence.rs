@@ -1,15 +1,13 @@
-use std::fmt::Debug;
-
 use custos_core::{
     Actor, EvidenceSummary,
     feed::Feed,
     records::{ListPage, RecordKind, RecordList},
-    search::{RefinedSearch, Search},
+    search::Search,
 };
 use custos_ledger::ListEvidence;
 use custos_remote::actor_of;
 use custos_wire::{
-    FieldError, PartialUpdate, ProtoField, WireError,
+    FieldError, PartialUpdate, ProtoField, WireError, search,
     v1::{
         AssignEvidenceRequest, AssignEvidenceResponse, AssignVolumeRequest, AssignVolumeResponse,
         CheckRecordingRequest, CheckRecordingResponse, ClassifyEvidenceRequest,
@@ -108,18 +106,11 @@ impl EvidenceService for Api {
             page_token: token,
             refinement,
         } = request.into_inner();
-        let filter = parse("filter", filter.unwrap_or_default())?;
-        let refinement = parse("refinement", refinement.unwrap_or_default())?;
-        let search = Search { filter, oldest_first, after: None, limit: 0 };
-        search.filter.check().map_err(WireError::from)?;
-        let mut page = RefinedSearch { search, refinement };
-        // Gateways of release 0.1.0 issue and accept the same tokens for a plain search.
-        let query: Box<dyn Debug + Send> = match page.refinement.is_empty() {
-            true => Box::new(page.search.clone()),
-            false => Box::new(page.clone()),
-        };
-        (page.search.after, page.search.limit) =
-            (page_position(&query, &token)?, page_items(page_size));
+        let filter = ProtoField::from_proto((filter, refinement)).map_err(WireError::from)?;
+        let mut page = Search { filter, oldest_first, after: None, limit: 0 };
+        page.filter.check().map_err(WireError::from)?;
+        let query = search::identity(&page, search::protocol(&page.filter));
+        (page.after, page.limit) = (page_position(&query, &token)?, page_items(page_size));
         let page = self.gateway.search(&reader, page).await?;
         Ok(Response::new(SearchEvidenceResponse {
             results: page.results.to_proto(),

@@ -1,5 +1,5 @@
 use custos_core::records::RecordName;
-use custos_ledger::inspections::GetZone;
+use custos_ledger::{inspections::GetZone, maintenance::PROTOCOL_2};
 use custos_remote::actor_of;
 use custos_wire::{
     ProtoField, WireError, parse_request_id,
@@ -43,7 +43,7 @@ impl InspectionService for Api {
         let reader = actor_of(&request)?;
         let GetZoneRequest { kind, id } = request.into_inner();
         let name = RecordName { kind: parse("kind", kind)?, id };
-        self.gateway.check_has_inspections().await?;
+        self.gateway.check_cluster_has(PROTOCOL_2).await?;
         let zone = self.gateway.read_as(&reader, GetZone(name)).await?;
         Ok(Response::new(GetZoneResponse { zone: Some(zone.to_proto()) }))
     }

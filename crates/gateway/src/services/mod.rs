@@ -153,7 +153,7 @@ impl Api {
     /// Executes the command of a request.
     async fn execute<R: CommandRequest>(&self, request: Request<R>) -> Reply<R::Response> {
         let (actor, gateway) = (actor_of(&request)?, self.signed(&request));
-        let parts = request.into_inner().into_any_parts().map_err(WireError::from)?;
+        let parts = request.into_inner().into_parts().map_err(WireError::from)?;
         let (log_index, revision) = gateway.execute(&actor, parts).await?;
         Ok(Response::new(R::response(log_index, revision.as_ref())))
     }

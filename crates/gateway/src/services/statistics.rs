@@ -1,13 +1,11 @@
-use std::fmt::Debug;
-
 use custos_core::{
     limits::PAGE_ITEMS_MAX,
     records::ExportRecords,
-    statistics::{AnyFigure, Figure, GetStatistics, ListAnyCounted, ListCounted, StatisticsFilter},
+    statistics::{Figure, GetStatistics, ListCounted, StatisticsFilter},
 };
 use custos_remote::actor_of;
 use custos_wire::{
-    AnyCommandParts, ProtoField, WireError, parse_field, parse_request_id,
+    CommandParts, ProtoField, WireError, parse_field, parse_request_id,
     v1::{
         ExportRecordsRequest, ExportRecordsResponse, GetStatisticsRequest, GetStatisticsResponse,
         ListCountedRecordsRequest, ListCountedRecordsResponse,
@@ -47,19 +45,14 @@ impl StatisticsService for Api {
             request.into_inner();
         let filter: StatisticsFilter = parse_field("filter", filter)?;
         filter.check().map_err(WireError::from)?;
-        let figure = parse("figure", figure)?;
-        let query: Box<dyn Debug + Send> = match figure {
-            // Gateways of release 0.1.0 issue and accept the same tokens.
-            AnyFigure::Basic(figure) => {
-                Box::new(ListCounted { filter: filter.clone(), figure, after: None, limit: 0 })
-            }
-            newer => {
-                self.gateway.check_has_inspections().await?;
-                Box::new((filter.clone(), newer))
-            }
+        let figure: Figure = parse("figure", figure)?;
+        self.gateway.check_cluster_has(figure.protocol()).await?;
+        let query = ListCounted { filter, figure, after: None, limit: 0 };
+        let page = ListCounted {
+            after: page_position(&query, &token)?,
+            limit: page_items(page_size),
+            ..query.clone()
         };
-        let after = page_position(&query, &token)?;
-        let page = ListAnyCounted { filter, figure, after, limit: page_items(page_size) };
         let page = self.gateway.read_as(&reader, page).await?;
         Ok(Response::new(ListCountedRecordsResponse {
             records: page.records.to_proto(),
@@ -77,7 +70,7 @@ impl StatisticsService for Api {
         let export = ExportRecords::from_proto(request.into_inner()).map_err(WireError::from)?;
         export.filter.check().map_err(WireError::from)?;
         let filter = export.filter.clone();
-        let parts = AnyCommandParts { request_id, expected_revision: None, command: export.into() };
+        let parts = CommandParts { request_id, expected_revision: None, command: export.into() };
         let log_index = gateway.execute(&reader, parts).await?.0.0;
         let pages = stream::try_unfold((0, None), move |(list, after): (usize, _)| {
             let (reader, gateway, filter) = (reader.clone(), gateway.clone(), filter.clone());

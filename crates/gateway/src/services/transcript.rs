@@ -1,8 +1,8 @@
-use custos_core::search::{RefinedSearch, Search};
+use custos_core::search::Search;
 use custos_remote::actor_of;
 use custos_transcript::{Line, Moment, Transcript};
 use custos_wire::{
-    ProtoField,
+    ProtoField, WireError, search,
     v1::{
         self, CorrectTranscriptRequest, CorrectTranscriptResponse, GetTranscriptRequest,
         GetTranscriptResponse, SearchTranscriptsRequest, SearchTranscriptsResponse,
@@ -50,14 +50,12 @@ impl TranscriptService for Api {
     ) -> Reply<SearchTranscriptsResponse> {
         let reader = actor_of(&request)?;
         let request = request.into_inner().search.unwrap_or_default();
-        let filter = parse("filter", request.filter.unwrap_or_default())?;
-        let query = RefinedSearch {
-            search: Search { filter, oldest_first: request.oldest_first, after: None, limit: 0 },
-            refinement: parse("refinement", request.refinement.unwrap_or_default())?,
-        };
-        let mut page = query.clone();
-        page.search.after = page_position(&query, &request.page_token)?;
-        page.search.limit = page_items(request.page_size);
+        let filter = ProtoField::from_proto((request.filter, request.refinement))
+            .map_err(WireError::from)?;
+        let mut page = Search { filter, oldest_first: request.oldest_first, after: None, limit: 0 };
+        let query = search::identity(&page, search::protocol(&page.filter).max(2));
+        page.after = page_position(&query, &request.page_token)?;
+        page.limit = page_items(request.page_size);
         let page = self.gateway.search_transcripts(&reader, page).await?;
         let console = self.gateway.inner.options.console_url.as_ref();
         let results = page.results.into_iter().map(|SpokenResult { result, moments }| {

@@ -10,6 +10,7 @@ use custos_core::{
     Actor, ErrorKind, EvidenceId, Rejection, RejectionCode, Rule,
     derived::{Derivation, DerivedKind, JobKind},
 };
+use custos_ledger::maintenance::PROTOCOL_2;
 use custos_transcript::{Correction, Transcript};
 
 pub(crate) use self::indexer::SpokenWords;
@@ -82,7 +83,7 @@ impl Gateway {
         original: EvidenceId,
         grant: Option<&str>,
     ) -> Result<Version, GatewayError> {
-        self.check_has_inspections().await?;
+        self.check_cluster_has(PROTOCOL_2).await?;
         if let Some((_, version)) = self.versions(reader, &[original], grant).await?.pop_first() {
             return Ok(version);
         }

@@ -7,7 +7,7 @@ use custos_core::{
     Actor, EvidenceId, Role,
     limits::PAGE_ITEMS_MAX,
     records::{Grant, GrantState, ListPage, Record, RecordList},
-    search::{AMONG_MAX, RefinedSearch, SearchResult, SortKey},
+    search::{AMONG_MAX, Search, SearchResult, SortKey},
 };
 use custos_ledger::tokens::Permission;
 use custos_transcript::{Moment, Phrases};
@@ -55,13 +55,11 @@ impl Gateway {
     pub async fn search_transcripts(
         &self,
         reader: &Actor,
-        mut query: RefinedSearch,
+        mut query: Search,
     ) -> Result<SpokenPage, GatewayError> {
-        query.search.filter.check()?;
-        query.refinement.check()?;
-        let phrases = Phrases::new(&std::mem::take(&mut query.search.filter.text))?;
-        let limit =
-            std::mem::replace(&mut query.search.limit, PAGE_ITEMS_MAX).clamp(1, TRANSCRIPTS_MAX);
+        query.filter.check()?;
+        let phrases = Phrases::new(&std::mem::take(&mut query.filter.text))?;
+        let limit = std::mem::replace(&mut query.limit, PAGE_ITEMS_MAX).clamp(1, TRANSCRIPTS_MAX);
         // This also rejects a caller who may read nothing, whether or not the words are spoken.
         let grants = self.watching_grants(reader).await?;
         let watches_own = matches!(reader.role, Role::Officer | Role::Auxiliary);
@@ -70,7 +68,7 @@ impl Gateway {
         }
         let Candidates { mut items, is_incomplete } = self.candidates(phrases.clone()).await?;
         let mut page = SpokenPage { is_incomplete, ..SpokenPage::default() };
-        let among = &mut query.refinement.among;
+        let among = &mut query.filter.among;
         among.sort_unstable();
         items.retain(|it| among.is_empty() || among.binary_search(it).is_ok());
         let is_scan = items.len() > AMONG_MAX;
@@ -97,13 +95,13 @@ impl Gateway {
                     }
                 }
             }
-            query.search.after = found.next;
+            query.after = found.next;
             // A position among named candidates would betray a match that the reader may not watch.
             if found.next.is_none() || (is_scan && pages == SCANNED_PAGES_MAX) {
                 break;
             }
         }
-        Ok(SpokenPage { next: query.search.after, ..page })
+        Ok(SpokenPage { next: query.after, ..page })
     }
 
     /// Returns the valid grants with which the reader may watch whole items.

@@ -3,11 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use custos_core::{
-    ChunkIndex,
-    media::{FileProperties, MediaInfo},
-    units::FRAME_BYTES,
-};
+use custos_core::{ChunkIndex, media::FileProperties, units::FRAME_BYTES};
 use custos_ledger::maintenance::PROTOCOL_2;
 use custos_media::Scanner;
 
@@ -50,9 +46,9 @@ impl Upload {
     ///
     /// # Errors
     /// A frame cannot be read back. The client can resume the upload. No content causes an error.
-    pub(super) async fn read_media(&mut self) -> Result<Option<MediaInfo>, GatewayError> {
+    pub(super) async fn read_media(&mut self) -> Result<Option<FileProperties>, GatewayError> {
         let properties = self.inspect().await?.filter(FileProperties::is_valid);
-        let media = properties.as_ref().and_then(FileProperties::media_info);
+        let media = properties.as_ref().and_then(FileProperties::summary);
         if properties.is_some() && self.gateway.protocol().await? >= PROTOCOL_2 {
             self.inspector.properties = properties;
         }

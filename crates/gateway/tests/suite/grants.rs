@@ -5,8 +5,8 @@ use custos_core::{
     Actor, Descriptor, ErasureProfile, ErrorKind, EvidenceId, EvidenceKind, LogIndex, Role, Rule,
     UploadKey,
     records::{
-        AnyCommand, ApproveGrant, Classification, Clip, CreateGrant, GrantScope, OrgUnit, Person,
-        Record, RevokeGrant, Station, UpdateOrgUnit, UpdatePerson, UpdateStation,
+        ApproveGrant, Classification, Clip, CreateGrant, GrantScope, OrgUnit, Person, Record,
+        RecordsCommand, RevokeGrant, Station, UpdateOrgUnit, UpdatePerson, UpdateStation,
     },
 };
 use custos_gateway::{
@@ -16,7 +16,7 @@ use custos_gateway::{
 };
 use custos_ledger::{Command, Envelope, ViewRequest};
 use custos_ports::Ledger;
-use custos_wire::{AnyCommandParts, WireError};
+use custos_wire::{CommandParts, WireError};
 
 use crate::rig::{CHUNK, Rig, footage, hash, officer, push_from};
 
@@ -25,12 +25,17 @@ fn approver() -> Actor {
     Actor { name: "approver".to_owned(), ..officer() }
 }
 
-fn parts(request: u8, command: impl Into<AnyCommand>) -> AnyCommandParts {
+fn parts(request: u8, command: impl Into<RecordsCommand>) -> CommandParts {
     let command = command.into();
-    AnyCommandParts { request_id: [request; 16], expected_revision: None, command }
+    CommandParts { request_id: [request; 16], expected_revision: None, command }
 }
 
-async fn execute(rig: &Rig, actor: &Actor, request: u8, command: impl Into<AnyCommand>) -> Record {
+async fn execute(
+    rig: &Rig,
+    actor: &Actor,
+    request: u8,
+    command: impl Into<RecordsCommand>,
+) -> Record {
     let done = rig.gateway.execute(actor, parts(request, command)).await.expect("executed");
     done.1.expect("a record").record
 }

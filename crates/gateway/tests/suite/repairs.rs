@@ -1,7 +1,7 @@
 //! Repair in a simulation with the real gateway, ledger, planner and workers (invariant I9).
 
 use custos_core::{
-    ChunkIndex, CustodyAction, ErasureProfile, LogIndex, NodeId, PlacementGroupId, Receipt,
+    ChunkIndex, CustodyEvent, ErasureProfile, LogIndex, NodeId, PlacementGroupId, Receipt,
     ShardDamage, ShardRead, ShardSlot, ShardWrite, Timestamp, WritePurpose,
     repair::{MoveId, MoveReason, PlannedMove, RepairAlarmKind},
 };
@@ -446,7 +446,7 @@ async fn i9_corrupt_and_missing_shards_that_a_read_finds_are_repaired_and_logged
     let evidence_id = Some(receipt.evidence_id);
     let query = ListEntries { from: LogIndex(0), limit: 0, evidence_id, record: None };
     let entries = sim.ledger.read(query).await.expect("a response").items;
-    for action in [CustodyAction::DamageFound, CustodyAction::DamageRepaired] {
+    for action in [CustodyEvent::DamageFound, CustodyEvent::DamageRepaired] {
         let count = entries.iter().filter(|entry| entry.action == action).count();
         assert_eq!(count, lost.len() + damaged.len(), "{action:?}");
     }

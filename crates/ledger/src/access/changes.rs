@@ -2,9 +2,9 @@
 //! administrator approves it (invariant I8, ADR 28).
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     records::{
-        AnyCommand, ApproveChange, Change, ChangeState, Record, RecordKind, RecordName,
+        ApproveChange, Change, ChangeState, Record, RecordKind, RecordName, RecordsCommand,
         RejectChange,
     },
 };
@@ -38,19 +38,19 @@ pub(crate) fn propose(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
     clock: &Clock,
-    command: &AnyCommand,
+    command: &RecordsCommand,
 ) -> Result<Outcome, Rejection> {
     context.check_permission(kv, None)?;
     let (name, _, record) = dispatch::attempted(command);
     match (command, &record) {
-        (AnyCommand::RotateKek(it), _) => {
+        (RecordsCommand::RotateKek(it), _) => {
             check_reason(&it.reason)?;
             maintenance_handlers::next_kek(kv, context.now, &it.key)?;
         }
         (_, Some(record)) => context.check_revision(kv, record)?,
         _ => return reject(RejectionCode::InvalidValue, Rule::R26, "id", "is empty or invalid"),
     }
-    if let AnyCommand::AddKey(it) = command {
+    if let RecordsCommand::AddKey(it) = command {
         keys::check_new(kv, &it.key)?;
     }
     // The approval must not undo what has changed since.
@@ -76,13 +76,13 @@ pub(crate) fn propose(
         proposals::add(kv, &record.id, &change.id);
     }
     let parameters = Parameters::default().with(ParameterKey::Command, name);
-    Ok(context.save_part(kv, CustodyAction::ChangeProposed, parameters, Record::Change(change), 0))
+    Ok(context.save_part(kv, CustodyEvent::ChangeProposed, parameters, Record::Change(change), 0))
 }
 
 /// Returns the command of a change, and the revision that its record had at the proposal.
-pub(super) fn command_of(change: &Change) -> (AnyCommand, Option<u32>) {
+pub(super) fn command_of(change: &Change) -> (RecordsCommand, Option<u32>) {
     let stored = proto::RecordsCommand::decode(&change.command[..]).expect("a stored command");
-    let command = stored.command.and_then(|it| AnyCommand::from_proto(it).ok());
+    let command = stored.command.and_then(|it| RecordsCommand::from_proto(it).ok());
     (command.expect("a stored command"), stored.expected_revision)
 }
 
@@ -142,7 +142,7 @@ fn approve(
         .with(ParameterKey::RequestedBy, proposer);
     let (state, decided) = (ChangeState::Approved, Some(context.attribution("approved")));
     let record = Record::Change(Change { state, decided, ..change });
-    Ok(context.save_part(kv, context.action, parameters, record, APPROVAL_PART))
+    Ok(context.save_part(kv, context.event, parameters, record, APPROVAL_PART))
 }
 
 fn reject_change(

@@ -6,7 +6,7 @@
 
 use custos_core::{
     EvidenceId, EvidenceSummary,
-    records::{AnyCommand, Record, RecordKind, RecordName, RecordsPolicy},
+    records::{Record, RecordKind, RecordName, RecordsCommand, RecordsPolicy},
 };
 use custos_wire::statement::Statement;
 use data_encoding::HEXLOWER;
@@ -26,16 +26,16 @@ const HASH: &str = "facts_sha256";
 
 /// Returns the record from which the facts of a command come.
 #[must_use]
-pub fn record(command: &AnyCommand) -> Option<RecordName> {
+pub fn record(command: &RecordsCommand) -> Option<RecordName> {
     let has_policy =
         |request| serde_json::from_str::<Value>(request).is_ok_and(|it| it["policy"].is_object());
     let policy = (RecordKind::Policy, RecordsPolicy::ID);
     let (kind, id) = match command {
-        AnyCommand::ReleaseHold(it) => (RecordKind::Hold, &*it.hold),
-        AnyCommand::ApproveDisposition(it) => (RecordKind::Disposition, &*it.disposition),
-        AnyCommand::UpdatePolicy(_) => policy,
-        AnyCommand::UpdatePolicySettings(it) if it.policy.is_some() => policy,
-        AnyCommand::ApproveChange(it) if has_policy(&it.request) => policy,
+        RecordsCommand::ReleaseHold(it) => (RecordKind::Hold, &*it.hold),
+        RecordsCommand::ApproveDisposition(it) => (RecordKind::Disposition, &*it.disposition),
+        RecordsCommand::UpdatePolicy(_) => policy,
+        RecordsCommand::UpdatePolicySettings(it) if it.policy.is_some() => policy,
+        RecordsCommand::ApproveChange(it) if has_policy(&it.request) => policy,
         _ => return None,
     };
     Some(RecordName { kind, id: id.to_owned() })
@@ -43,9 +43,11 @@ pub fn record(command: &AnyCommand) -> Option<RecordName> {
 
 /// Returns the evidence that the facts describe, given the [`record`] of the command.
 #[must_use]
-pub fn evidence<'a>(command: &'a AnyCommand, record: Option<&'a Record>) -> &'a [EvidenceId] {
+pub fn evidence<'a>(command: &'a RecordsCommand, record: Option<&'a Record>) -> &'a [EvidenceId] {
     match (command, record) {
-        (AnyCommand::CreateDisposition(it), _) => &it.evidence[..it.evidence.len().min(ITEMS_MAX)],
+        (RecordsCommand::CreateDisposition(it), _) => {
+            &it.evidence[..it.evidence.len().min(ITEMS_MAX)]
+        }
         (_, Some(Record::Disposition(it))) => &it.evidence,
         (_, Some(Record::Hold(it))) => it.target.evidence.as_slice(),
         _ => &[],
@@ -99,7 +101,7 @@ pub fn bind(mut statement: Statement, facts: &Value) -> Statement {
 pub(super) fn current(
     kv: &impl KvRead,
     signer: &Principal<'_>,
-    command: &AnyCommand,
+    command: &RecordsCommand,
 ) -> Option<Value> {
     let mut record =
         record(command).and_then(|it| Some(revisions::load(kv, it.kind, &it.id)?.record));

@@ -124,7 +124,6 @@ fn record_arrival(
     let waited_ms = entered.as_millis() - arrived_at.as_millis();
     let response_due = Timestamp::from_millis(first_due.as_millis() - waited_ms);
     let parameters = Parameters::default()
-        .with(ParameterKey::Command, "record_grant_arrival")
         .with(ParameterKey::Since, arrived_at)
         .with(ParameterKey::PreviousUntil, grant.response_due)
         .with(ParameterKey::Until, response_due);

@@ -5,12 +5,13 @@
 //! `setup.rs` makes up for that with the accounts of the setup.
 
 use custos_core::{
-    Actor, CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
+    Actor, CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
     Sha256Hash, Timestamp,
     records::{
-        AnyCommand, Attribution, CancelInvitation, Change, ChangeState, Classification, ClockState,
+        Attribution, CancelInvitation, Change, ChangeState, Classification, ClockState,
         ClusterMode, ConfirmEnrolment, InviteFirstAdministrator, InvitePerson, Key, OrgUnit,
-        Person, Record, RecordKind, RecordName, RevokeKey, UpdateOrgUnit, UpdatePerson,
+        Person, Record, RecordKind, RecordName, RecordsCommand, RevokeKey, UpdateOrgUnit,
+        UpdatePerson,
     },
 };
 use custos_wire::{ProtoField, statement};
@@ -216,7 +217,7 @@ fn replace(
     invitation: Option<Invitation>,
     parameters: Parameters,
 ) -> Outcome {
-    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.event, None, None, parameters, 0);
     if let Some(change) = accounts::load(kv, name).invitation.and_then(|it| it.pending_change(kv)) {
         end_change(kv, context, change);
     }
@@ -230,7 +231,7 @@ pub(super) fn end_change(kv: &mut impl Kv, context: &CommandContext<'_>, change:
     let (state, decided) = (ChangeState::Rejected, Some(context.attribution(REASON)));
     let parameters = Parameters::default().with(ParameterKey::Reason, REASON);
     let record = Record::Change(Change { state, decided, ..change });
-    context.save_part(kv, CustodyAction::ChangeRejected, parameters, record, 1);
+    context.save_part(kv, CustodyEvent::ChangeRejected, parameters, record, 1);
 }
 
 pub(super) fn enrol(
@@ -323,7 +324,7 @@ fn propose(
     let enrolled =
         Invitation { enrolled: Some(credentials), change: Some(change.id.clone()), ..invitation };
     save(kv, &name, Some(enrolled));
-    context.save_part(kv, CustodyAction::ChangeProposed, parameters, Record::Change(change), 0)
+    context.save_part(kv, CustodyEvent::ChangeProposed, parameters, Record::Change(change), 0)
 }
 
 /// Returns the change that confirms an account, and the parameters of its entry. It can be approved
@@ -335,7 +336,7 @@ pub(super) fn confirmation(
     (proposed, key): (Attribution, String),
 ) -> (Change, Parameters) {
     let (name, expected_revision) = (person.id.clone(), Some(revision));
-    let command = AnyCommand::from(ConfirmEnrolment {
+    let command = RecordsCommand::from(ConfirmEnrolment {
         person,
         check_code: check_code(account),
         key: account.to_owned(),
@@ -366,9 +367,9 @@ fn confirm(
     context.check_permission(kv, None)?;
     let person = &request.person;
     let name = RecordName { kind: RecordKind::Person, id: person.id.clone() };
-    if setup::pending_change(kv, &person.id)
-        .is_some_and(|it| super::changes::command_of(&it).0 == AnyCommand::from(request.clone()))
-    {
+    if setup::pending_change(kv, &person.id).is_some_and(|it| {
+        super::changes::command_of(&it).0 == RecordsCommand::from(request.clone())
+    }) {
         context.check_revision(kv, &name)?;
         return Ok(setup::confirm(kv, context, &person.id));
     }
@@ -450,7 +451,7 @@ impl Activation<'_> {
         let parameters = keys::parameters(&key).with(ParameterKey::Kind, "account");
         let of_key = of_key?;
         let outcome =
-            of_key.save_as(kv, CustodyAction::DirectoryChanged, parameters, Record::Key(key))?;
+            of_key.save_as(kv, CustodyEvent::DirectoryChanged, parameters, Record::Key(key))?;
         accounts::save(
             kv,
             &person.id,

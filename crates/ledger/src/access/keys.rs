@@ -347,5 +347,5 @@ fn save_revoked(
     part: u32,
 ) -> Outcome {
     let key = Key { revoked: Some(context.attribution(reason)), ..key };
-    context.save_part(kv, context.action, parameters(&key), Record::Key(key), part)
+    context.save_part(kv, context.event, parameters(&key), Record::Key(key), part)
 }

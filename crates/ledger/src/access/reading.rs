@@ -2,7 +2,7 @@
 //! the content of evidence.
 
 use custos_core::{
-    Actor, CustodyAction, CustodyEntry, EvidenceId, EvidenceRecord, ParameterKey, Parameters,
+    Actor, CustodyEntry, CustodyEvent, EvidenceId, EvidenceRecord, ParameterKey, Parameters,
     Rejection, RejectionCode, Role, Rule,
     records::{
         Classification, EvidenceMetadata, Person, Record, RecordKind, Revision, SampleReport,
@@ -324,7 +324,7 @@ impl<'a> Reader<'a> {
 
     fn check_subject(&self, kv: &impl KvRead, entry: &CustodyEntry) -> Result<(), Rejection> {
         custody::inventory::check_reader(kv, self, entry)?;
-        if entry.action == CustodyAction::Reviewed {
+        if entry.action == CustodyEvent::Reviewed {
             self.principal.check(kv, Permission::Supervise, None)?;
         }
         let named = entry.record.as_deref().and_then(|path| path.split_once('/'));
@@ -347,11 +347,11 @@ impl<'a> Reader<'a> {
             // It belongs to the unit of its actor.
             (
                 None,
-                CustodyAction::DirectoryChanged
-                | CustodyAction::Rejected
-                | CustodyAction::RecordsExported
-                | CustodyAction::SignedIn
-                | CustodyAction::SignedOut,
+                CustodyEvent::DirectoryChanged
+                | CustodyEvent::Rejected
+                | CustodyEvent::RecordsExported
+                | CustodyEvent::SignedIn
+                | CustodyEvent::SignedOut,
             ) => {
                 let org_unit = entry.actor.as_deref().and_then(|name| unit_of_named(kv, name));
                 match org_unit {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use custos_core::{
     Rejection, RejectionCode,
-    records::{AnyCommand, Change},
+    records::{Change, RecordsCommand},
 };
 use serde_json::Value;
 
@@ -43,7 +43,7 @@ pub(super) fn check(
     let is_new_request = keys::check(kv, &envelope.actor)? != Credential::Certificate
         || matches!(
             changes::command_of(change).0,
-            AnyCommand::UpdatePolicySettings(_) | AnyCommand::InviteStation(_)
+            RecordsCommand::UpdatePolicySettings(_) | RecordsCommand::InviteStation(_)
         );
     if depends_on_order && !is_new_request { Ok(()) } else { Err(rejection) }
 }
@@ -58,7 +58,7 @@ fn rehearse(
     let mut context = CommandContext::new(kv, envelope, clock)?;
     context.is_approved = true;
     let mut run = |state: &mut Overlay<'_>, change: &Change| {
-        let command: AnyCommand;
+        let command: RecordsCommand;
         (command, context.expected_revision) = changes::command_of(change);
         match dispatch::dispatch(state, &context, &mut clock.clone(), &command) {
             // The proposer only stands in for the approver.

@@ -5,7 +5,7 @@
 //! change, like a later enrolment, and its person can do nothing until that is approved.
 
 use custos_core::{
-    Actor, CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
+    Actor, CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
     records::{Attribution, Change, ChangeState, ClusterMode, Record, RecordKind, RevokeKey},
 };
 
@@ -79,7 +79,7 @@ fn propose(
     people::save_unconfirmed(kv, name, &change.id);
     Some(context.save_part(
         kv,
-        CustodyAction::ChangeProposed,
+        CustodyEvent::ChangeProposed,
         parameters,
         Record::Change(change),
         part,
@@ -106,7 +106,7 @@ pub(super) fn confirm(kv: &mut impl Kv, context: &RecordsContext<'_>, person: &s
     let parameters = Parameters::default()
         .with(ParameterKey::Command, "confirm_enrolment")
         .with(ParameterKey::Person, person);
-    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.event, None, None, parameters, 0);
     Outcome::RecordsChanged { log_index, record: None }
 }
 

@@ -1,7 +1,7 @@
 //! Single sign-on (ADR 30). The provider says who is there; the directory says what they may do.
 
 use custos_core::{
-    CustodyAction, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
+    CustodyEvent, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
     Timestamp, records::SignOnPolicy,
 };
 
@@ -122,7 +122,7 @@ pub(crate) fn end(
         .with(ParameterKey::Scope, "everywhere")
         .with_all(ParameterKey::Holder, persons)
         .with(ParameterKey::Issuer, &state.ready()?.0.issuer);
-    Ok(context.enter(kv, CustodyAction::SignedOut, None, None, parameters, 0))
+    Ok(context.enter(kv, CustodyEvent::SignedOut, None, None, parameters, 0))
 }
 
 /// Rejects the ID tokens of a person that were issued until now.

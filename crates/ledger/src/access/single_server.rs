@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    Actor, CustodyAction, LedgerMember, LedgerMemberState, ParameterKey, Parameters, Rejection,
+    Actor, CustodyEvent, LedgerMember, LedgerMemberState, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule,
     records::{ClusterMode, PolicySettings, Record, Setting},
 };
@@ -81,7 +81,7 @@ pub(crate) fn end(kv: &mut impl Kv, envelope: &Envelope, clock: &Clock) {
         .with(ParameterKey::Rule, format!("{SETTING}=false"))
         .with(ParameterKey::Reason, "server-added");
     let policy = Record::Policy((*context.policy).clone());
-    context.save_part(kv, CustodyAction::PolicySet, parameters, policy, u32::MAX);
+    context.save_part(kv, CustodyEvent::PolicySet, parameters, policy, u32::MAX);
 }
 
 fn check_approvers(kv: &impl KvRead) -> Result<(), Rejection> {

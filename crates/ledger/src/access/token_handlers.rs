@@ -2,7 +2,7 @@
 //! its owner may do at the time of its use.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
+    Actor, CustodyEvent, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode,
     Role, Rule, Sha256Hash, Timestamp, TokenId,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{ClockState, RecordKind, RecordName},
@@ -116,7 +116,7 @@ pub(super) fn start_session(
     let parameters = parameters
         .with(ParameterKey::KeyId, Sha256Hash(token.owner.fingerprint))
         .with(ParameterKey::Until, expires_at);
-    Ok(context.enter(kv, CustodyAction::SignedIn, None, None, parameters, 0))
+    Ok(context.enter(kv, CustodyEvent::SignedIn, None, None, parameters, 0))
 }
 
 fn sign_out(
@@ -133,7 +133,7 @@ fn sign_out(
     }
     let scope = if session.is_some() { "session" } else { "everywhere" };
     let parameters = Parameters::default().with(ParameterKey::Scope, scope);
-    Ok(context.enter(kv, CustodyAction::SignedOut, None, None, parameters, 0))
+    Ok(context.enter(kv, CustodyEvent::SignedOut, None, None, parameters, 0))
 }
 
 /// Deletes all tokens of an actor, except the links for external parties.
@@ -201,7 +201,7 @@ fn create_link(
         Some(_) => {
             grant.iter().for_each(|it| crate::redaction::release::note_answer(kv, it));
             let parameters = parameters.with(ParameterKey::Purpose, &target.purpose);
-            enter(kv, context, CustodyAction::LinkCreated, target, parameters)
+            enter(kv, context, CustodyEvent::LinkCreated, target, parameters)
         }
         None => *link.log_index.insert(access.enter_link(kv, context, target, parameters)?),
     };
@@ -230,7 +230,7 @@ fn open_link(
                 .with(ParameterKey::Command, "open_link")
                 .with(ParameterKey::Code, RejectionCode::CodeRequired)
                 .with(ParameterKey::Count, link.wrong_codes);
-            enter(kv, context, CustodyAction::Rejected, &link.target, parameters)
+            enter(kv, context, CustodyEvent::Rejected, &link.target, parameters)
         }
         Some(log_index) if visitor.is_none_or(|it| link.admits(it, context.now)) => log_index,
         _ => {
@@ -263,13 +263,13 @@ fn revoke_link(
     }
     tokens::delete(kv, id);
     let parameters = link_parameters(kv, id, &link.target);
-    Ok(enter(kv, context, CustodyAction::LinkRevoked, &link.target, parameters))
+    Ok(enter(kv, context, CustodyEvent::LinkRevoked, &link.target, parameters))
 }
 
 fn enter(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
-    action: CustodyAction,
+    action: CustodyEvent,
     target: &LinkTarget,
     parameters: Parameters,
 ) -> LogIndex {

@@ -5,7 +5,7 @@
 
 use custos_core::{
     EvidenceId,
-    records::{AnyCommand, Attribution, Classification, EvidenceFilter, Record, RecordKind},
+    records::{Attribution, Classification, EvidenceFilter, Record, RecordKind, RecordsCommand},
 };
 
 use super::principal::Principal;
@@ -102,7 +102,7 @@ pub(crate) fn withhold_in_outcome(kv: &impl KvRead, envelope: &Envelope, outcome
         && let Record::Hold(_) | Record::Disposition(_) = changed.record
         && let Command::Records { command, .. } = &envelope.command
         // A new hold repeats what its creator has sent.
-        && !matches!(**command, AnyCommand::CreateHold(_))
+        && !matches!(**command, RecordsCommand::CreateHold(_))
     {
         // The actor of a retry can have become inactive.
         let principal = Principal::new(kv, &envelope.actor);

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, LogIndex, Parameters, Rejection, RejectionCode,
-    Rule, Stage, Timestamp,
+    CustodyEvent, EvidenceId, EvidenceRecord, LogIndex, Parameters, Rejection, RejectionCode, Rule,
+    Stage, Timestamp,
     records::{
         Attribution, Case, CaseState, CaseType, Change, Classification, Disposition,
         EvidenceMetadata, Grant, Hold, Key, OrgUnit, Person, Record, RecordKind, RecordName,
@@ -116,12 +116,12 @@ impl<'a> CommandContext<'a> {
     pub(crate) fn save_as(
         &self,
         kv: &mut impl Kv,
-        action: CustodyAction,
+        event: CustodyEvent,
         parameters: Parameters,
         record: Record,
     ) -> Result<Outcome, Rejection> {
         self.check_revision(kv, &name_of(&record))?;
-        Ok(self.save_part(kv, action, parameters, record, 0))
+        Ok(self.save_part(kv, event, parameters, record, 0))
     }
 
     /// Enters and saves one of the records that a command changes. `part` numbers the entries of the
@@ -129,21 +129,19 @@ impl<'a> CommandContext<'a> {
     pub(crate) fn save_part(
         &self,
         kv: &mut impl Kv,
-        action: CustodyAction,
+        event: CustodyEvent,
         parameters: Parameters,
         record: Record,
         part: u32,
     ) -> Outcome {
         let (evidence_id, name) = (evidence_of(&record), name_of(&record));
-        let (descriptor, note) = match (&record, action) {
-            (Record::Evidence(it), CustodyAction::EvidenceUpdated) => {
-                (it.descriptor.as_ref(), None)
-            }
+        let (descriptor, note) = match (&record, event.action()) {
+            (Record::Evidence(it), CustodyEvent::EvidenceUpdated) => (it.descriptor.as_ref(), None),
             (Record::Note(it), _) => (None, Some(it.text.as_str())),
             _ => (None, None),
         };
         let envelope = self.envelope_of(part);
-        let entry = NewEntry::new(&envelope, self.now, action, parameters);
+        let entry = NewEntry::new(&envelope, self.now, event, parameters);
         let entry = NewEntry { evidence_id, record: Some(name), descriptor, note, ..entry };
         let log_index = custody::enter(kv, &entry);
         self.save_entered(kv, record, log_index)
@@ -165,14 +163,14 @@ impl<'a> CommandContext<'a> {
     pub(crate) fn enter(
         &self,
         kv: &mut impl Kv,
-        action: CustodyAction,
+        event: CustodyEvent,
         evidence_id: Option<EvidenceId>,
         record: Option<RecordName>,
         parameters: Parameters,
         part: u32,
     ) -> LogIndex {
         let envelope = self.envelope_of(part);
-        let entry = NewEntry::new(&envelope, self.now, action, parameters);
+        let entry = NewEntry::new(&envelope, self.now, event, parameters);
         custody::enter(kv, &NewEntry { evidence_id, record, ..entry })
     }
 
@@ -180,14 +178,14 @@ impl<'a> CommandContext<'a> {
     pub(crate) fn publish(
         &self,
         kv: &mut impl Kv,
-        action: CustodyAction,
+        event: CustodyEvent,
         record: RecordName,
         parameters: Parameters,
         subject: Subject,
         part: u32,
     ) -> LogIndex {
         let envelope = self.envelope_of(part);
-        let entry = NewEntry::new(&envelope, self.now, action, parameters);
+        let entry = NewEntry::new(&envelope, self.now, event, parameters);
         custody::append(kv, &NewEntry { record: Some(record), ..entry }, |_| subject)
     }
 

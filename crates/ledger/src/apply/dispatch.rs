@@ -4,9 +4,9 @@
 use std::{cell::Cell, ops::Deref};
 
 use custos_core::{
-    CustodyAction, ErrorKind, EvidenceId, Parameters, Rejection, RejectionCode,
+    CustodyEvent, ErrorKind, EvidenceId, Parameters, Rejection, RejectionCode,
     records::{
-        AnyCommand, ClusterMode, Record, RecordKind, RecordName,
+        ClusterMode, Record, RecordKind, RecordName, RecordsCommand,
         rules::{Approval, Subject},
     },
 };
@@ -52,11 +52,11 @@ pub(crate) use handlers;
 
 macro_rules! declared {
     ($($name:ident($permission:ident) $fields:tt)+) => {
-        fn permission_of(command: &AnyCommand) -> Permission {
-            match command { $(AnyCommand::$name(_) => Permission::$permission),+ }
+        fn permission_of(command: &RecordsCommand) -> Permission {
+            match command { $(RecordsCommand::$name(_) => Permission::$permission),+ }
         }
 
-        impl Handler for AnyCommand {
+        impl Handler for RecordsCommand {
             fn handle(
                 &self,
                 kv: &mut impl Kv,
@@ -70,12 +70,12 @@ macro_rules! declared {
 }
 custos_core::with_commands!(declared);
 
-/// The context of a command on records, with its declared permission and custody action.
+/// The context of a command on records, with its declared permission and custody event.
 pub(crate) struct RecordsContext<'a> {
     common: &'a CommandContext<'a>,
     permission: Permission,
     is_permitted: Cell<bool>,
-    pub(crate) action: CustodyAction,
+    pub(crate) event: CustodyEvent,
 }
 
 impl<'a> Deref for RecordsContext<'a> {
@@ -87,9 +87,9 @@ impl<'a> Deref for RecordsContext<'a> {
 }
 
 impl<'a> RecordsContext<'a> {
-    fn new(common: &'a CommandContext<'a>, command: &AnyCommand) -> Self {
-        let (permission, action) = (permission_of(command), command.rules().action);
-        Self { common, permission, is_permitted: Cell::new(false), action }
+    fn new(common: &'a CommandContext<'a>, command: &RecordsCommand) -> Self {
+        let (permission, event) = (permission_of(command), command.rules().event);
+        Self { common, permission, is_permitted: Cell::new(false), event }
     }
 
     /// Checks the declared permission. Every handler calls this, because only it knows the unit.
@@ -108,14 +108,14 @@ impl<'a> RecordsContext<'a> {
         self.is_permitted.set(true);
     }
 
-    /// Enters the command in the custody log with its declared action, and saves the changed record.
+    /// Enters the command in the custody log with its declared event, and saves the changed record.
     pub(crate) fn save(
         &self,
         kv: &mut impl Kv,
         parameters: Parameters,
         record: Record,
     ) -> Result<Outcome, Rejection> {
-        self.save_as(kv, self.action, parameters, record)
+        self.save_as(kv, self.event, parameters, record)
     }
 }
 
@@ -124,7 +124,7 @@ pub(crate) fn dispatch(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     clock: &mut Clock,
-    command: &AnyCommand,
+    command: &RecordsCommand,
 ) -> Result<Outcome, Rejection> {
     let context = RecordsContext::new(context, command);
     let outcome = command.handle(kv, &context, clock)?;
@@ -139,7 +139,7 @@ pub(crate) fn execute(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     clock: &mut Clock,
-    command: &AnyCommand,
+    command: &RecordsCommand,
 ) -> Result<Outcome, Rejection> {
     if command.rules().approval != Approval::None && cluster::mode(kv) == ClusterMode::Production {
         return changes::propose(kv, &RecordsContext::new(context, command), clock, command);
@@ -159,7 +159,7 @@ pub(crate) fn execute(
 
 /// Returns the name and the subject of a command, for the entry that records its rejection.
 pub(crate) fn attempted(
-    command: &AnyCommand,
+    command: &RecordsCommand,
 ) -> (&'static str, Option<EvidenceId>, Option<RecordName>) {
     let Subject { evidence, record, .. } = command.rules().subject;
     // An invalid ID must not become part of a key.

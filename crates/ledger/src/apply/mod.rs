@@ -13,7 +13,7 @@ pub(crate) mod repeat;
 pub(crate) mod restore;
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, NodeRecord, ParameterKey, Parameters, Rejection,
+    Actor, CustodyEvent, EvidenceId, NodeRecord, ParameterKey, Parameters, Rejection,
     RejectionCode, Rule, Timestamp, UploadSession, records::RecordName,
 };
 use sha2::{Digest, Sha256};
@@ -359,6 +359,6 @@ fn enter_rejection(
         .with(ParameterKey::Code, rejection.code)
         .with(ParameterKey::Rule, rejection.rule)
         .with_all(ParameterKey::Count, Some(count).filter(|it| *it > 1));
-    let entry = NewEntry::new(envelope, now, CustodyAction::Rejected, parameters);
+    let entry = NewEntry::new(envelope, now, CustodyEvent::Rejected, parameters);
     custody::enter(kv, &NewEntry { evidence_id, record, ..entry });
 }

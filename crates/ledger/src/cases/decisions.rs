@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
-    CustodyAction, EvidenceId, LogIndex, Stage,
+    CustodyEvent, EvidenceId, LogIndex, Stage,
     records::{
         Case, EvidenceMetadata, LegalOpinion, MissingItem, Record, RecordKind, RecordsPolicy,
         Requirement,
@@ -30,8 +30,7 @@ pub(super) fn new_decision(
 ) -> Option<MissingItem> {
     case.legal_review.as_ref().filter(|it| it.opinion == LegalOpinion::Lawful)?;
     let history = revisions::history(kv, RecordKind::Case, &case.id, 0, usize::MAX);
-    let is_review =
-        |index| custody::leaf_at(kv, index).action == CustodyAction::LegalReviewRecorded;
+    let is_review = |index| custody::leaf_at(kv, index).action == CustodyEvent::LegalReviewRecorded;
     let since = &history[history.iter().rposition(|it| is_review(it.log_index))?..];
     let stages = since.iter().filter_map(|it| match &it.record {
         Record::Case(it) => Some(it.stage),

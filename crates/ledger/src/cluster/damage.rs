@@ -1,7 +1,7 @@
 //! Reports of damaged and of repaired shards.
 
 use custos_core::{
-    CustodyAction, DiskId, DiskState, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    CustodyEvent, DiskId, DiskState, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     ShardDamage, ShardKey, Timestamp,
 };
 
@@ -34,7 +34,7 @@ pub(crate) fn report(
     let parameters = shard_parameters(disk_id, &found.key)
         .with(ParameterKey::Name, &disk.name)
         .with(ParameterKey::Reason, &found.what);
-    let entry = NewEntry::new(envelope, now, CustodyAction::DamageFound, parameters);
+    let entry = NewEntry::new(envelope, now, CustodyEvent::DamageFound, parameters);
     let evidence_id = Some(found.key.evidence_id);
     let log_index = custody::enter(kv, &NewEntry { evidence_id, ..entry });
     let record = DamageRecord { disk_id, damage: found.clone(), reported_at: now, log_index };
@@ -55,7 +55,7 @@ pub(crate) fn report_repair(
         return Ok(Outcome::DamageNoted);
     };
     let parameters = shard_parameters(disk_id, key).with(ParameterKey::LogIndex, record.log_index);
-    let entry = NewEntry::new(envelope, now, CustodyAction::DamageRepaired, parameters);
+    let entry = NewEntry::new(envelope, now, CustodyEvent::DamageRepaired, parameters);
     custody::enter(kv, &NewEntry { evidence_id: Some(key.evidence_id), ..entry });
     damage::remove(kv, disk_id, key);
     Ok(Outcome::DamageNoted)

@@ -1,7 +1,7 @@
 //! Commands on the cluster as a whole.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
+    CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{Record, RecordKind, RecordName, RecordsPolicy},
 };
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
@@ -53,7 +53,7 @@ pub(crate) fn init_cluster(
     }
     let parameters = Parameters::default().with(ParameterKey::Origin, origin);
     let record = RecordName { kind: RecordKind::Policy, id: RecordsPolicy::ID.to_owned() };
-    let entry = NewEntry::new(envelope, now, CustodyAction::Genesis, parameters);
+    let entry = NewEntry::new(envelope, now, CustodyEvent::Genesis, parameters);
     let subject = Subject::Genesis { origin: origin.to_owned(), policy: policy.clone() };
     let index = custody::append(kv, &NewEntry { record: Some(record), ..entry }, |_| subject);
     let by = custody::actor_name(&envelope.actor);

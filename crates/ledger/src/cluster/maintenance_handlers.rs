@@ -234,7 +234,7 @@ fn rotate(
         .with(ParameterKey::KeyId, wanted)
         .with(ParameterKey::Reason, reason);
     KekState::load(kv).push(kv, Kek { key, since: context.now });
-    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.event, None, None, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 

@@ -1,7 +1,7 @@
 //! What all commands on nodes, disks, placement groups, damage and ledger members share.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, LogIndex, NodeId, ParameterKey, Parameters, Rejection,
+    Actor, CustodyEvent, EvidenceId, LogIndex, NodeId, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule, Timestamp,
 };
 
@@ -68,7 +68,7 @@ pub(crate) fn enter_change(
     mut parameters: Parameters,
 ) -> LogIndex {
     parameters.0.insert(0, (ParameterKey::Command, command.to_owned()));
-    custody::enter(kv, &NewEntry::new(envelope, now, CustodyAction::ClusterChanged, parameters))
+    custody::enter(kv, &NewEntry::new(envelope, now, CustodyEvent::ClusterChanged, parameters))
 }
 
 /// Enters a call that a node has rejected in the custody log (invariant I4).
@@ -88,7 +88,7 @@ pub(crate) fn record_rejection(
         .with(ParameterKey::Caller, caller)
         .with(ParameterKey::Code, RejectionCode::PermissionDenied)
         .with(ParameterKey::Rule, Rule::I8);
-    let entry = NewEntry::new(envelope, now, CustodyAction::Rejected, parameters);
+    let entry = NewEntry::new(envelope, now, CustodyEvent::Rejected, parameters);
     let log_index = custody::enter(kv, &NewEntry { evidence_id, ..entry });
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }

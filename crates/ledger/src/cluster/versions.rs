@@ -2,7 +2,7 @@
 //! at a command that it does not know, so a gateway sends none that is newer than its cluster.
 
 use custos_core::{
-    records::{AnyCommand, Setting},
+    records::{RecordsCommand, Setting},
     redaction::RedactionStep,
 };
 
@@ -42,16 +42,12 @@ fn derived_protocol(command: &DerivedCommand) -> u32 {
     }
 }
 
-fn records_protocol(command: &AnyCommand) -> u32 {
+fn records_protocol(command: &RecordsCommand) -> u32 {
     match command {
-        AnyCommand::UpdatePolicySettings(it) => {
+        RecordsCommand::UpdatePolicySettings(it) => {
             it.settings.iter().map(|(name, _)| setting_protocol(name)).fold(PROTOCOL_2, u32::max)
         }
-        AnyCommand::IncludeNotes(_)
-        | AnyCommand::AttributeEvidence(_)
-        | AnyCommand::RejectAttribution(_) => PROTOCOL_3,
-        _ if command.of_first_release().is_none() => PROTOCOL_2,
-        _ => 1,
+        _ => command.rules().protocol,
     }
 }
 

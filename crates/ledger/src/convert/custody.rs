@@ -1,21 +1,24 @@
 //! Codes of the custody log.
 
-use custos_core::{CustodyAction, ParameterKey};
+use custos_core::{CustodyEvent, ParameterKey};
 use custos_wire::{FieldError, ProtoField};
 
 use crate::proto;
 
-stored_enum!(CustodyAction => {
-    Genesis, UploadOpened, Sealed, UploadAborted, Viewed, Rejected, ClusterChanged, DamageFound,
-    DamageRepaired, DirectoryChanged, PolicySet, ClockConfirmed, CaseOpened, CaseChanged, CaseClosed,
-    CaseArchived, CaseReopened, Assigned, Noted, EvidenceUpdated, Related, Classified, RetentionExtended,
-    CopyRegistered, HoldPlaced, HoldReleaseRequested, HoldReleased, GrantRequested, GrantApproved,
-    GrantDenied, GrantRevoked, Copied, TakenOut, DispositionProposed, DispositionApproved,
-    DispositionCancelled, DispositionExecuted, Destroyed, WatchOpened, SignedIn, SignedOut,
-    LinkCreated, LinkRevoked, LegalReviewRecorded, SampleOrdered, SampleDrawn, Reviewed,
-    FindingOpened, FindingAnswered, FindingEscalated, FindingClosed, RecordsExported, ReadBack,
-    ChangeProposed, ChangeApproved, ChangeRejected,
-});
+impl From<CustodyEvent> for proto::CustodyAction {
+    fn from(event: CustodyEvent) -> Self {
+        Self::try_from(event.action() as i32 + 1).expect("each action has its number")
+    }
+}
+
+impl TryFrom<proto::CustodyAction> for CustodyEvent {
+    type Error = FieldError;
+
+    fn try_from(stored: proto::CustodyAction) -> Result<Self, FieldError> {
+        let found = (stored as usize).checked_sub(1).and_then(|at| Self::ACTIONS.get(at));
+        found.copied().ok_or_else(FieldError::required)
+    }
+}
 
 stored_enum!(ParameterKey => {
     Command, Code, Rule, Reason, Purpose, Case, PreviousCase, CaseType, Stage, PreviousStage,

@@ -1,10 +1,6 @@
 //! Queries, as processes of the cluster send them to each other.
 
-use custos_core::{
-    DiskId, ShardKey,
-    search::{RefinedSearch, Search},
-    statistics::ListAnyCounted,
-};
+use custos_core::{DiskId, ShardKey, search::Search, statistics::ListCounted};
 use custos_wire::{FieldError, ProtoField, proto_message};
 use prost::Message;
 
@@ -24,18 +20,22 @@ proto_message!(ListEvidence => EvidenceListing {
 proto_message!(ListEntries => EntryListing { from, limit, evidence_id, record });
 proto_message!(ListDamage => DamageListing { after, limit });
 proto_message!(ListChanges => ChangeListing { feed, position });
-proto_message!(Search => internal::Search { oldest_first, after, limit } required { filter } header { refinement });
-proto_message!(ListAnyCounted => internal::CountedListing { figure, after, limit } required { filter });
+proto_message!(ListCounted => internal::CountedListing { figure, after, limit } required { filter });
 
-impl ProtoField<internal::Search> for RefinedSearch {
+impl ProtoField<internal::Search> for Search {
     fn to_proto(&self) -> internal::Search {
-        let refinement = (!self.refinement.is_empty()).then(|| self.refinement.to_proto());
-        internal::Search { refinement, ..self.search.to_proto() }
+        let (filter, refinement) = self.filter.to_proto();
+        let (after, limit) = (self.after.to_proto(), self.limit.to_proto());
+        internal::Search { filter, refinement, oldest_first: self.oldest_first, after, limit }
     }
 
-    fn from_proto(mut sent: internal::Search) -> Result<Self, FieldError> {
-        let refinement = field("refinement", sent.refinement.take().unwrap_or_default())?;
-        Ok(Self { refinement, search: Search::from_proto(sent)? })
+    fn from_proto(sent: internal::Search) -> Result<Self, FieldError> {
+        Ok(Self {
+            filter: ProtoField::from_proto((sent.filter, sent.refinement))?,
+            oldest_first: sent.oldest_first,
+            after: field("after", sent.after)?,
+            limit: field("limit", sent.limit)?,
+        })
     }
 }
 

@@ -1,8 +1,8 @@
 //! Commands, queries and responses on records. `custos-wire` converts the public messages in them.
 
 use custos_core::records::{
-    AnyCommand, ClockQuery, CompleteDestruction, HistoryPage, ListPage, RecordInspection,
-    RecordName, RecordPage, RecordsQuery, RecordsResponse, SigningQuery,
+    ClockQuery, CompleteDestruction, HistoryPage, ListPage, RecordInspection, RecordName,
+    RecordPage, RecordsCommand, RecordsQuery, RecordsResponse, SigningQuery,
 };
 use custos_wire::{proto_message, proto_oneof};
 
@@ -13,7 +13,7 @@ proto_message!(RecordInspection => proto::RecordInspection { evidence, view, pro
 
 macro_rules! stored_commands {
     ($($name:ident $permission:tt $fields:tt)+) => {
-        proto_oneof!(AnyCommand => proto::records_command::Command { $($name),+ });
+        proto_oneof!(RecordsCommand => proto::records_command::Command { $($name),+ });
     };
 }
 custos_core::with_commands!(stored_commands);

@@ -1,11 +1,11 @@
 //! Queries on the standing of grants.
 
-use custos_core::records::AnyCommand;
+use custos_core::records::RecordsCommand;
 use custos_wire::{FieldError, ProtoField, proto_message, proto_oneof};
 
 use super::{field, required};
 use crate::{
-    proto::{RecordsCommand, internal},
+    proto::{self, internal},
     standing::{
         Consequences, GetConsequences, GivenUp, JudgeGrants, NamedGrants, Obstacle, Selection,
         Standing, WaitingGrants,
@@ -38,7 +38,7 @@ impl ProtoField<String> for Obstacle {
 
 impl ProtoField<internal::ConsequencesQuery> for GetConsequences {
     fn to_proto(&self) -> internal::ConsequencesQuery {
-        let sent = |it: &AnyCommand| RecordsCommand {
+        let sent = |it: &RecordsCommand| proto::RecordsCommand {
             command: Some(it.to_proto()),
             expected_revision: None,
         };

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use custos_core::{CustodyAction, EvidenceId, LogIndex, ParameterKey};
+use custos_core::{CustodyEvent, EvidenceId, LogIndex, ParameterKey};
 use custos_verify::entry::HISTORY_ENTRIES_MAX;
 
 use crate::{
@@ -78,10 +78,10 @@ fn cases_of(kv: &impl KvRead, id: EvidenceId) -> BTreeSet<String> {
     let (mut assigned, mut uploaded) = (BTreeSet::new(), None);
     for index in custody_log::indexes_of(kv, id, LogIndex(0), HISTORY_ENTRIES_MAX) {
         match custody::leaf_at(kv, index).action {
-            CustodyAction::Sealed => {
+            CustodyEvent::Sealed => {
                 uploaded = custody::private_at(kv, index).and_then(|it| it.descriptor()?.case);
             }
-            CustodyAction::Assigned => {
+            CustodyEvent::Assigned => {
                 let entry = custody::entry_at(kv, index).expect("the log has no gaps");
                 let is_case = |key| matches!(key, ParameterKey::Case | ParameterKey::PreviousCase);
                 let cases = entry.parameters.0.into_iter().filter(|(key, _)| is_case(*key));

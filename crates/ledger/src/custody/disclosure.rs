@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    CustodyAction, CustodyEntry, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
+    CustodyEntry, CustodyEvent, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Rule,
     records::{Grant, GrantScope, GrantState, IncludeNotes, Note, Record, RecordKind, RecordName},
 };
@@ -31,7 +31,6 @@ handlers! {
 
 /// Most notes that one grant includes.
 pub(super) const NOTES_MAX: usize = 500;
-const INCLUDE_NOTES: &str = "include_notes";
 
 /// What the package of one copy may show.
 pub(super) struct Disclosure {
@@ -50,13 +49,15 @@ impl Disclosure {
 
     pub(super) fn allows(&self, kv: &impl KvRead, entry: &CustodyEntry) -> bool {
         match (entry.action, entry.record.as_deref().and_then(|it| it.strip_prefix("grant/"))) {
-            (CustodyAction::Noted, _) => self.notes.contains(&entry.index),
+            (CustodyEvent::Noted, _) => self.notes.contains(&entry.index),
             // A copy for a court has no external party, but its purpose names the court.
             (_, Some(other)) if other != self.grant => find_grant(kv, other)
                 .is_none_or(|it| it.external_party.is_none() && it.scope == GrantScope::View),
             // The reasons for returning or giving up a redaction are about another handover too.
-            (CustodyAction::Related, _) => values(entry, ParameterKey::Command)
-                .all(|it| !matches!(it, "return_redaction" | "cancel_redaction")),
+            (CustodyEvent::Related, _) => !matches!(
+                entry.event(),
+                CustodyEvent::RedactedCopyReturned | CustodyEvent::RedactionCancelled
+            ),
             _ => true,
         }
     }
@@ -71,18 +72,17 @@ pub(super) fn included_notes(kv: &impl KvRead, grant: &str, end: LogIndex) -> BT
     let path = format!("grant/{grant}");
     let last = custody_log::indexes_of_record(kv, &path, LogIndex(0), HISTORY_ENTRIES_MAX)
         .into_iter()
-        .rfind(|it| *it < end && custody::leaf_at(kv, *it).action == CustodyAction::GrantApproved);
+        .rfind(|it| *it < end && custody::leaf_at(kv, *it).action == CustodyEvent::GrantApproved);
     let choice = last
         .and_then(|it| custody::entry_at(kv, it))
-        .filter(|it| values(it, ParameterKey::Command).eq([INCLUDE_NOTES]));
+        .filter(|it| it.event() == CustodyEvent::NotesChosen);
     let indexes = choice.iter().flat_map(|it| values(it, ParameterKey::LogIndex));
     indexes.filter_map(|it| it.parse().ok().map(LogIndex)).collect()
 }
 
 /// Returns the note that an entry has added.
 pub(super) fn note_at(kv: &impl KvRead, index: LogIndex) -> Option<Note> {
-    let path =
-        custody::entry_at(kv, index).filter(|it| it.action == CustodyAction::Noted)?.record?;
+    let path = custody::entry_at(kv, index).filter(|it| it.action == CustodyEvent::Noted)?.record?;
     match revisions::load(kv, RecordKind::Note, path.strip_prefix("note/")?)?.record {
         Record::Note(note) => Some(note),
         _ => None,
@@ -129,10 +129,9 @@ fn include_notes(
         }
     }
     let parameters = Parameters::default()
-        .with(ParameterKey::Command, INCLUDE_NOTES)
         .with(ParameterKey::Count, notes.len())
         .with_all(ParameterKey::LogIndex, notes);
     let name = Some(RecordName { kind: RecordKind::Grant, id: grant.id });
-    let log_index = context.enter(kv, context.action, only(&grant.evidence), name, parameters, 0);
+    let log_index = context.enter(kv, context.event, only(&grant.evidence), name, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }

@@ -2,7 +2,7 @@
 //! described by the custody log.
 
 use custos_core::{
-    CustodyAction, EvidenceId, LogIndex, ParameterKey, Rejection, Role, Rule,
+    CustodyEvent, EvidenceId, LogIndex, ParameterKey, Rejection, Role, Rule,
     records::{Record, RecordKind},
 };
 use custos_verify::entry::HISTORY_ENTRIES_MAX;
@@ -69,7 +69,7 @@ fn describe(kv: &impl KvRead, evidence: EvidenceId) -> Option<DisposedItem> {
 /// Returns the case of the last assignment.
 fn assigned_case(kv: &impl KvRead, id: EvidenceId, seal: LogIndex) -> Option<String> {
     let mut indexes = custody_log::indexes_of(kv, id, seal, HISTORY_ENTRIES_MAX).into_iter();
-    let last = indexes.rfind(|it| custody::leaf_at(kv, *it).action == CustodyAction::Assigned)?;
+    let last = indexes.rfind(|it| custody::leaf_at(kv, *it).action == CustodyEvent::Assigned)?;
     let mut parameters = custody::entry_at(kv, last)?.parameters.0.into_iter();
     parameters.find(|(key, _)| *key == ParameterKey::Case).map(|(_, case)| case)
 }

@@ -1,6 +1,6 @@
 use custos_core::{
-    Actor, Blake3Hash, CustodyAction, CustodyEntry, Descriptor, EvidenceId, Parameters, Sha256Hash,
-    Timestamp,
+    Actor, Blake3Hash, CustodyEntry, CustodyEvent, Descriptor, EvidenceId, ParameterKey,
+    Parameters, Sha256Hash, Timestamp,
     records::{RecordKind, RecordName},
 };
 use custos_verify::entry::{Content, private_commitment};
@@ -24,7 +24,7 @@ pub(crate) struct NewEntry<'a> {
     pub(crate) envelope: &'a Envelope,
     /// Cluster time.
     pub(crate) time: Timestamp,
-    pub(crate) action: CustodyAction,
+    pub(crate) event: CustodyEvent,
     /// The evidence item that the entry is about.
     pub(crate) evidence_id: Option<EvidenceId>,
     /// The record that the entry is about.
@@ -41,11 +41,11 @@ impl<'a> NewEntry<'a> {
     pub(crate) fn new(
         envelope: &'a Envelope,
         time: Timestamp,
-        action: CustodyAction,
+        event: CustodyEvent,
         parameters: Parameters,
     ) -> Self {
         let (evidence_id, record, descriptor, note) = (None, None, None, None);
-        Self { envelope, time, action, evidence_id, record, parameters, descriptor, note }
+        Self { envelope, time, event, evidence_id, record, parameters, descriptor, note }
     }
 }
 
@@ -57,8 +57,9 @@ impl PrivatePart {
     pub(super) fn of(entry: &NewEntry<'_>, last: Parameters) -> Self {
         let mut actor: proto::Actor = entry.envelope.actor.to_proto();
         actor.name = one_line(&actor.name, ACTOR_NAME_BYTES_MAX);
-        let mut parameters: Vec<proto::Parameter> =
-            entry.parameters.0.iter().chain(&last.0).map(ProtoField::to_proto).collect();
+        let first = Parameters::default().with_all(ParameterKey::Command, entry.event.command());
+        let all = first.0.iter().chain(&entry.parameters.0).chain(&last.0);
+        let mut parameters: Vec<proto::Parameter> = all.map(ProtoField::to_proto).collect();
         for parameter in &mut parameters {
             parameter.value = one_line(&parameter.value, VALUE_BYTES_MAX);
         }
@@ -74,7 +75,7 @@ impl PrivatePart {
                 .envelope
                 .signature
                 .clone()
-                .filter(|_| entry.action != CustodyAction::Rejected),
+                .filter(|_| entry.event != CustodyEvent::Rejected),
         };
         // Nor the salt of the envelope, from which those of its other entries follow.
         let salt = Sha256::new().chain_update([9]).chain_update(entry.envelope.entry_salt);

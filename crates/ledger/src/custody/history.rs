@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    CustodyAction, EvidenceRecord, LogIndex,
+    CustodyEvent, EvidenceRecord, LogIndex,
     records::{RecordKind, RecordsPolicy},
 };
 use custos_verify::entry::{HISTORY_ENTRIES_MAX, HistoryDigest};
@@ -67,7 +67,7 @@ fn compared(
         // A grant or a disposition also has entries about its other evidence.
         let is_about_it = |index: &LogIndex| {
             let leaf = custody::leaf_at(kv, *index);
-            leaf.action != CustodyAction::RecordsExported
+            leaf.action != CustodyEvent::RecordsExported
                 && (path.starts_with("relation/") || leaf.evidence_id.is_none())
         };
         history.extend(found.into_iter().filter(is_about_it));

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
-    CustodyAction, CustodyEntry, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
+    CustodyEntry, CustodyEvent, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Rule, Timestamp,
     limits::VIEW_PURPOSE_BYTES_MAX,
     records::{CreateExport, GrantScope, RecordKind, RecordName},
@@ -90,7 +90,7 @@ fn create(
     };
     let parameters = inventory.parameters().with_all(ParameterKey::Purpose, purpose);
     let name = RecordName { kind: RecordKind::Case, id: case.clone() };
-    let log_index = context.enter(kv, context.action, None, Some(name), parameters, 0);
+    let log_index = context.enter(kv, context.event, None, Some(name), parameters, 0);
     inventories::save_digest(kv, log_index, digest(kv, case));
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }
@@ -265,7 +265,7 @@ pub(crate) fn check_reader(
     reader: &Reader<'_>,
     entry: &CustodyEntry,
 ) -> Result<(), Rejection> {
-    if entry.action != CustodyAction::RecordsExported {
+    if entry.action != CustodyEvent::RecordsExported {
         return Ok(());
     }
     let is_item = |key| matches!(key, ParameterKey::Evidence | ParameterKey::Missing);

@@ -1,5 +1,5 @@
 use custos_core::{
-    CustodyAction, EvidenceId, LogIndex, Timestamp,
+    CustodyEvent, EvidenceId, LogIndex, Timestamp,
     records::{RecordsPolicy, SampleDesign},
 };
 use custos_wire::{FieldError, ProtoField, proto_message};
@@ -23,7 +23,7 @@ pub struct CustodyLeaf {
     /// Cluster time.
     pub time: Timestamp,
     /// Recorded action.
-    pub action: CustodyAction,
+    pub action: CustodyEvent,
     /// The evidence item that the entry is about.
     pub evidence_id: Option<EvidenceId>,
     /// The record that the entry is about, as kind and ID: `hold/H1`. Absent for cases and persons.
@@ -40,22 +40,22 @@ pub struct CustodyLeaf {
 pub enum Subject {
     /// No further content.
     None,
-    /// For [`CustodyAction::Genesis`].
+    /// For [`CustodyEvent::Genesis`].
     Genesis {
         /// Origin line of the log.
         origin: String,
         /// Revision 1 of the policy.
         policy: RecordsPolicy,
     },
-    /// For [`CustodyAction::Sealed`].
+    /// For [`CustodyEvent::Sealed`].
     Sealed(SealedSubject),
-    /// For [`CustodyAction::SampleOrdered`].
+    /// For [`CustodyEvent::SampleOrdered`].
     SampleOrdered(SampleDesign),
-    /// For [`CustodyAction::SampleDrawn`]: at least one item.
+    /// For [`CustodyEvent::SampleDrawn`]: at least one item.
     SampleDrawn(Vec<EvidenceId>),
-    /// For [`CustodyAction::Copied`] and [`CustodyAction::TakenOut`], unless the history is too long.
+    /// For [`CustodyEvent::Copied`] and [`CustodyEvent::TakenOut`], unless the history is too long.
     History(HistorySubject),
-    /// For [`CustodyAction::ReadBack`]: the number of chunks.
+    /// For [`CustodyEvent::ReadBack`]: the number of chunks.
     ReadBack(u32),
 }
 
@@ -159,8 +159,8 @@ impl CustodyLeaf {
 }
 
 fn leaf_of(stored: proto::CustodyLeaf) -> Result<CustodyLeaf, FieldError> {
-    use CustodyAction as A;
-    let action: Result<CustodyAction, FieldError> = stored.action().try_into();
+    use CustodyEvent as A;
+    let action: Result<CustodyEvent, FieldError> = stored.action().try_into();
     let action = action.map_err(|error| error.in_field("action"))?;
     let drawn = Some(stored.drawn).filter(|it| !it.is_empty());
     let subject = match (action, stored.genesis, stored.sealed, stored.sample_design, drawn) {

@@ -36,7 +36,7 @@ pub(crate) fn append(
     let leaf = CustodyLeaf {
         index,
         time: clock.and_then(|it| it.log_time_ahead()).unwrap_or(entry.time),
-        action: entry.action,
+        action: entry.event.action(),
         evidence_id,
         record: entry.record.as_ref().filter(is_public).map(record_path),
         subject: subject(&private),
@@ -58,8 +58,8 @@ fn subject_of(
     entry: &NewEntry<'_>,
     id: custos_core::EvidenceId,
 ) -> custos_core::EvidenceId {
-    use custos_core::CustodyAction::{LinkRevoked, Rejected};
-    let is_about_access = matches!(entry.action, LinkRevoked | Rejected)
+    use custos_core::CustodyEvent::{LinkRevoked, Rejected};
+    let is_about_access = matches!(entry.event, LinkRevoked | Rejected)
         || entry.record.as_ref().is_some_and(|it| it.kind == RecordKind::Grant);
     if is_about_access { crate::stored::derived::original_of(kv, id) } else { id }
 }

@@ -2,7 +2,7 @@
 //! hashes and the public part of its seal (rules R19, R27).
 
 use custos_core::{
-    CustodyAction, EvidenceId, LogIndex, ParameterKey, Rejection, RejectionCode, Rule,
+    CustodyEvent, EvidenceId, LogIndex, ParameterKey, Rejection, RejectionCode, Rule,
     derived::DerivedKind,
 };
 use custos_verify::redacted::RELEASE_HEADER;
@@ -80,7 +80,7 @@ fn check_own_copy(
     file: EvidenceId,
 ) -> Result<(), Rejection> {
     let is_own = custody::entry_at(kv, index).is_some_and(|it| {
-        it.action == CustodyAction::Copied
+        it.action == CustodyEvent::Copied
             && it.actor.as_ref() == Some(&reader.name)
             && it.parameters.0.contains(&(ParameterKey::Evidence, file.to_string()))
     });

@@ -2,7 +2,7 @@
 //! evidence, but no metadata and no place in any list.
 
 use custos_core::{
-    CustodyAction, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord, LogIndex, ParameterKey,
+    CustodyEvent, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord, LogIndex, ParameterKey,
     Parameters, Rejection, RejectionCode, Rule, SealedParts, Timestamp, UploadSession,
     derived::{Derivation, DerivedFile, DerivedKind, SMALL_FILE_BYTES_MAX, TEXT_BYTES_MAX},
 };
@@ -234,7 +234,6 @@ pub(crate) fn complete(
     let (id, source) = (session.evidence_id, sealed(kv, original).expect("was checked"));
     let facts = derivation.facts.iter().map(|(name, value)| format!("{name}:{value}"));
     let parameters = Parameters::default()
-        .with(ParameterKey::Command, "seal_derived_file")
         .with(ParameterKey::Kind, derivation.kind)
         .with(ParameterKey::Evidence, id)
         .with(ParameterKey::Bytes, parts.size)
@@ -245,7 +244,7 @@ pub(crate) fn complete(
         .with_all(ParameterKey::Profile, Some(&derivation.settings).filter(|it| !it.is_empty()))
         .with_all(ParameterKey::Tag, facts);
     // Audits count each `Sealed` as evidence that only a disposition of its own may destroy.
-    let entry = NewEntry::new(envelope, now, CustodyAction::Related, parameters);
+    let entry = NewEntry::new(envelope, now, CustodyEvent::DerivedFileSealed, parameters);
     let log_index = custody::enter(kv, &NewEntry { evidence_id: Some(original), ..entry });
     let file = DerivedFile {
         id,
@@ -348,10 +347,16 @@ fn discard_upload(
     let salt = Sha256::digest([&[11][..], &context.envelope.entry_salt, id.as_bytes()].concat());
     let entry_salt = *salt.first_chunk().expect("a digest has 32 bytes");
     let envelope = Envelope { entry_salt, ..context.envelope.clone() };
-    let parameters = Parameters::default()
-        .with(ParameterKey::Command, "abort_derived_file")
-        .with(ParameterKey::Source, original_of(kv, id));
-    discard(kv, &envelope, context.now, session, parameters, None)
+    let parameters = Parameters::default().with(ParameterKey::Source, original_of(kv, id));
+    discard(
+        kv,
+        &envelope,
+        context.now,
+        session,
+        CustodyEvent::DerivedFileDiscarded,
+        parameters,
+        None,
+    )
 }
 
 pub(super) fn shards(kv: &impl KvRead, original: EvidenceId) -> Vec<Shards> {

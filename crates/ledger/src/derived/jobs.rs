@@ -1,7 +1,7 @@
 //! One job: whether the policy allows it, what its worker may read, and how an attempt ends.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, EvidenceKind, EvidenceRecord, LogIndex, ParameterKey,
+    Actor, CustodyEvent, EvidenceId, EvidenceKind, EvidenceRecord, LogIndex, ParameterKey,
     Parameters, Rejection, RejectionCode, Rule, Timestamp,
     derived::{DerivedKind, Job, JobKind, JobState, MediaWorker, ORIGINALS_MAX, TEXT_BYTES_MAX},
     media::Format,
@@ -208,7 +208,7 @@ impl Held {
             assignment: AssignmentId { original: record.evidence_id, nonce: claim.nonce },
             holder: context.envelope.actor.name.clone(),
             seconds: claim.lease_seconds,
-            log_index: enter_view(kv, context, &record, "claim_job", &job.job),
+            log_index: enter_view(kv, context, &record, CustodyEvent::ReadToDerive, &job.job),
             siblings: Vec::new(),
         };
         redaction::jobs::begin(kv, record.evidence_id, &job.job);
@@ -291,15 +291,14 @@ fn enter_view(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
     record: &EvidenceRecord,
-    command: &str,
+    event: CustodyEvent,
     job: &Job,
 ) -> LogIndex {
     let parameters = Parameters::default()
-        .with(ParameterKey::Command, command)
         .with(ParameterKey::Kind, job.kind)
         .with(ParameterKey::Node, &job.worker)
         .with(ParameterKey::Bytes, record.parts.size);
-    context.enter(kv, CustodyAction::Viewed, Some(record.evidence_id), None, parameters, 0)
+    context.enter(kv, event, Some(record.evidence_id), None, parameters, 0)
 }
 
 pub(super) fn update(
@@ -351,7 +350,7 @@ pub(super) fn add_sibling(
             && exclusion(kv, it, job.job.kind).is_none()
     });
     let Some(sibling) = sibling else { return Ok(None.into()) };
-    enter_view(kv, context, &sibling, "add_sibling", &job.job);
+    enter_view(kv, context, &sibling, CustodyEvent::ReadToRecover, &job.job);
     held.lease.siblings.push(sibling.evidence_id);
     held.renew(kv, context.now);
     Ok(Some(held.release(kv)).into())

@@ -2,7 +2,7 @@
 //! evidence of any age gets its jobs, and a cluster without workers stores none.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, LogIndex, Rejection, RejectionCode, Role, Rule, Timestamp,
+    Actor, CustodyEvent, EvidenceId, LogIndex, Rejection, RejectionCode, Role, Rule, Timestamp,
     derived::{JobKind, JobState, MediaStatus, MediaWorker, TEXT_BYTES_MAX, WORKER_PREFIX},
     records::Classification,
 };
@@ -176,7 +176,7 @@ fn offered(
 }
 
 fn scan(kv: &mut impl Kv, queue: &mut Queue) {
-    use CustodyAction::{Assigned, Classified, PolicySet, Sealed};
+    use CustodyEvent::{Assigned, Classified, PolicySet, Sealed};
     for bytes in custody_log::leaves(kv, LogIndex(queue.scanned), SCAN_ENTRIES) {
         let leaf = CustodyLeaf::decode(&bytes).expect("a stored entry decodes");
         match (leaf.action, leaf.evidence_id) {

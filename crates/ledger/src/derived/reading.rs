@@ -1,7 +1,7 @@
 //! Who learns of derived files, and who gets their keys. Every check is one of the original.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, ParameterKey,
+    Actor, CustodyEvent, EvidenceId, EvidenceRecord, EvidenceSummary, LogIndex, ParameterKey,
     Parameters, Rejection, RejectionCode, Role, Rule, Timestamp, ViewSession,
     derived::{Derivatives, DerivedFile, DerivedKind, MediaWorker, ORIGINALS_MAX},
     records::{Classification, GrantScope, RecordKind, RecordName, Setting},
@@ -153,9 +153,7 @@ pub(super) fn read(
     }
     let parameters = |files: &[DerivedFile]| {
         let found = kinds.iter().filter(|kind| files.iter().any(|it| it.derivation.kind == **kind));
-        Parameters::default()
-            .with(ParameterKey::Command, "read_derived_files")
-            .with_all(ParameterKey::Kind, found)
+        Parameters::default().with_all(ParameterKey::Kind, found)
     };
     let items: Vec<_> = files.chunk_by(|a, b| a.original == b.original).collect();
     // The history of an item shows who has read what was said in it, also in a search.
@@ -165,7 +163,7 @@ pub(super) fn read(
     let shared_entry = (!is_view).then(|| {
         let parameters = parameters(&files)
             .with_all(ParameterKey::Evidence, items.iter().map(|it| it[0].original));
-        context.enter(kv, CustodyAction::RecordsExported, None, None, parameters, 0)
+        context.enter(kv, CustodyEvent::DerivedFilesShown, None, None, parameters, 0)
     });
     let mut released = Vec::new();
     for (own, part) in items.into_iter().zip(0..) {
@@ -173,7 +171,7 @@ pub(super) fn read(
             let grant = grant.map(|id| RecordName { kind: RecordKind::Grant, id: id.to_owned() });
             context.enter(
                 kv,
-                CustodyAction::Viewed,
+                CustodyEvent::TranscriptShown,
                 Some(own[0].original),
                 grant,
                 parameters(own),

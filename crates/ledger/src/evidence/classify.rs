@@ -4,7 +4,7 @@
 
 use custos_core::{
     ParameterKey, Parameters, Rejection, RejectionCode, Rule,
-    records::{AnyCommand, Attribution, Classification, Record, RecordKind, Revision, Setting},
+    records::{Attribution, Classification, Record, RecordKind, RecordsCommand, Revision, Setting},
 };
 
 use crate::{
@@ -80,8 +80,8 @@ fn counts(kv: &impl KvRead, context: &CommandContext<'_>, request: &Attribution)
     }
     let Command::Records { command, .. } = &context.envelope.command else { return false };
     let (kind, id) = match &**command {
-        AnyCommand::ClassifyCase(it) => (RecordKind::Case, it.case.clone()),
-        AnyCommand::ClassifyEvidence(it) => (RecordKind::Evidence, it.evidence.to_string()),
+        RecordsCommand::ClassifyCase(it) => (RecordKind::Case, it.case.clone()),
+        RecordsCommand::ClassifyEvidence(it) => (RecordKind::Evidence, it.evidence.to_string()),
         _ => return false,
     };
     let has_request = |it: &&Revision| match &it.record {

@@ -93,7 +93,7 @@ fn record_failure(
         .with(ParameterKey::Reason, reason);
     // The entry names no evidence, because the evidence in the store is not damaged.
     let name = RecordName { kind, id: id.clone() };
-    let log_index = context.enter(kv, context.action, None, Some(name), parameters, 0);
+    let log_index = context.enter(kv, context.event, None, Some(name), parameters, 0);
     let (org_unit, failed) = (context.principal.org_unit.clone(), context.attribution(reason));
     medium_failures::add(kv, &medium, log_index, &MediumFailure { org_unit, failed });
     Ok(Outcome::RecordsChanged { log_index, record: None })

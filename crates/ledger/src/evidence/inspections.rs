@@ -2,7 +2,7 @@
 //! record never changes; readers get it with the properties of the last reading.
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
+    CustodyEvent, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Rule,
     media::{FileProperties, Inspection},
     records::{RecordInspection, RecordName, RecordsPolicy},
@@ -51,7 +51,7 @@ pub struct Inspections {
 impl Inspections {
     fn of(kv: &impl KvRead, record: &EvidenceRecord) -> Self {
         stored::load(kv, record.evidence_id).unwrap_or_else(|| {
-            let sealed = record.parts.media.as_deref().map(FileProperties::from);
+            let sealed = record.parts.media.as_deref().cloned();
             Self { items: vec![Inspection::new(record.seal_index, sealed)] }
         })
     }
@@ -69,8 +69,7 @@ pub(crate) fn current(kv: &impl KvRead, record: &EvidenceRecord) -> Inspection {
 
 /// Returns a record for readers. It must not be stored.
 pub(crate) fn with_current_media(kv: &impl KvRead, mut record: EvidenceRecord) -> EvidenceRecord {
-    record.parts.media =
-        current(kv, &record).properties.and_then(|it| it.media_info()).map(Box::new);
+    record.parts.media = current(kv, &record).properties.and_then(|it| it.summary()).map(Box::new);
     record
 }
 
@@ -138,12 +137,11 @@ fn record(
         return reject(RejectionCode::LimitExceeded, Rule::I10, "evidence", reason);
     }
     let parameters = Parameters::default()
-        .with(ParameterKey::Command, "reinspect")
         .with(ParameterKey::LogIndex, view)
         .with_all(ParameterKey::PreviousTime, before.properties.and_then(|it| it.captured_at))
         .with_all(ParameterKey::Time, properties.as_ref().and_then(|it| it.captured_at))
         .with_all(ParameterKey::Reason, reason.as_ref());
-    let log_index = context.enter(kv, context.action, Some(*evidence), None, parameters, 0);
+    let log_index = context.enter(kv, context.event, Some(*evidence), None, parameters, 0);
     all.items.push(Inspection::new(log_index, properties));
     stored::save(kv, *evidence, &all);
     Ok(Outcome::RecordsChanged { log_index, record: None })
@@ -157,7 +155,7 @@ fn check_view(
     view: LogIndex,
 ) -> Result<(), Rejection> {
     let is_valid = custody::entry_at(kv, view).is_some_and(|it| {
-        (it.action, it.evidence_id) == (CustodyAction::Viewed, Some(evidence))
+        (it.action, it.evidence_id) == (CustodyEvent::Viewed, Some(evidence))
             && it.actor == Some(custody::actor_name(&context.envelope.actor))
             && it.parameters.0.contains(&(ParameterKey::Purpose, REINSPECTION.to_owned()))
             && context.now <= it.time.plus_seconds(READING_SECONDS_MAX)

@@ -2,7 +2,7 @@
 //! (ADR 27).
 
 use custos_core::{
-    CustodyAction, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    CustodyEvent, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     Timestamp,
 };
 
@@ -44,10 +44,10 @@ impl Findings {
             match (leaf.action, leaf.subject) {
                 (_, Subject::ReadBack(0)) => found.failed = Some(index),
                 (_, Subject::ReadBack(_)) => found.confirmed = Some(index),
-                (action @ (CustodyAction::UploadOpened | CustodyAction::Sealed), _) => {
+                (action @ (CustodyEvent::UploadOpened | CustodyEvent::Sealed), _) => {
                     let gateway = gateway_in(kv, index);
                     found.are_writers_known =
-                        is_complete && action == CustodyAction::Sealed && gateway.is_some();
+                        is_complete && action == CustodyEvent::Sealed && gateway.is_some();
                     found.writers.extend(gateway);
                 }
                 _ => {}
@@ -85,7 +85,7 @@ pub(crate) fn add_writer(
     let found = Findings::of(kv, id);
     if !gateway.is_empty() && !found.is_full && !found.writers.iter().any(|it| it == gateway) {
         let parameters = Parameters::default().with(ParameterKey::Gateway, gateway);
-        let entry = NewEntry::new(envelope, now, CustodyAction::UploadOpened, parameters);
+        let entry = NewEntry::new(envelope, now, CustodyEvent::UploadOpened, parameters);
         custody::enter(kv, &NewEntry { evidence_id: Some(id), ..entry });
     }
 }
@@ -126,7 +126,7 @@ pub(crate) fn confirm(
         .with_all(ParameterKey::Code, (*chunks == 0).then_some(RejectionCode::HashMismatch))
         .with(ParameterKey::Count, chunks)
         .with(ParameterKey::LogIndex, log_size - 1);
-    let entry = NewEntry::new(envelope, now, CustodyAction::ReadBack, parameters);
+    let entry = NewEntry::new(envelope, now, CustodyEvent::ReadBack, parameters);
     let entry = NewEntry { evidence_id: Some(*evidence_id), ..entry };
     let log_index = custody::append(kv, &entry, |_| Subject::ReadBack(*chunks));
     Ok(Outcome::RecordsChanged { log_index, record: None })

@@ -2,7 +2,7 @@
 //! (ADR 26).
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Rule, ShardSlot,
+    CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Rule, ShardSlot,
 };
 use custos_verify::{key_set::recovery_message, note::is_signature};
 use sha2::{Digest, Sha256};
@@ -89,7 +89,7 @@ pub(crate) fn recover(
     let parameters = Parameters::default()
         .with(ParameterKey::Command, "recover_evidence")
         .with(ParameterKey::PreviousTime, session.opened_at);
-    let entry = NewEntry::new(envelope, clock.time, CustodyAction::ClusterChanged, parameters);
+    let entry = NewEntry::new(envelope, clock.time, CustodyEvent::ClusterChanged, parameters);
     custody::enter(kv, &NewEntry { evidence_id: Some(id), ..entry });
 
     let salt = Sha256::new().chain_update([10]).chain_update(envelope.entry_salt).finalize();

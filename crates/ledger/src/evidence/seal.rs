@@ -1,7 +1,7 @@
 //! Seals an upload, after which its content and its record never change (invariant I3).
 
 use custos_core::{
-    Blake3Hash, CustodyAction, Descriptor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey,
+    Blake3Hash, CustodyEvent, Descriptor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey,
     Parameters, Rejection, RejectionCode, Role, Rule, SealedParts, Sha256Hash, SignatureCheck,
     Stage, Timestamp, UploadSession,
     details::DescriptorDetails,
@@ -132,7 +132,15 @@ fn merge(
     let parameters = Parameters::default()
         .with(ParameterKey::Code, RejectionCode::AlreadyExists)
         .with_all(ParameterKey::Tag, is_newly_marked.then_some("important"));
-    discard(kv, envelope, now, session, parameters, Some(original.evidence_id));
+    discard(
+        kv,
+        envelope,
+        now,
+        session,
+        CustodyEvent::UploadAborted,
+        parameters,
+        Some(original.evidence_id),
+    );
     if session.actor.role == Role::Station {
         content_index::add_uploader(kv, original.evidence_id, &session.actor);
     }
@@ -334,7 +342,7 @@ fn enter(
     let entry = NewEntry {
         evidence_id: Some(record.evidence_id),
         descriptor: Some(&record.descriptor),
-        ..NewEntry::new(envelope, now, CustodyAction::Sealed, parameters)
+        ..NewEntry::new(envelope, now, CustodyEvent::Sealed, parameters)
     };
     let index = custody::append(kv, &entry, |private| {
         Subject::Sealed(SealedSubject {

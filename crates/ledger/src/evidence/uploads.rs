@@ -1,7 +1,7 @@
 //! Opening and aborting uploads.
 
 use custos_core::{
-    CustodyAction, Descriptor, Epoch, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
+    CustodyEvent, Descriptor, Epoch, EvidenceId, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule, Timestamp, UploadKey, UploadSession,
     limits::OPEN_UPLOADS_PER_ACTOR_MAX,
     records::{IncompleteDescriptor, RecordsPolicy},
@@ -179,7 +179,7 @@ pub(crate) fn open(
         .with(ParameterKey::PlacementGroup, requested.placement_group)
         .with_all(ParameterKey::Gateway, Some(gateway).filter(|it| !it.is_empty()));
     let entry =
-        NewEntry::new(context.envelope, context.now, CustodyAction::UploadOpened, parameters);
+        NewEntry::new(context.envelope, context.now, CustodyEvent::UploadOpened, parameters);
     let (evidence_id, descriptor) = (Some(evidence_id), Some(descriptor));
     custody::enter(kv, &NewEntry { evidence_id, descriptor, ..entry });
     let retain_until =
@@ -283,7 +283,15 @@ pub(crate) fn abort(
     };
     let parameters = Parameters::default()
         .with_all(ParameterKey::Reason, Some(reason).filter(|it| !it.is_empty()));
-    Ok(Outcome::Aborted(discard(kv, envelope, now, session, parameters, None)))
+    Ok(Outcome::Aborted(discard(
+        kv,
+        envelope,
+        now,
+        session,
+        CustodyEvent::UploadAborted,
+        parameters,
+        None,
+    )))
 }
 
 /// Ends an open upload without a seal. Returns the entry that authorizes the deletion of its shards.
@@ -292,13 +300,14 @@ pub(crate) fn discard(
     envelope: &Envelope,
     now: Timestamp,
     session: &UploadSession,
+    event: CustodyEvent,
     parameters: Parameters,
     duplicate_of: Option<EvidenceId>,
 ) -> LogIndex {
     let id = session.evidence_id;
     group_items::remove_upload(kv, session.placement_group, id);
     let parameters = parameters.with_all(ParameterKey::Evidence, duplicate_of);
-    let entry = NewEntry::new(envelope, now, CustodyAction::UploadAborted, parameters);
+    let entry = NewEntry::new(envelope, now, event, parameters);
     let abort_index = custody::enter(kv, &NewEntry { evidence_id: Some(id), ..entry });
     let actor = session.actor.clone();
     uploads::remove_open(kv, &actor);

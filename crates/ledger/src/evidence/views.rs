@@ -1,7 +1,7 @@
 //! Access to the content of evidence, with or without a grant (rules R18, R19, R20, R23).
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
+    CustodyEvent, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule, Timestamp, ViewSession,
     derived::DerivedKind,
     feed::Feed,
@@ -139,9 +139,9 @@ impl Access {
             .with_all(ParameterKey::LogIndex, inventory)
             .with_all(ParameterKey::Purpose, purpose);
         let action = match request.scope {
-            GrantScope::View => CustodyAction::Viewed,
-            GrantScope::Copy => CustodyAction::Copied,
-            GrantScope::Original => CustodyAction::TakenOut,
+            GrantScope::View => CustodyEvent::Viewed,
+            GrantScope::Copy => CustodyEvent::Copied,
+            GrantScope::Original => CustodyEvent::TakenOut,
         };
         let grant = request.grant.clone().map(|id| RecordName { kind: RecordKind::Grant, id });
         let entry = NewEntry::new(context.envelope, context.now, action, parameters);
@@ -219,7 +219,7 @@ pub(crate) fn record_watch(
     context.principal.check(kv, Permission::Watch, None)?;
     let parameters =
         Parameters::default().with(ParameterKey::Kind, feed).with_all(ParameterKey::LogIndex, from);
-    let log_index = context.enter(kv, CustodyAction::WatchOpened, None, None, parameters, 0);
+    let log_index = context.enter(kv, CustodyEvent::WatchOpened, None, None, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }
 

@@ -2,7 +2,7 @@
 //! requests it, and the same command of another person approves it.
 
 use custos_core::{
-    Actor, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
+    Actor, CustodyEvent, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule,
     filing::{AttributionDecision, AttributionReport, PendingAttribution},
     records::{
@@ -73,10 +73,10 @@ fn attribute(
     let person = item.known_person(kv, context, person)?;
     let Some(pending) = item.state.pending.take() else {
         item.check_request(&person)?;
-        let parameters = entry_of("request_attribution").with(ParameterKey::Person, &person.id);
+        let parameters = Parameters::default().with(ParameterKey::Person, &person.id);
         item.state.pending =
             Some(PendingAttribution { person: person.id, requested: context.attribution(reason) });
-        return item.save(kv, context, parameters, reason);
+        return item.save(kv, context, CustodyEvent::AttributionRequested, parameters, reason);
     };
     if pending.person != person.id {
         let reason = format!(
@@ -103,10 +103,10 @@ fn attribute(
     };
     item.correct_descriptor(&decision)?;
     item.select_rules(kv, context);
-    let parameters = describe(&decision);
+    let (event, parameters) = describe(&decision);
     item.state.has_conflict = false;
     item.state.decisions.push(decision);
-    let outcome = item.save(kv, context, parameters, reason)?;
+    let outcome = item.save(kv, context, event, parameters, reason)?;
     matching::reconsider(
         kv,
         Occasion { envelope: context.envelope, now: context.now },
@@ -125,25 +125,22 @@ fn reject_request(
         let reason = "has no request that waits for a second person";
         return reject(RejectionCode::NoChange, Rule::R26, "attribution", reason);
     };
-    let parameters = entry_of("reject_attribution")
+    let parameters = Parameters::default()
         .with(ParameterKey::Person, pending.person)
         .with(ParameterKey::RequestedBy, pending.requested.actor);
-    item.save(kv, context, parameters, reason)
+    item.save(kv, context, context.event, parameters, reason)
 }
 
-fn entry_of(command: &str) -> Parameters {
-    Parameters::default().with(ParameterKey::Command, command)
-}
-
-fn describe(decision: &AttributionDecision) -> Parameters {
-    let (command, previous) = match decision.is_confirmation() {
-        true => ("confirm_attribution", None),
-        false => ("correct_attribution", decision.previous_person.as_ref()),
+fn describe(decision: &AttributionDecision) -> (CustodyEvent, Parameters) {
+    let (event, previous) = match decision.is_confirmation() {
+        true => (CustodyEvent::AttributionConfirmed, None),
+        false => (CustodyEvent::AttributionCorrected, decision.previous_person.as_ref()),
     };
-    entry_of(command)
+    let parameters = Parameters::default()
         .with(ParameterKey::Holder, &decision.person)
         .with_all(ParameterKey::Supersedes, previous.into_iter().chain(&decision.overruled))
-        .with(ParameterKey::RequestedBy, &decision.requested.actor)
+        .with(ParameterKey::RequestedBy, &decision.requested.actor);
+    (event, parameters)
 }
 
 /// Evidence on which the actor may decide. Nothing is stored before [`save`](Self::save).
@@ -265,13 +262,14 @@ impl Item {
         self,
         kv: &mut impl Kv,
         context: &RecordsContext<'_>,
+        event: CustodyEvent,
         parameters: Parameters,
         reason: &str,
     ) -> Result<Outcome, Rejection> {
         let Self { record, mut metadata, state } = self;
         metadata.reason = Some(reason.to_owned());
         let parameters = parameters.with(ParameterKey::Reason, reason);
-        let outcome = context.save(kv, parameters, Record::Evidence(metadata))?;
+        let outcome = context.save_as(kv, event, parameters, Record::Evidence(metadata))?;
         let before = filing::load(kv, record.evidence_id);
         filing::replace(kv, record.evidence_id, before.as_ref(), Some(&state));
         Ok(outcome)

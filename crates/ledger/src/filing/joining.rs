@@ -3,7 +3,7 @@
 //! into the request of a station.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
+    CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{InviteStation, Key, Record, Station},
     reference::ReferenceKind,
     station::join_statement,
@@ -127,7 +127,7 @@ pub(crate) fn join(
     join_codes::delete_if(kv, |it| it.station == key.holder);
     join_codes::save_joined(kv, &key.id);
     let parameters = keys::parameters(&key).with(ParameterKey::Command, "join_station");
-    context.save_part(kv, CustodyAction::DirectoryChanged, parameters, Record::Key(key), 0);
+    context.save_part(kv, CustodyEvent::DirectoryChanged, parameters, Record::Key(key), 0);
     Ok(())
 }
 

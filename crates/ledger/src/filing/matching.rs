@@ -1,7 +1,7 @@
 //! Compares evidence with dispatch rules, whichever arrives last, and assigns it or makes it a task.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Role, Stage,
+    Actor, CustodyEvent, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Role, Stage,
     Timestamp,
     details::DescriptorDetails,
     filing::{DispatchRule, Doubt, Unattributed},
@@ -220,7 +220,7 @@ fn file(
     let entry = NewEntry {
         evidence_id: Some(id),
         record: Some(RecordName { kind: RecordKind::Evidence, id: metadata.id.clone() }),
-        ..NewEntry::new(&envelope, occasion.now, CustodyAction::Assigned, parameters)
+        ..NewEntry::new(&envelope, occasion.now, CustodyEvent::Assigned, parameters)
     };
     let index = custody::enter(kv, &entry);
     listing::add(kv, Listing::Case(&case.id), id);

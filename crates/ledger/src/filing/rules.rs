@@ -203,7 +203,7 @@ fn create(
         .with(ParameterKey::Count, new.len())
         .with_all(ParameterKey::Rule, range)
         .with_all(ParameterKey::Source, source.as_ref());
-    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.event, None, None, parameters, 0);
     let added = context.attribution(source.as_deref().unwrap_or("create_dispatch_rules"));
     for (id, line) in ids.into_iter().zip(new) {
         let key = context.principal.actor.key_id();
@@ -242,13 +242,11 @@ fn withdraw(
             format!("{id} is already withdrawn"),
         );
     }
-    let parameters = Parameters::default()
-        .with(ParameterKey::Command, "withdraw_dispatch_rule")
-        .with(ParameterKey::Rule, &rule.id)
-        .with(ParameterKey::Reason, reason);
+    let parameters =
+        Parameters::default().with(ParameterKey::Rule, &rule.id).with(ParameterKey::Reason, reason);
     // The entries of a case are part of the history of its evidence.
     let case = RecordName { kind: RecordKind::Case, id: rule.line.case.clone() };
-    let log_index = context.enter(kv, context.action, None, Some(case), parameters, 0);
+    let log_index = context.enter(kv, context.event, None, Some(case), parameters, 0);
     rule.withdrawn = Some(context.attribution(reason));
     filing::save_rule(kv, &rule);
     let items = near_items(kv, &rule.line).into_iter().map(|it| it.1);

@@ -72,7 +72,7 @@ fn dismiss_match(
     if current(kv, &record).doubt.is_none() {
         return reject(RejectionCode::InvalidState, Rule::R26, "evidence", "has no doubtful match");
     }
-    let outcome = enter(kv, context, "dismiss_match", metadata, reason)?;
+    let outcome = enter(kv, context, metadata, reason)?;
     filing::update(kv, *evidence, |it| {
         (it.filing.doubt, it.filing.candidates, it.is_settled) = (None, Vec::new(), true);
     });
@@ -90,7 +90,7 @@ fn decline_hold(
             "waits for no decision: it is not marked as important, is held, or was decided before";
         return reject(RejectionCode::InvalidState, Rule::R11, "evidence", reason);
     }
-    let outcome = enter(kv, context, "decline_hold", metadata, reason)?;
+    let outcome = enter(kv, context, metadata, reason)?;
     filing::update(kv, *evidence, |it| it.filing.hold_undecided = false);
     Ok(outcome)
 }
@@ -98,15 +98,13 @@ fn decline_hold(
 fn enter(
     kv: &mut impl Kv,
     context: &RecordsContext<'_>,
-    command: &str,
+
     mut metadata: EvidenceMetadata,
     reason: &str,
 ) -> Result<Outcome, Rejection> {
     check_reason(reason)?;
     metadata.reason = Some(reason.to_owned());
-    let parameters = Parameters::default()
-        .with(ParameterKey::Command, command)
-        .with(ParameterKey::Reason, reason);
+    let parameters = Parameters::default().with(ParameterKey::Reason, reason);
     context.save(kv, parameters, Record::Evidence(metadata))
 }
 

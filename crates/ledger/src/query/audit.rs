@@ -11,7 +11,7 @@ use std::{
 };
 
 use custos_core::{
-    Actor, CustodyAction, CustodyEntry, EvidenceId, LogIndex, Rejection, RejectionCode, Rule,
+    Actor, CustodyEntry, CustodyEvent, EvidenceId, LogIndex, Rejection, RejectionCode, Rule,
     Timestamp,
     records::{Record, RecordKind, RecordPage, Revision},
 };
@@ -47,8 +47,8 @@ pub struct FindEntries {
     pub evidence_id: Option<EvidenceId>,
     /// Only entries about this record, such as `case/C-2026-17`. Not together with an item.
     pub record: Option<String>,
-    /// Only this action.
-    pub action: Option<CustodyAction>,
+    /// Only this event, or the events that are stored under this action.
+    pub action: Option<CustodyEvent>,
     /// The earliest time in the log.
     pub since: Option<Timestamp>,
     /// The first time that is too late.
@@ -231,7 +231,7 @@ impl FindEntries {
 
     fn matches(&self, entry: &CustodyEntry) -> bool {
         let actor = entry.actor.as_deref().and_then(|it| Some(it.rsplit_once(" (")?.0));
-        self.action.is_none_or(|it| it == entry.action)
+        self.action.is_none_or(|it| it == entry.action || it == entry.event())
             && (self.actor.is_none() || self.actor.as_deref() == actor)
     }
 
@@ -276,7 +276,7 @@ impl ProtoField<internal::FindEntries> for FindEntries {
     }
 
     fn from_proto(sent: internal::FindEntries) -> Result<Self, FieldError> {
-        let action = sent.action.map(|it| it.parse::<CustodyAction>()).transpose();
+        let action = sent.action.map(|it| it.parse::<CustodyEvent>()).transpose();
         Ok(Self {
             actor: sent.actor,
             evidence_id: field("evidence_id", sent.evidence_id)?,

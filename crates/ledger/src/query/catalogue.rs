@@ -69,7 +69,7 @@ impl Item {
         let mut record = *sealed(kv, id)?;
         let inspection = inspections::current(kv, &record);
         record.parts.media =
-            inspection.properties.as_ref().and_then(|it| it.media_info()).map(Box::new);
+            inspection.properties.as_ref().and_then(|it| it.summary()).map(Box::new);
         let current = metadata_revision(kv, &record);
         let mut earlier = match current.record {
             // Most evidence never changes, and a scan costs more than a lookup.

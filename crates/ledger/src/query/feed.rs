@@ -7,7 +7,7 @@
 use std::{collections::BTreeSet, fmt};
 
 use custos_core::{
-    CustodyAction, EvidenceId, LogIndex, Rejection,
+    CustodyEvent, EvidenceId, LogIndex, Rejection,
     feed::{Change, ChangeBatch, ChangeKind, Feed},
     records::{Classification, Record, RecordKind},
 };
@@ -61,7 +61,7 @@ pub fn log_size(kv: &impl KvRead) -> u64 {
 /// # Panics
 /// If a stored value does not decode.
 pub fn events(kv: &impl KvRead, from: u64, limit: usize) -> impl Iterator<Item = Event> {
-    use CustodyAction as A;
+    use CustodyEvent as A;
     custody_log::leaves(kv, LogIndex(from), limit).into_iter().map(move |bytes| {
         let leaf = CustodyLeaf::decode(&bytes).expect("a stored entry decodes");
         match (leaf.action, leaf.evidence_id) {

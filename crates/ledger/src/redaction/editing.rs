@@ -1,7 +1,7 @@
 //! The steps of the editors. Repeating one changes nothing.
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode,
+    CustodyEvent, EvidenceId, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode,
     Rule,
     derived::{DerivedKind, Job, JobKind, JobState},
     media::Format,
@@ -26,8 +26,6 @@ use crate::{
 /// Most redactions of one item.
 const REDACTIONS_MAX: usize = 100;
 const EDITORS_MAX: usize = 32;
-/// Names a cancellation in the custody log.
-pub(super) const CANCEL: &str = "cancel_redaction";
 
 pub(crate) fn start(
     kv: &mut impl Kv,
@@ -75,7 +73,7 @@ pub(crate) fn start(
         released: None,
         release_index: None,
     };
-    enter(kv, context, &redaction, parameters("start_redaction", &redaction));
+    enter(kv, context, &redaction, CustodyEvent::RedactionStarted, parameters(&redaction));
     let outcome = outcome(&redaction);
     jobs::save(kv, context, redaction);
     Ok(outcome)
@@ -203,10 +201,10 @@ fn render(
     files::check_room(kv, redaction.original, DerivedKind::RedactedCopy)?;
     redaction.state = State::Rendering;
     redaction.rendering = Some(Job::queued(JobKind::Redaction));
-    let parameters = parameters("render_redaction", redaction)
+    let parameters = parameters(redaction)
         .with(ParameterKey::Count, plan.masks.len())
         .with(ParameterKey::Tag, plan_tag(&plan));
-    enter(kv, context, redaction, parameters);
+    enter(kv, context, redaction, CustodyEvent::RedactedCopyRequested, parameters);
     Ok(())
 }
 
@@ -239,10 +237,15 @@ fn submit(
     (redaction.state, redaction.grant) = (State::Submitted, Some(id));
     let scope = grant.scope.min(GrantScope::Copy);
     let narrowed = Grant { evidence: vec![copy], range: None, clip: None, scope, ..grant };
-    let parameters = parameters("submit_redaction", redaction)
-        .with(ParameterKey::Scope, scope)
-        .with(ParameterKey::Evidence, copy);
-    context.save_part(kv, CustodyAction::GrantRequested, parameters, Record::Grant(narrowed), 0);
+    let parameters =
+        parameters(redaction).with(ParameterKey::Scope, scope).with(ParameterKey::Evidence, copy);
+    context.save_part(
+        kv,
+        CustodyEvent::RedactedCopySubmitted,
+        parameters,
+        Record::Grant(narrowed),
+        0,
+    );
     Ok(())
 }
 
@@ -260,8 +263,8 @@ fn send_back(
         _ => return wrong_state(redaction, "only a submitted copy can be sent back"),
     }
     (redaction.state, redaction.returned) = (State::Rendered, Some(context.attribution(reason)));
-    let parameters = parameters("return_redaction", redaction).with(ParameterKey::Reason, reason);
-    enter(kv, context, redaction, parameters);
+    let parameters = parameters(redaction).with(ParameterKey::Reason, reason);
+    enter(kv, context, redaction, CustodyEvent::RedactedCopyReturned, parameters);
     Ok(())
 }
 
@@ -277,8 +280,8 @@ fn cancel(
         State::Released | State::Answered => return wrong_state(redaction, "revoke its grant"),
         _ => redaction.state = State::Cancelled,
     }
-    let parameters = parameters(CANCEL, redaction).with(ParameterKey::Reason, reason);
-    enter(kv, context, redaction, parameters);
+    let parameters = parameters(redaction).with(ParameterKey::Reason, reason);
+    enter(kv, context, redaction, CustodyEvent::RedactionCancelled, parameters);
     Ok(())
 }
 
@@ -310,8 +313,14 @@ fn wrong_state(Redaction { id, state, .. }: &Redaction, advice: &str) -> Result<
     reject(RejectionCode::InvalidState, Rule::R19, "redaction", reason)
 }
 
-fn enter(kv: &mut impl Kv, context: &CommandContext<'_>, it: &Redaction, parameters: Parameters) {
-    context.enter(kv, CustodyAction::Related, Some(it.original), None, parameters, 0);
+fn enter(
+    kv: &mut impl Kv,
+    context: &CommandContext<'_>,
+    it: &Redaction,
+    event: CustodyEvent,
+    parameters: Parameters,
+) {
+    context.enter(kv, event, Some(it.original), None, parameters, 0);
 }
 
 fn outcome(redaction: &Redaction) -> Outcome {

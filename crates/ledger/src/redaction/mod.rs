@@ -84,8 +84,6 @@ fn plan_tag(plan: &Plan) -> String {
 }
 
 /// Starts the parameters of an entry about a redaction.
-fn parameters(command: &str, redaction: &Redaction) -> Parameters {
-    Parameters::default()
-        .with(ParameterKey::Command, command)
-        .with(ParameterKey::Title, &redaction.id)
+fn parameters(redaction: &Redaction) -> Parameters {
+    Parameters::default().with(ParameterKey::Title, &redaction.id)
 }

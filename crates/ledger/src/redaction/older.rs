@@ -3,7 +3,7 @@
 //! these originals when it makes its viewing copy, and a custodian checks the doubtful redactions.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Rejection, RejectionCode, Rule,
+    CustodyEvent, ParameterKey, Rejection, RejectionCode, Rule,
     derived::{DerivedKind, JobKind, JobState},
     redaction::{Redaction, RedactionState},
     tasks::Task,
@@ -117,9 +117,15 @@ pub(crate) fn confirm(
     check_reason(reason)?;
     if !doubts(kv, &redaction).is_empty() {
         redactions::confirm(kv, &redaction.id);
-        let parameters =
-            parameters("confirm_redaction", &redaction).with(ParameterKey::Reason, reason);
-        context.enter(kv, CustodyAction::Related, Some(redaction.original), None, parameters, 0);
+        let parameters = parameters(&redaction).with(ParameterKey::Reason, reason);
+        context.enter(
+            kv,
+            CustodyEvent::RedactionConfirmed,
+            Some(redaction.original),
+            None,
+            parameters,
+            0,
+        );
     }
     Ok(Outcome::Maintained)
 }

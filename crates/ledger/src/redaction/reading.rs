@@ -1,7 +1,7 @@
 //! Who sees a redaction, its masks and its proposals, and the work list of the open ones.
 
 use custos_core::{
-    CustodyAction, ParameterKey, Rejection, RejectionCode, Rule, Timestamp,
+    CustodyEvent, ParameterKey, Rejection, RejectionCode, Rule, Timestamp,
     derived::{DerivedKind, JobState},
     limits::PAGE_ITEMS_DEFAULT,
     records::RecordKind,
@@ -9,7 +9,7 @@ use custos_core::{
     tasks::Task,
 };
 
-use super::{allowed_reasons, check_editor, editing::CANCEL, find, jobs, parameters};
+use super::{allowed_reasons, check_editor, find, jobs, parameters};
 use crate::{
     Kv, KvRead, Outcome,
     access::{grants::is_holder, permissions::Permission, principal::Principal, reading::Reader},
@@ -94,8 +94,13 @@ pub(crate) fn reason_of_cancellation(kv: &impl KvRead, redaction: &Redaction) ->
     let applied = revisions::version(kv, RecordKind::Grant, redaction.grant.as_ref()?, 1)?;
     let indexes = custody_log::indexes_of(kv, redaction.original, applied.log_index, READ_MAX);
     let mut entries = indexes.into_iter().filter_map(|it| custody::entry_at(kv, it));
-    let start = parameters(CANCEL, redaction).0;
-    let found = entries.find(|it| it.parameters.0.starts_with(&start))?.parameters.0;
+    let title = (ParameterKey::Title, redaction.id.clone());
+    let found = entries
+        .find(|it| {
+            it.event() == CustodyEvent::RedactionCancelled && it.parameters.0.contains(&title)
+        })?
+        .parameters
+        .0;
     found.into_iter().find(|it| it.0 == ParameterKey::Reason).map(|it| it.1)
 }
 
@@ -111,9 +116,9 @@ pub(crate) fn proposals(
         let reason = format!("{} has proposals only when its detection is done", redaction.id);
         return reject(RejectionCode::InvalidState, Rule::R19, "redaction", reason);
     };
-    let parameters =
-        parameters("read_proposals", &redaction).with(ParameterKey::Kind, DerivedKind::Proposals);
-    let index = context.enter(kv, CustodyAction::Viewed, Some(file.original), None, parameters, 0);
+    let parameters = parameters(&redaction).with(ParameterKey::Kind, DerivedKind::Proposals);
+    let index =
+        context.enter(kv, CustodyEvent::ProposalsShown, Some(file.original), None, parameters, 0);
     let files = vec![ReleasedFile { view: derived::reading::session(kv, &file, index), file }];
     Ok(Outcome::Derived(Box::new(DerivedOutcome { files, ..DerivedOutcome::default() })))
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    CustodyAction, EvidenceId, ParameterKey, Rejection, RejectionCode, Rule,
+    CustodyEvent, EvidenceId, ParameterKey, Rejection, RejectionCode, Rule,
     derived::DerivedKind,
     records::{Grant, GrantScope, RecordKind, RecordName},
     redaction::{Redaction, RedactionState as State},
@@ -85,7 +85,7 @@ pub(crate) fn enter(
 ) {
     let (copy, plan) = (redaction.copy.as_ref().expect("was checked"), plan_of(kv, &redaction));
     let sha256 = files::record(kv, copy.id).expect("a copy is sealed").parts.sha256;
-    let parameters = parameters("release_redaction", &redaction)
+    let parameters = parameters(&redaction)
         .with(ParameterKey::Evidence, copy.id)
         .with(ParameterKey::Bytes, copy.size)
         .with(ParameterKey::Tag, format_args!("blake3:{}", copy.blake3))
@@ -102,8 +102,14 @@ pub(crate) fn enter(
         .with_all(ParameterKey::Recipient, grant.external_party.map(|it| it.name))
         .with_all(ParameterKey::Reason, BTreeSet::from_iter(plan.masks.iter().map(|it| it.reason)));
     let name = RecordName { kind: RecordKind::Grant, id: grant.id };
-    let index =
-        context.enter(kv, CustodyAction::Related, Some(copy.original), Some(name), parameters, 1);
+    let index = context.enter(
+        kv,
+        CustodyEvent::RedactedCopyReleased,
+        Some(copy.original),
+        Some(name),
+        parameters,
+        1,
+    );
     (redaction.released, redaction.release_index) = (grant.decided, Some(index));
     jobs::save(kv, context, Redaction { state: State::Released, ..redaction });
 }

@@ -102,7 +102,7 @@ fn confirm(
         }
     };
     let parameters = parameters.with(ParameterKey::Reason, reason);
-    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.event, None, None, parameters, 0);
     if first.is_some() {
         clock_steps::confirm(kv, context.envelope, clock);
     }

@@ -2,7 +2,7 @@
 //! grants, and the record of the entries whose times are wrong (rule R3, ADR 38).
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceRecord, LogIndex, ParameterKey, Parameters, Timestamp,
+    Actor, CustodyEvent, EvidenceRecord, LogIndex, ParameterKey, Parameters, Timestamp,
     records::{ClockState, ClusterMode, Record, RecordKind, RecordName},
 };
 use sha2::{Digest, Sha256};
@@ -229,7 +229,7 @@ fn shorten_grants(
         let entry = NewEntry {
             evidence_id: only(&grant.evidence),
             record: Some(RecordName { kind: RecordKind::Grant, id: grant.id.clone() }),
-            ..NewEntry::new(&envelope, now, CustodyAction::ClusterChanged, parameters)
+            ..NewEntry::new(&envelope, now, CustodyEvent::ClusterChanged, parameters)
         };
         let index = custody::enter(kv, &entry);
         revisions::save(kv, Record::Grant(grant), now, custody::actor_name(&envelope.actor), index);

@@ -3,7 +3,7 @@
 //! the storage nodes to delete the shards. Each completed destruction leaves a destruction record.
 
 use custos_core::{
-    CustodyAction, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
+    CustodyEvent, EvidenceRecord, ParameterKey, Parameters, Rejection, RejectionCode, Rule,
     records::{
         ApproveDisposition, CancelDisposition, CompleteDestruction, CreateDisposition, Disposition,
         DispositionState, EvidenceMetadata, ExcludedEvidence, ExecuteDisposition, Record,
@@ -219,7 +219,7 @@ pub(crate) fn cancel_all(
         found.filter(|it| CANCELLABLE.contains(&it.state) && is_selected(it)).collect();
     for (part, it) in (1..).zip(found) {
         let (parameters, record) = cancelled(context, it, reason);
-        context.save_part(kv, CustodyAction::DispositionCancelled, parameters, record, part);
+        context.save_part(kv, CustodyEvent::DispositionCancelled, parameters, record, part);
     }
 }
 
@@ -255,7 +255,7 @@ fn execute(
         true => DispositionState::Done,
         false => DispositionState::Executing,
     };
-    let action = context.action;
+    let action = context.event;
     let log_index = context.enter(kv, action, None, Some(name.clone()), parameters, 0);
     for (part, (evidence, mut metadata)) in (1..).zip(authorized) {
         files::discard_uploads(kv, context, evidence, |_| true);
@@ -294,7 +294,7 @@ fn complete_destruction(
     let parameters = Parameters::default()
         .with(ParameterKey::LogIndex, authorization_index)
         .with_all(ParameterKey::Evidence, derived.iter().map(|it| it.id));
-    let action = context.action;
+    let action = context.event;
     let log_index = context.enter(kv, action, Some(evidence_id), Some(name), parameters, 0);
     let classification = effective_classification(kv, &metadata);
     // A policy that came after the authorization gives a later end, which never applied to this item.

@@ -1,7 +1,7 @@
 //! Legal holds: they prevent the destruction of evidence whose retention has ended (rule R11).
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
+    CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule, Timestamp,
     records::{
         CreateHold, EvidenceFilter, Hold, HoldReason, Record, RecordKind, ReleaseHold,
         RequestHoldRelease, ReviewHold,
@@ -97,7 +97,6 @@ fn review(
     check_changeable(context, &hold, "review")?;
     let review_at = next_review(context, *review_at)?;
     let parameters = Parameters::default()
-        .with(ParameterKey::Command, "review_hold")
         .with(ParameterKey::PreviousUntil, hold.review_at)
         .with(ParameterKey::Until, review_at)
         .with(ParameterKey::Reason, reason);
@@ -248,7 +247,7 @@ fn release(
         }
         None if needs_two || is_in_browser => {
             hold.release_requested = Some(context.attribution(reason));
-            CustodyAction::HoldReleaseRequested
+            CustodyEvent::HoldReleaseRequested
         }
         Some(request) if request.actor == context.principal.name() && needs_two => {
             let reason = format!("{} requested it; another person must approve it", request.actor);
@@ -256,7 +255,7 @@ fn release(
         }
         _ => {
             hold.released = Some(context.attribution(reason));
-            context.action
+            context.event
         }
     };
     let parameters = Parameters::default().with(ParameterKey::Reason, reason);

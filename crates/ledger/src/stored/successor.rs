@@ -2,8 +2,8 @@
 //! ADR 17).
 
 use custos_core::{
-    CustodyAction, DiskState, EvidenceId, EvidenceRecord, LedgerMember, LedgerMemberState,
-    LogIndex, PlacementGroupRecord, RevokedNode, Timestamp,
+    CustodyEvent, DiskState, EvidenceId, EvidenceRecord, LedgerMember, LedgerMemberState, LogIndex,
+    PlacementGroupRecord, RevokedNode, Timestamp,
     records::{Record, RecordKind, RecordsPolicy, Revision},
 };
 use data_encoding::HEXLOWER;
@@ -103,7 +103,7 @@ impl<K: KvRead> States<'_, K> {
             prefix::FILING => key.last_chunk().is_some_and(|id| {
                 let id = EvidenceId::from_bytes(*id);
                 let is_entered =
-                    |index| self.entered_at(index, CustodyAction::EvidenceUpdated, id).is_some();
+                    |index| self.entered_at(index, CustodyEvent::EvidenceUpdated, id).is_some();
                 match other {
                     Some(other) => super::filing::continues_attribution(value, other, is_entered),
                     None => self.is_destroyed(id),
@@ -239,11 +239,11 @@ impl<K: KvRead> States<'_, K> {
         let index = index.filter(|it| self.new_entries().contains(it));
         let leaf = index.and_then(|it| custody_log::leaf(self.later, LogIndex(it)));
         leaf.and_then(|it| CustodyLeaf::decode(&it).ok())
-            .is_some_and(|it| it.action == CustodyAction::ClockConfirmed)
+            .is_some_and(|it| it.action == CustodyEvent::ClockConfirmed)
     }
 
     fn is_evidence_continued(&self, value: &[u8], other: &[u8]) -> bool {
-        use CustodyAction::{Destroyed, Related, Sealed, UploadAborted};
+        use CustodyEvent::{Destroyed, Related, Sealed, UploadAborted};
         use EvidenceLifecycle as State;
         let keeps_key = |id| {
             let key = data_key::key(id);
@@ -302,7 +302,7 @@ impl<K: KvRead> States<'_, K> {
     /// Returns whether an entry authorizes the destruction of evidence after its retention.
     fn is_authorized(&self, record: &EvidenceRecord, index: LogIndex) -> bool {
         let metadata = metadata_of(self.own, record);
-        let at = self.entered_at(index, CustodyAction::DispositionExecuted, record.evidence_id);
+        let at = self.entered_at(index, CustodyEvent::DispositionExecuted, record.evidence_id);
         metadata.authorized_at == Some(index)
             || at >= Some(record.retain_until.max(metadata.retain_until))
     }
@@ -349,7 +349,7 @@ impl<K: KvRead> States<'_, K> {
     fn entered_at(
         &self,
         index: LogIndex,
-        action: CustodyAction,
+        action: CustodyEvent,
         id: EvidenceId,
     ) -> Option<Timestamp> {
         let leaf = CustodyLeaf::decode(&custody_log::leaf(self.later, index)?).ok()?;

@@ -31,6 +31,6 @@ fn record_export(
         .with_all(ParameterKey::Selector, selectors)
         .with(ParameterKey::Clearance, context.principal.clearance())
         .with(ParameterKey::Purpose, purpose);
-    let log_index = context.enter(kv, context.action, None, None, parameters, 0);
+    let log_index = context.enter(kv, context.event, None, None, parameters, 0);
     Ok(Outcome::RecordsChanged { log_index, record: None })
 }

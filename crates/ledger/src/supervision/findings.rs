@@ -1,7 +1,7 @@
 //! Findings of reviewers, from their opening to their end (rules R16, R23).
 
 use custos_core::{
-    CustodyAction, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
+    CustodyEvent, ParameterKey, Parameters, Rejection, RejectionCode, Role, Rule,
     records::{
         Classification, CloseFinding, CreateFinding, Person, Record, RecordKind, ReplyToFinding,
         ReviewFinding, ReviewTag,
@@ -56,7 +56,7 @@ fn create(
     request: &CreateFinding,
 ) -> Result<Outcome, Rejection> {
     let finding = new(kv, context, request, Vec::new())?;
-    Ok(open(kv, context, context.action, finding, 0))
+    Ok(open(kv, context, context.event, finding, 0))
 }
 
 /// Checks a request, and returns the finding without saving it.
@@ -156,7 +156,7 @@ pub(crate) fn new(
 pub(crate) fn open(
     kv: &mut impl Kv,
     context: &CommandContext<'_>,
-    action: CustodyAction,
+    action: CustodyEvent,
     finding: ReviewFinding,
     part: u32,
 ) -> Outcome {
@@ -251,7 +251,7 @@ pub(crate) fn escalate(kv: &mut impl Kv, context: &CommandContext<'_>) {
             .with(ParameterKey::OrgUnit, &above)
             .with(ParameterKey::OverdueSince, finding.due);
         finding.escalated_to = Some(above);
-        let action = CustodyAction::FindingEscalated;
+        let action = CustodyEvent::FindingEscalated;
         context.save_part(kv, action, parameters, Record::Finding(finding), part);
     }
 }

@@ -1,7 +1,7 @@
 //! Verdicts of reviewers on evidence (rule R16).
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
+    CustodyEvent, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Rejection,
     RejectionCode, Role, Rule,
     records::{
         CreateFinding, CreateReview, EvidenceMetadata, Record, RecordKind, Review, Revision,
@@ -175,7 +175,7 @@ fn create(
     };
     let outcome = context.save(kv, parameters, Record::Review(review))?;
     if let Some(finding) = finding {
-        findings::open(kv, context, CustodyAction::FindingOpened, finding, 1);
+        findings::open(kv, context, CustodyEvent::FindingOpened, finding, 1);
     }
     Ok(outcome)
 }
@@ -190,7 +190,7 @@ fn check_watched(
     let newest = indexes.into_iter().rev().take(ENTRIES_MAX);
     let mut entries = newest.filter_map(|index| custody::entry_at(kv, index));
     if entries.any(|it| {
-        it.action == CustodyAction::Viewed
+        it.action == CustodyEvent::Viewed
             && crate::derived::reading::is_watching(&it.parameters)
             && it.actor.as_ref() == Some(&name)
     }) {

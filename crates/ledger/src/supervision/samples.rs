@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Period,
+    CustodyEvent, EvidenceId, EvidenceRecord, LogIndex, ParameterKey, Parameters, Period,
     Rejection, RejectionCode, Role, Rule, Sha256Hash,
     records::{
         CaseType, CreateSample, EvidenceMetadata, Record, RecordKind, RecordName, RecordsPolicy,
@@ -103,12 +103,12 @@ fn create(
         .with(ParameterKey::Since, design.period.since)
         .with(ParameterKey::Until, design.period.until);
     let ordered = Subject::SampleOrdered(design.clone());
-    context.publish(kv, CustodyAction::SampleOrdered, name.clone(), parameters, ordered, 0);
+    context.publish(kv, CustodyEvent::SampleOrdered, name.clone(), parameters, ordered, 0);
     // The seed depends on the salt and the time of that entry, which the actor does not know.
     let seed = custody::checkpoint(kv);
     let drawn = Subject::SampleDrawn(draw(&seed.root, &design, groups));
     let parameters = Parameters::default().with(ParameterKey::Count, size);
-    let log_index = context.publish(kv, context.action, name, parameters, drawn, 1);
+    let log_index = context.publish(kv, context.event, name, parameters, drawn, 1);
     let sample = Sample {
         id,
         design,

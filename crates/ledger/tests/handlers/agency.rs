@@ -3,19 +3,18 @@
 use std::ops::{Deref, DerefMut};
 
 use custos_core::{
-    Actor, CustodyAction, CustodyEntry, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord,
+    Actor, CustodyEntry, CustodyEvent, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord,
     LogIndex, ParameterKey, Rejection, Role, Stage, Timestamp,
     records::{
-        AnyCommand, ApproveDisposition, ApproveGrant, ArchiveCase, AssignEvidence,
-        CancelDisposition, Case, CaseType, ChangeCaseStage, Classification, ClassifyCase,
-        ClassifyEvidence, ClockQuery, ClockState, CloseCase, CompleteDestruction, ConfirmClock,
-        CreateCase, CreateDisposition, CreateGrant, CreateHold, CreateMediaCopy, CreateNote,
-        CreateRelation, DenyGrant, Disposition, EvidenceFilter, EvidenceMetadata,
-        ExecuteDisposition, ExtendRetention, Grant, GrantScope, HistoryPage, Hold, HoldReason,
-        OrgUnit, Party, Person, Record, RecordKind, RecordName, Recorder, RecordsPolicy,
-        RelationKind, ReleaseHold, ReopenCase, RetentionStatus, Revision, RevokeGrant, Station,
-        UpdateCase, UpdateEvidence, UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateRecorder,
-        UpdateStation,
+        ApproveDisposition, ApproveGrant, ArchiveCase, AssignEvidence, CancelDisposition, Case,
+        CaseType, ChangeCaseStage, Classification, ClassifyCase, ClassifyEvidence, ClockQuery,
+        ClockState, CloseCase, CompleteDestruction, ConfirmClock, CreateCase, CreateDisposition,
+        CreateGrant, CreateHold, CreateMediaCopy, CreateNote, CreateRelation, DenyGrant,
+        Disposition, EvidenceFilter, EvidenceMetadata, ExecuteDisposition, ExtendRetention, Grant,
+        GrantScope, HistoryPage, Hold, HoldReason, OrgUnit, Party, Person, Record, RecordKind,
+        RecordName, Recorder, RecordsCommand, RecordsPolicy, RelationKind, ReleaseHold, ReopenCase,
+        RetentionStatus, Revision, RevokeGrant, Station, UpdateCase, UpdateEvidence, UpdateOrgUnit,
+        UpdatePerson, UpdatePolicy, UpdateRecorder, UpdateStation,
     },
 };
 use custos_ledger::{Command, GetRetentionStatus, MemoryKv, Outcome, ViewRequest};
@@ -132,7 +131,7 @@ impl Agency {
     }
 
     /// Applies a command that must be accepted. The model checks what such a command stores.
-    pub(crate) fn done(&mut self, actor: &Actor, command: impl Into<AnyCommand>) -> Revision {
+    pub(crate) fn done(&mut self, actor: &Actor, command: impl Into<RecordsCommand>) -> Revision {
         self.done_command(actor, records(command))
     }
 
@@ -158,7 +157,7 @@ impl Agency {
         }
         let entry = self.entry(LogIndex(size));
         let name = format!("{} ({})", actor.name, actor.role);
-        assert_eq!((entry.action, entry.time), (CustodyAction::Rejected, self.now));
+        assert_eq!((entry.action, entry.time), (CustodyEvent::Rejected, self.now));
         assert_eq!(entry.actor.as_deref(), Some(&*name));
         let [(ParameterKey::Command, _), why @ ..] = &entry.parameters.0[..] else {
             panic!("{entry:?}")
@@ -369,12 +368,12 @@ pub(crate) fn plus(at: Timestamp, ms: i64) -> Timestamp {
     Timestamp::from_millis(at.as_millis() + ms)
 }
 
-pub(crate) fn records(command: impl Into<AnyCommand>) -> Command {
+pub(crate) fn records(command: impl Into<RecordsCommand>) -> Command {
     Command::Records { command: Box::new(command.into()), expected_revision: None }
 }
 
 /// A command that expects a revision of the record that it changes.
-pub(crate) fn expecting(revision: u32, command: impl Into<AnyCommand>) -> Command {
+pub(crate) fn expecting(revision: u32, command: impl Into<RecordsCommand>) -> Command {
     Command::Records { command: Box::new(command.into()), expected_revision: Some(revision) }
 }
 
@@ -526,7 +525,7 @@ pub(crate) fn copy(evidence: EvidenceId) -> CreateMediaCopy {
 
 /// One command of each kind that changes evidence: assign, note, describe, relate, classify, extend
 /// and copy.
-pub(crate) fn actions(evidence: EvidenceId, other: EvidenceId) -> Vec<AnyCommand> {
+pub(crate) fn actions(evidence: EvidenceId, other: EvidenceId) -> Vec<RecordsCommand> {
     vec![
         assign(evidence, "C-1", Stage::Investigation).into(),
         note(evidence, "seen").into(),

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use custos_core::{Actor, CustodyAction, CustodyEntry, LogIndex, Role, records::HoldReason};
+use custos_core::{Actor, CustodyEntry, CustodyEvent, LogIndex, Role, records::HoldReason};
 use custos_ledger::{
     KvRead, LedgerQuery, ListEntries, MemoryKv, Query, ReadAs,
     audit::{FindEntries, LogSummary},
@@ -61,7 +61,7 @@ fn r23_each_filter_finds_what_the_reader_sees_in_the_log_however_much_is_summari
         let has = |bit: u32| bits >> bit & 1 == 1;
         let query = FindEntries {
             actor: has(0).then(|| custodian().name),
-            action: has(1).then_some(CustodyAction::Noted),
+            action: has(1).then_some(CustodyEvent::Noted),
             since: has(2).then_some(times[1]),
             until: has(3).then_some(times[4]),
             evidence_id: has(4).then_some(ids[0]),
@@ -80,7 +80,7 @@ fn r23_each_filter_finds_what_the_reader_sees_in_the_log_however_much_is_summari
         let mut expected = ask(kv, ReadAs { reader: reader.clone(), query: list }).items;
         expected.retain(|it| {
             (!has(0) || it.actor.as_deref() == Some("li.na (custodian)"))
-                && (!has(1) || it.action == CustodyAction::Noted)
+                && (!has(1) || it.action == CustodyEvent::Noted)
                 && (!has(2) || it.time >= times[1])
                 && (!has(3) || it.time < times[4])
         });

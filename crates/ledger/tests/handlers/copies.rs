@@ -1,7 +1,7 @@
 //! Failed checks of media, the work lists of copies, and the copy that an original needs.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, RejectionCode, Sha256Hash, Stage,
+    Actor, CustodyEvent, EvidenceId, RejectionCode, Sha256Hash, Stage,
     records::{
         Classification, CreateCase, CreateMediaCopy, GrantScope, RecordMediumFailure, Setting,
     },
@@ -68,7 +68,7 @@ fn r12_a_failed_medium_does_not_count_until_a_copy_passes_a_check() {
     }
     fail(&mut agency, "X1");
     let entry = agency.entries_of("media-copy/X1").pop().expect("entered");
-    assert_eq!(entry.action, CustodyAction::DamageFound);
+    assert_eq!(entry.action, CustodyEvent::DamageFound);
     let failed = [plain, secret].map(|it| format!("{it} check-failed"));
     assert_eq!(tasks(&agency, &head(), HeldWithoutCopy, &items), failed);
     assert_eq!(tasks(&agency, &custodian(), HeldWithoutCopy, &items), failed[..1]);

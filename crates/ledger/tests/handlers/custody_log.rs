@@ -1,7 +1,7 @@
 //! The custody log: proofs, the private part of its entries, and what an entry says.
 
 use custos_core::{
-    Actor, CustodyAction, FailureDomain, InclusionProof, LogIndex, Stage, Timestamp,
+    Actor, CustodyEvent, FailureDomain, InclusionProof, LogIndex, Stage, Timestamp,
     records::{
         Classification, CreateHold, CreateNote, EvidenceFilter, HoldReason, Recorder,
         ReportInvalidPolicy, UpdateCase, UpdateOrgUnit, UpdatePerson, UpdatePolicy, UpdateRecorder,
@@ -102,7 +102,7 @@ fn the_log_stays_valid_when_the_private_part_of_an_entry_is_destroyed() {
     world.kv.remove(&private_of_5).expect("stored under this key");
 
     let entry = &world.log()[5];
-    assert_eq!((entry.action, entry.evidence_id), (CustodyAction::Viewed, Some(id(1))));
+    assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::Viewed, Some(id(1))));
     assert_eq!((&entry.actor, entry.detail()), (&None, None));
     assert_eq!(entry.leaf, before.2[5].leaf);
     assert_eq!((world.checkpoint(), inclusion(&world, 5)), (before.0, before.1));
@@ -285,7 +285,7 @@ fn i4_an_entry_says_what_a_command_did_to_the_cluster() {
     for (command, part) in partly {
         world.execute(&dev(), command).expect(part);
         let entry = world.last_entry();
-        assert_eq!((entry.action, entry.evidence_id), (CustodyAction::ClusterChanged, None));
+        assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::ClusterChanged, None));
         let detail = entry.detail().expect("has parameters");
         assert!(detail.contains(part), "{detail}");
     }
@@ -350,10 +350,10 @@ fn i4_r3_a_clock_step_of_more_than_an_hour_has_an_entry_of_its_own() {
         let mut entries = world.log().split_off(before);
         let sealed = entries.pop().expect("an entry");
         let now = if step == proposed { from } else { from.max(stamped) };
-        assert_eq!((sealed.action, sealed.time), (CustodyAction::Sealed, now));
+        assert_eq!((sealed.action, sealed.time), (CustodyEvent::Sealed, now));
         assert_eq!(entries.len(), usize::from(step.is_some()), "{from} to {stamped}");
         for (jump, command) in entries.into_iter().zip(step) {
-            assert_eq!((jump.action, jump.time), (CustodyAction::ClusterChanged, now));
+            assert_eq!((jump.action, jump.time), (CustodyEvent::ClusterChanged, now));
             assert_eq!(jump.actor.as_deref(), Some("custosd (system)"));
             let detail = format!("command {command}, previous time {from}, time {stamped}");
             assert_eq!(jump.detail(), Some(detail));
@@ -376,7 +376,7 @@ fn i4_a_clock_jump_is_recorded_once_even_if_its_command_is_rejected() {
         let rejected = world.apply(&envelope);
         assert!(rejected.is_err());
         let kv = world.kv.clone();
-        assert_eq!(world.log()[before].action, CustodyAction::ClusterChanged);
+        assert_eq!(world.log()[before].action, CustodyEvent::ClusterChanged);
         assert_eq!(world.log().len(), before + entries);
         // A repeated command does not move cluster time.
         world.now = world.now.plus_days(1);

@@ -1,6 +1,6 @@
 //! Reports of damaged shards and their repair.
 
-use custos_core::{ChunkIndex, CustodyAction, DiskId, ShardDamage, ShardKey};
+use custos_core::{ChunkIndex, CustodyEvent, DiskId, ShardDamage, ShardKey};
 use custos_ledger::{Command, DamageRecord, ListDamage, Outcome};
 
 use crate::{
@@ -16,7 +16,7 @@ fn i4_damage_and_its_repair_are_recorded_once() {
     let epoch = map(&world.kv).epoch;
     assert_eq!(world.execute(&developer(), report(1, damage(5, 0))), Ok(Outcome::DamageNoted));
     let found = world.last_entry();
-    assert_eq!((found.action, found.evidence_id), (CustodyAction::DamageFound, Some(id(5))));
+    assert_eq!((found.action, found.evidence_id), (CustodyEvent::DamageFound, Some(id(5))));
     let detail = found.detail().expect("has parameters");
     assert!(detail.contains("slot 0") && detail.contains("checksum of block 3"), "{detail}");
     let record = DamageRecord {
@@ -38,7 +38,7 @@ fn i4_damage_and_its_repair_are_recorded_once() {
     let repaired = world.last_entry();
     assert_eq!(
         (repaired.action, repaired.evidence_id),
-        (CustodyAction::DamageRepaired, Some(id(5)))
+        (CustodyEvent::DamageRepaired, Some(id(5)))
     );
     assert!(list_damage(&world.kv).is_empty());
     assert_eq!(map(&world.kv).epoch, epoch);

@@ -1,8 +1,8 @@
 //! Derived files and the queue of the media workers.
 
 use custos_core::{
-    Actor, ChunkSize, CustodyAction, Descriptor, ErasureProfile, EvidenceId, EvidenceKind,
-    LogIndex, PlacementGroupId, RejectionCode as Code, RemovalReason, Role, UploadSession,
+    Actor, ChunkSize, CustodyEvent, Descriptor, ErasureProfile, EvidenceId, EvidenceKind, LogIndex,
+    PlacementGroupId, RejectionCode as Code, RemovalReason, Role, UploadSession,
     derived::{Derivation, Derivatives, DerivedKind, JobCounts, JobKind, JobState},
     media::{FileProperties, Format},
     records::{ByteRange, Classification, CreateGrant, GrantScope, HoldReason, Setting},
@@ -197,7 +197,7 @@ fn stored_evidence_is_assigned_once_with_requests_first_and_then_the_newest() {
         let claim = agency.new_claim(&[JobKind::Pictures]);
         let (first, entry) = (agency.released(&worker(), claim.clone()), agency.last_entry());
         assert_eq!(first.assignment.as_ref().map(|it| it.id.original), Some(expected));
-        assert_eq!((entry.action, entry.evidence_id), (CustodyAction::Viewed, Some(expected)));
+        assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::Viewed, Some(expected)));
         assert_eq!(
             (agency.released(&worker(), claim), agency.last_entry()),
             (first, entry),
@@ -388,7 +388,7 @@ fn r19_a_page_of_posters_is_one_entry_and_has_only_what_the_reader_may_watch() {
     let actors = [head(), traffic_officer(), administrator(), worker(), Actor::system()];
     assert_eq!(actors.map(|it| agency.files_for(&it, &page, DerivedKind::Poster)), [2, 0, 0, 0, 0]);
     let entry = agency.last_entry();
-    assert_eq!((entry.index.0, entry.action), (before, CustodyAction::RecordsExported));
+    assert_eq!((entry.index.0, entry.action), (before, CustodyEvent::RecordsExported));
     agency.done(&head(), classify(video, Classification::TradeSecret));
     for (setting, value, expected) in [
         (Setting::ShowPosters, true, [1, 1]),
@@ -407,7 +407,7 @@ fn r19_a_page_of_posters_is_one_entry_and_has_only_what_the_reader_may_watch() {
 
 #[test]
 fn i4_the_log_of_each_item_has_the_search_that_has_read_its_transcript() {
-    for (protocol, expected) in [(PROTOCOL_2, &[][..]), (PROTOCOL_3, &[CustodyAction::Viewed])] {
+    for (protocol, expected) in [(PROTOCOL_2, &[][..]), (PROTOCOL_3, &[CustodyEvent::Viewed])] {
         let mut agency = Agency::in_world(World::begun_with(policy(), protocol));
         agency.create_case("C-1");
         let page = [(); 2].map(|()| agency.sealed_in_case("C-1").evidence_id);

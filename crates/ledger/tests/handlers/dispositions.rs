@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, RejectionCode, Rule, Stage,
+    Actor, CustodyEvent, Descriptor, RejectionCode, Rule, Stage,
     records::{
         Classification, DestructionRecord, DispositionState, ExcludedEvidence, HoldReason,
         RecordKind,
@@ -86,7 +86,7 @@ fn i3_i5_destruction_deletes_everything_but_the_log_and_a_destruction_record() {
     agency.done(&Actor::system(), disposal("D1", evidence));
 
     let entry = agency.last_entry();
-    assert_eq!((entry.action, entry.evidence_id), (CustodyAction::Destroyed, Some(evidence)));
+    assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::Destroyed, Some(evidence)));
     let expected = DestructionRecord {
         evidence,
         size: record.parts.size,

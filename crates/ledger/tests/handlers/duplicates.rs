@@ -1,7 +1,7 @@
 //! Which uploads are merged with earlier evidence, and what their uploaders learn.
 
 use custos_core::{
-    Actor, Blake3Hash, CustodyAction, Descriptor, EvidenceId, PlacementGroupId, RejectionCode,
+    Actor, Blake3Hash, CustodyEvent, Descriptor, EvidenceId, PlacementGroupId, RejectionCode,
     RemovalReason, Role, SealedParts, Sha256Hash, ShardSlot, UploadKey,
     records::{Classification, Station, UpdateStation},
     repair::Absence,
@@ -137,7 +137,7 @@ fn i4_i6_a_merge_is_recorded_once_and_gives_only_the_receipt() {
     assert!(try_ask(&agency.kv, receipt()).is_err());
     upload(&mut agency, &other_station(), 9, complete(), Some(Recorder));
     let entry = agency.last_entry();
-    assert_eq!((entry.action, entry.evidence_id), (CustodyAction::UploadAborted, Some(id(9))));
+    assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::UploadAborted, Some(id(9))));
     assert_eq!(entry.detail(), Some(format!("code ALREADY_EXISTS, evidence {}", id(1))));
     let deletion = ask(&agency.kv, GetShardPolicy(id(9))).deletion.expect("authorized");
     assert_eq!(

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceId, EvidenceKind, LogIndex, RejectionCode as Code,
+    Actor, CustodyEvent, Descriptor, EvidenceId, EvidenceKind, LogIndex, RejectionCode as Code,
     Role, Stage, Timestamp,
     details::DescriptorDetails,
     filing::{DispatchLine, Doubt, Filing, Unattributed},
@@ -246,7 +246,7 @@ fn i4_the_log_names_the_holder_and_the_rule_and_destruction_removes_the_rest() {
     let record = agency.put(&station(), clip(10, 20));
     let (id, entry) = (record.evidence_id, agency.last_entry());
     assert!(agency.entry(record.seal_index).parameters.to_string().contains("holder chen.jie"));
-    assert_eq!((entry.action, entry.evidence_id), (CustodyAction::Assigned, Some(id)));
+    assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::Assigned, Some(id)));
     let detail = entry.parameters.to_string();
     assert!(detail.contains("rule DR1, person chen.jie") && detail.contains("li.na"), "{detail}");
 

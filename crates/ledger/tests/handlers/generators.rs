@@ -1,7 +1,7 @@
 //! Generates the types that the ledger encodes, with arbitrary values.
 
 use custos_core::{
-    Actor, Checkpoint, ChunkIndex, ChunkSize, ClusterMap, CustodyAction, CustodyEntry,
+    Actor, Checkpoint, ChunkIndex, ChunkSize, ClusterMap, CustodyEntry, CustodyEvent,
     DiskGeneration, DiskId, DiskRecord, DiskState, Epoch, ErasureProfile, EvidenceRecord,
     EvidenceSummary, FailureDomain, InclusionProof, Labels, LedgerMember, LedgerMemberId,
     LedgerMemberState, LogIndex, NodeId, NodeIdentity, NodeRecord, NodeRole, ParameterKey,
@@ -10,7 +10,7 @@ use custos_core::{
     ViewSession,
     derived::{Derivation, Derivatives, DerivedFile, DerivedKind, Job, JobKind, JobState},
     feed::Feed,
-    media::{Area, Container, MediaInfo},
+    media::{Area, FileProperties, Format},
     records::{
         CaseName, CaseReport, ClockQuery, ClockState, DestructionRecord, DoubtfulEntries,
         EvidenceName, HistoryPage, Hold, ListPage, Record, RecordList, RecordName, RecordPage,
@@ -57,6 +57,38 @@ pub(crate) fn anything<T: Generate>() -> BoxedStrategy<T> {
     T::generate(&Source::anything())
 }
 
+fn sealed_properties(source: &Source) -> impl Strategy<Value = FileProperties> + use<> {
+    let containers = one_of(&[Format::Mp4, Format::Matroska, Format::MpegTs, Format::Avi]);
+    let tracks = (
+        Generate::generate(source),
+        Generate::generate(source),
+        Generate::generate(source),
+        Generate::generate(source),
+    );
+    (
+        containers,
+        Generate::generate(source),
+        Generate::generate(source),
+        tracks,
+        Generate::generate(source),
+        any::<bool>(),
+    )
+        .prop_map(|(container, duration_ms, captured_at, tracks, area, incomplete)| {
+            let (video_codec, width, height, audio_codec) = tracks;
+            FileProperties {
+                duration_ms,
+                captured_at,
+                video_codec,
+                width,
+                height,
+                audio_codec,
+                area,
+                incomplete,
+                ..FileProperties::of_format(container)
+            }
+        })
+}
+
 generate_values!(
     source:
     usize => any::<usize>(),
@@ -89,8 +121,7 @@ generate_values!(
         .prop_map(|(kind, [a, b, c, name, value])| Self::new(kind, a, b, c).with_fact(&name, value)),
     Feed => one_of(Feed::ALL),
     SignatureCheck => one_of(SignatureCheck::ALL),
-    Container => one_of(Container::ALL),
-    Box<MediaInfo> => MediaInfo::generate(source).prop_map(Box::new),
+    Box<FileProperties> => sealed_properties(source).prop_map(Box::new),
     Box<custos_core::details::DescriptorDetails> =>
         (any::<(Option<u64>, Option<u64>, bool)>(), Vec::generate(source), Option::generate(source))
         .prop_map(|(stated, others_present, position)| {
@@ -102,7 +133,7 @@ generate_values!(
     MoveReason => one_of(MoveReason::ALL),
     SlotCondition =>
         one_of(&[SlotCondition::Complete, SlotCondition::Incomplete, SlotCondition::Unreadable]),
-    CustodyAction => one_of(CustodyAction::ALL),
+    CustodyEvent => one_of(CustodyEvent::ACTIONS),
     RecordList => one_of(RecordList::ALL),
     NodeIdentity => (one_of(NodeRole::ALL), "[a-z0-9._-]{1,64}")
         .prop_map(|(role, name)| NodeIdentity { role, name }),
@@ -117,10 +148,6 @@ generate_structs! {
     Labels { zone, rack, host }
     SealedParts { size, blake3, sha256, head_salt, manifest_root, missing_shards, media, recovery_bytes }
     Area { south_e7, west_e7, north_e7, east_e7 }
-    MediaInfo {
-        container, duration_ms, captured_at, video_codec, width, height, audio_codec, area,
-        incomplete,
-    }
     DiskClaim { disk_id, name, weight, generation, opening }
     NewPlacementGroup { profile, level, slots }
     ShardKey { placement_group, evidence_id, chunk, slot, salt }

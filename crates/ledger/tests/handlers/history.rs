@@ -1,7 +1,7 @@
 //! What a copy commits to, and what the log says about the signature of a recorder.
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceId, LogIndex, RejectionCode, SignatureCheck, Stage,
+    Actor, CustodyEvent, Descriptor, EvidenceId, LogIndex, RejectionCode, SignatureCheck, Stage,
     records::{
         CreateGrant, CreateReview, EvidenceFilter, GrantScope, HoldReason, Recorder, UpdateOrgUnit,
         UpdateRecorder,
@@ -189,7 +189,7 @@ fn r6_the_signature_of_a_recorder_is_checked_and_recorded_but_never_prevents_the
 
 #[test]
 fn the_verifier_has_the_names_of_all_actions_and_parameters() {
-    for (action, number) in CustodyAction::ALL.iter().zip(1..) {
+    for (action, number) in CustodyEvent::ACTIONS.iter().zip(1..) {
         assert_eq!(names::action(number), action.name());
     }
     for (key, number) in custos_core::ParameterKey::ALL.iter().zip(1..) {

@@ -1,7 +1,7 @@
 //! The signatures of storage nodes for a seal, and the read-back by a second gateway.
 
 use custos_core::{
-    Blake3Hash, ChunkIndex, ChunkSize, CustodyAction, LogIndex, PlacementGroupId,
+    Blake3Hash, ChunkIndex, ChunkSize, CustodyEvent, LogIndex, PlacementGroupId,
     RejectionCode::{self, *},
     SealedParts, ShardSlot,
 };
@@ -116,7 +116,7 @@ fn i1_i8_a_gateway_cannot_seal_without_the_signatures_of_enough_nodes() {
     assert_eq!(seal(&mut world, 0, vec![]), Err(InsufficientDisks));
     for (what, others) in attempts {
         assert_eq!(seal(&mut world, 4, others), Err(InsufficientDisks), "{what}");
-        assert_eq!(last_leaf(&world).action, CustodyAction::Rejected);
+        assert_eq!(last_leaf(&world).action, CustodyEvent::Rejected);
     }
     assert_eq!(seal(&mut world, 5, vec![genuine(6, 5, ALL); HOLDINGS_MAX]), Err(TooManyItems));
     assert_eq!(seal(&mut world, 4, vec![genuine(5, 4, ALL)]), Ok(5));

@@ -4,7 +4,7 @@
 use custos_core::{
     Actor, Rejection, RejectionCode, Role,
     records::{
-        AddKey, AnyCommand, ApproveChange, Change, Person, Record, RejectChange, RevokeKey,
+        AddKey, ApproveChange, Change, Person, Record, RecordsCommand, RejectChange, RevokeKey,
         Setting, UpdatePerson,
     },
 };
@@ -42,7 +42,7 @@ fn single_server(protocol: u32) -> Cluster {
     cluster
 }
 
-fn propose(cluster: &mut Cluster, command: impl Into<AnyCommand>) -> Result<Change, Rejection> {
+fn propose(cluster: &mut Cluster, command: impl Into<RecordsCommand>) -> Result<Change, Rejection> {
     let outcome = cluster.signed(&ann(), command)?;
     let Outcome::RecordsChanged { record: Some(it), .. } = outcome else { panic!("no record") };
     let Record::Change(change) = it.record else { panic!("no change") };
@@ -66,7 +66,7 @@ fn a_proposal_that_cannot_succeed_fails_for_the_proposer() {
     let change = propose(&mut cluster, unit("west")).expect("proposed").id;
     cluster.signed(&bob(), RejectChange { change, reason: "no".to_owned() }).expect("rejected");
     for (command, field) in [
-        (AnyCommand::from(officer("sun", "city", None)), "certificate_no"),
+        (RecordsCommand::from(officer("sun", "city", None)), "certificate_no"),
         (officer("sun", "east", None).into(), "certificate_no"),
         (set(Setting::MediaCheckDays, 0).into(), "settings.media_check_days"),
     ] {
@@ -75,7 +75,7 @@ fn a_proposal_that_cannot_succeed_fails_for_the_proposer() {
     assert_eq!(propose(&mut cluster, unit("north")).expect("proposed").id, "P3");
     // A later proposal could add what these lack, so only their approval fails.
     for (command, field) in [
-        (AnyCommand::from(officer("sun", "west", Some("7"))), "org_unit"),
+        (RecordsCommand::from(officer("sun", "west", Some("7"))), "org_unit"),
         (key_of(&Administrator::new("eve", 3).actor).into(), "holder"),
     ] {
         let Change { id, request, .. } = propose(&mut cluster, command).expect("proposed");
@@ -92,7 +92,7 @@ fn a_program_proposes_in_any_order_as_in_the_first_release() {
         let sun = Actor { role: Role::Officer, ..Administrator::new("sun", 3).actor };
         for commands in [
             vec![
-                AnyCommand::from(key_of(&sun)),
+                RecordsCommand::from(key_of(&sun)),
                 officer("sun", "east", Some("7")).into(),
                 unit("east").into(),
             ],
@@ -114,7 +114,7 @@ fn a_proposal_can_build_on_pending_ones() {
     let sun = Actor { role: Role::Officer, ..Administrator::new("sun", 3).actor };
     for commands in [
         vec![
-            AnyCommand::from(unit("east")),
+            RecordsCommand::from(unit("east")),
             officer("sun", "east", Some("7")).into(),
             key_of(&sun).into(),
         ],
@@ -167,7 +167,7 @@ fn i8_a_cluster_cannot_turn_approvals_in_the_console_on() {
     let (mut cluster, on) = (single_server(PROTOCOL_2), || set(Setting::ConsoleApprovals, true));
     let Change { id, request, .. } = propose(&mut cluster, on()).expect("proposed");
     cluster.by_system(admit(2));
-    for command in [AnyCommand::from(on()), ApproveChange { change: id, request }.into()] {
+    for command in [RecordsCommand::from(on()), ApproveChange { change: id, request }.into()] {
         let rejection = cluster.signed(&bob(), command).expect_err("it has grown");
         assert_eq!(rejection.code, RejectionCode::PolicyNotAllowed);
     }

@@ -1,7 +1,7 @@
 //! Permissions to read records and the custody log (rules R19, R23 and R26).
 
 use custos_core::{
-    Actor, CustodyAction, CustodyEntry, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord,
+    Actor, CustodyEntry, CustodyEvent, Descriptor, EvidenceId, EvidenceKind, EvidenceRecord,
     EvidenceSummary, LogIndex, Rejection, Role, Rule, Stage,
     records::{
         CaseName, Classification, CreateCase, EvidenceFilter, EvidenceName, HistoryPage,
@@ -334,7 +334,7 @@ fn r19_the_entries_of_destroyed_evidence_keep_its_classification() {
     let evidence = agency.expired("C-1", 1)[0];
     agency.done(&head(), classify(evidence, Classification::Privacy));
     let classified = agency.last_entry();
-    assert_eq!(classified.action, CustodyAction::Classified);
+    assert_eq!(classified.action, CustodyEvent::Classified);
     agency.pass_days(731);
     agency.destroyed(&[evidence]);
     for reader in [officer(), custodian(), traffic_officer(), auditor()] {

@@ -19,7 +19,7 @@ use crate::{
 const DAY_MS: i64 = 86_400_000;
 
 /// A command of the developer.
-fn dev(command: impl Into<AnyCommand>) -> (Actor, Command) {
+fn dev(command: impl Into<RecordsCommand>) -> (Actor, Command) {
     (developer(), records(command))
 }
 

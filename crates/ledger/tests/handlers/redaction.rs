@@ -1,8 +1,8 @@
 //! Redactions, from the application to its answer.
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceId, EvidenceKind, ParameterKey,
-    RejectionCode as Code, Sha256Hash,
+    Actor, CustodyEvent, Descriptor, EvidenceId, EvidenceKind, ParameterKey, RejectionCode as Code,
+    Sha256Hash,
     derived::{DerivedKind, JobCounts, JobKind, JobState},
     records::{Classification, CreateGrant, ExternalParty, GrantScope, Setting},
     redaction::{RedactionState as State, RedactionStep as Step, *},
@@ -207,7 +207,7 @@ fn i3_i4_a_release_is_bound_in_the_log_and_stays_until_the_original_is_destroyed
     let details = agency.redaction_as(head(), &copy.to_string()).expect("readable");
     assert_eq!(details.plan().to_json(), PLAN);
     let entry = agency.entry(details.redaction.release_index.expect("released"));
-    assert_eq!((entry.action, entry.evidence_id), (CustodyAction::Related, Some(video)));
+    assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::Related, Some(video)));
     assert!(entry.actor.expect("disclosed").starts_with(&head().name));
     let file = details.redaction.copy.expect("rendered");
     for bound in [
@@ -299,7 +299,7 @@ fn r19_steps_need_the_role_the_clearance_the_revision_and_an_allowed_reason() {
         assert_eq!(run(&mut agency, &actor, start(video, None)), denied);
         assert_eq!(agency.step_as(&actor, "RD1", save(2)), denied);
         assert_eq!(run(&mut agency, &actor, proposals()), denied);
-        assert_eq!(agency.last_entry().action, CustodyAction::Rejected);
+        assert_eq!(agency.last_entry().action, CustodyEvent::Rejected);
     }
     assert_eq!(agency.redaction_as(administrator(), "RD1").expect("read").draft, Draft::default());
     let document = agency.put(&station(), Descriptor::of_kind(EvidenceKind::Document)).evidence_id;

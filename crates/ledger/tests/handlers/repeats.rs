@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceId, EvidenceKind, Rejection, RejectionCode, Rule,
+    Actor, CustodyEvent, Descriptor, EvidenceId, EvidenceKind, Rejection, RejectionCode, Rule,
     Stage, Timestamp,
     limits::OPEN_UPLOADS_PER_ACTOR_MAX,
     records::{ApproveGrant, Classification, GrantScope, HoldReason, Person, UpdatePerson},
@@ -240,7 +240,7 @@ fn i8_a_retried_view_releases_the_key_only_while_the_actor_has_access() {
         let again = agency.apply(&viewing).expect_err("no access");
         assert_eq!((again.code, again.rule), (code, rule), "{again:?}");
         assert_eq!(agency.checkpoint().size, size + 1, "a rejected attempt is recorded");
-        assert_eq!(agency.last_entry().action, CustodyAction::Rejected);
+        assert_eq!(agency.last_entry().action, CustodyEvent::Rejected);
     }
 }
 
@@ -259,7 +259,7 @@ fn i10_a_request_is_remembered_for_a_day_of_cluster_time() {
     world.execute(&developer(), view(1, 0, 12)).expect("recorded");
     assert_eq!(memory(&world.kv), 4);
     assert_ne!(world.apply(&old), first);
-    assert_eq!(world.last_entry().action, CustodyAction::Viewed);
+    assert_eq!(world.last_entry().action, CustodyEvent::Viewed);
 }
 
 /// Commands in the order of their first arrival, each with the delays of its repeats.

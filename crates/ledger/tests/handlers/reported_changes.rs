@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceKind, LogIndex, Stage, Timestamp,
+    Actor, CustodyEvent, Descriptor, EvidenceKind, LogIndex, Stage, Timestamp,
     details::DescriptorDetails,
     filing::DispatchLine,
     media::{FileProperties, Format},
@@ -26,22 +26,22 @@ use crate::{
 };
 
 /// The actions that verifiers examine.
-const EXAMINED: [CustodyAction; 3] =
-    [CustodyAction::Assigned, CustodyAction::EvidenceUpdated, CustodyAction::Classified];
+const EXAMINED: [CustodyEvent; 3] =
+    [CustodyEvent::Assigned, CustodyEvent::EvidenceUpdated, CustodyEvent::Classified];
 
 /// Checks each command of the other tests too, where the example of a command can be rejected: only
 /// a command that declares an examined action enters one, unless it lets a dispatch rule file an item.
 pub(crate) fn check_declared(before: &MemoryKv, after: &MemoryKv, envelope: &Envelope) {
     let Ok(checkpoint) = try_ask(before, GetCheckpoint) else { return };
     let declared = match &envelope.command {
-        Command::Records { command, .. } => Some(command.rules().action),
+        Command::Records { command, .. } => Some(command.rules().event.action()),
         _ => None,
     };
     let from = LogIndex(checkpoint.size);
     for entry in
         ask(after, ListEntries { from, limit: 1000, evidence_id: None, record: None }).items
     {
-        let is_by_rule = entry.action == CustodyAction::Assigned
+        let is_by_rule = entry.action == CustodyEvent::Assigned
             && entry.parameters.0.iter().any(|it| it.0 == custos_core::ParameterKey::Rule);
         let is_declared = declared == Some(entry.action) || is_by_rule;
         assert!(is_declared || !EXAMINED.contains(&entry.action), "{entry:?}");
@@ -136,12 +136,12 @@ impl Story {
         result
     }
 
-    fn by(mut self, actor: &Actor, command: impl Into<AnyCommand>) -> Self {
+    fn by(mut self, actor: &Actor, command: impl Into<RecordsCommand>) -> Self {
         self.attempt(actor, records(command)).expect("accepted");
         self
     }
 
-    fn then(self, command: impl Into<AnyCommand>) -> Self {
+    fn then(self, command: impl Into<RecordsCommand>) -> Self {
         self.by(&custodian(), command)
     }
 
@@ -245,7 +245,7 @@ fn i7_after_every_command_all_verifiers_report_exactly_the_real_changes() {
         packages.push((name.to_owned(), story.package(), story.changes));
     }
     for (method, command) in examples::on_records() {
-        let is_examined = EXAMINED.contains(&command.rules().action);
+        let is_examined = EXAMINED.contains(&command.rules().event.action());
         assert!(!is_examined || accepted.contains(command.name()), "add a story with {method}");
     }
 

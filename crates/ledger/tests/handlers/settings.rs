@@ -3,10 +3,10 @@
 use custos_core::{
     Rejection, RejectionCode, Role,
     records::{
-        AddKey, AnyCommand, ApproveChange,
+        AddKey, ApproveChange,
         Classification::{self, Ordinary, Privacy},
-        CreateCase, Person, PolicySettings, Record, RevokeKey, Setting, SettingValue, UpdatePerson,
-        UpdatePolicySettings,
+        CreateCase, Person, PolicySettings, Record, RecordsCommand, RevokeKey, Setting,
+        SettingValue, UpdatePerson, UpdatePolicySettings,
     },
 };
 use custos_ledger::{
@@ -76,7 +76,7 @@ fn i8_the_setting_rejects_the_unsigned_commands_that_weaken_protection() {
             let result = agency.execute(&head(), records(it.clone()));
             result.is_err_and(|it| it.code == RejectionCode::SignatureRequired)
         });
-        commands.iter().map(AnyCommand::name).collect()
+        commands.iter().map(RecordsCommand::name).collect()
     };
     assert_eq!(needing_signature(&mut agency), [""; 0]);
     agency.done(&administrator(), set(Setting::RequireSignatures, true));
@@ -98,7 +98,7 @@ fn register(cluster: &mut Cluster, name: &str, seed: u8, role: Role) -> Signer {
 fn unsigned(
     cluster: &mut Cluster,
     by: &Signer,
-    command: impl Into<AnyCommand>,
+    command: impl Into<RecordsCommand>,
 ) -> Result<Outcome, Rejection> {
     let envelope = cluster.envelope(by.actor.clone(), records(command));
     cluster.apply(&envelope)

@@ -2,7 +2,7 @@
 
 use custos_core::{
     Actor, Rejection, Role, Timestamp,
-    records::{AnyCommand, Classification, OrgUnit, Person, RecordsPolicy, UpdateOrgUnit},
+    records::{Classification, OrgUnit, Person, RecordsCommand, RecordsPolicy, UpdateOrgUnit},
 };
 use custos_ledger::{
     ClockReading, Command, Envelope, MemoryKv, Outcome, Stamp, apply,
@@ -83,7 +83,11 @@ impl Cluster {
         self.apply(&envelope).expect("accepted");
     }
 
-    pub(crate) fn sign(&mut self, by: &Administrator, command: impl Into<AnyCommand>) -> Envelope {
+    pub(crate) fn sign(
+        &mut self,
+        by: &Administrator,
+        command: impl Into<RecordsCommand>,
+    ) -> Envelope {
         let command =
             Command::Records { command: Box::new(command.into()), expected_revision: None };
         let statement = command.statement().expect("needs a signature");
@@ -101,7 +105,7 @@ impl Cluster {
     pub(crate) fn signed(
         &mut self,
         by: &Administrator,
-        command: impl Into<AnyCommand>,
+        command: impl Into<RecordsCommand>,
     ) -> Result<Outcome, Rejection> {
         let envelope = self.sign(by, command);
         self.apply(&envelope)

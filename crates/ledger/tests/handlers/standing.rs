@@ -2,12 +2,12 @@
 //! must keep their results.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, ParameterKey, RejectionCode as Code, Stage,
+    Actor, CustodyEvent, EvidenceId, ParameterKey, RejectionCode as Code, Stage,
     records::{
-        AddKey, AnyCommand, ApproveGrant, ByteRange,
+        AddKey, ApproveGrant, ByteRange,
         Classification::{Ordinary, Privacy, StateSecret, TradeSecret},
-        CreateCase, CreateGrant, ExternalParty, GrantScope, Person, RevokeKey, Setting,
-        UpdatePerson,
+        CreateCase, CreateGrant, ExternalParty, GrantScope, Person, RecordsCommand, RevokeKey,
+        Setting, UpdatePerson,
     },
 };
 use custos_ledger::{
@@ -60,11 +60,11 @@ fn shared(protocol: u32) -> (Agency, EvidenceId) {
     (agency, video)
 }
 
-fn moved(video: EvidenceId, case: &str) -> AnyCommand {
+fn moved(video: EvidenceId, case: &str) -> RecordsCommand {
     reassign(video, case, Stage::Investigation).into()
 }
 
-fn changed(who: &Actor, change: impl FnOnce(&mut Person)) -> AnyCommand {
+fn changed(who: &Actor, change: impl FnOnce(&mut Person)) -> RecordsCommand {
     let mut person = person(who);
     change(&mut person);
     UpdatePerson { person }.into()
@@ -90,14 +90,14 @@ impl Agency {
         found.into_iter().map(|it| it.grant.id).collect()
     }
 
-    fn consequences(&self, reader: Actor, command: &AnyCommand) -> Consequences {
+    fn consequences(&self, reader: Actor, command: &RecordsCommand) -> Consequences {
         let query = GetConsequences { commands: vec![command.clone()], now: self.now };
         self.query(ReadAs { reader, query }).expect("predicted")
     }
 }
 
 /// Each change, its obstacle, and whether the link outlives it under protocol 2.
-fn changes() -> Vec<(AnyCommand, Obstacle, bool)> {
+fn changes() -> Vec<(RecordsCommand, Obstacle, bool)> {
     let video = scene().1;
     let lost = RevokeKey { key: key_of_head(), holder: None, reason: "lost".to_owned() };
     vec![
@@ -310,7 +310,7 @@ fn r27_each_new_entry_of_a_code_is_a_use_with_its_address() {
         assert_eq!(result.map(|()| agency.grant("G1").uses), uses, "{name}");
     }
     let mut views = agency.entries_of("grant/G1");
-    views.retain(|it| it.action == CustodyAction::Viewed);
+    views.retain(|it| it.action == CustodyEvent::Viewed);
     let address = (ParameterKey::Source, "192.0.2.7".to_owned());
     assert_eq!(
         Vec::from_iter(views.iter().map(|it| it.parameters.0.contains(&address))),

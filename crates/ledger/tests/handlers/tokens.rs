@@ -1,7 +1,7 @@
 //! Sessions, links, and the clips that links stream.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, ParameterKey, Rejection, RejectionCode as Code, Timestamp,
+    Actor, CustodyEvent, EvidenceId, ParameterKey, Rejection, RejectionCode as Code, Timestamp,
     records::{
         ByteRange, Classification, Clip, CreateGrant, ExternalParty, GrantScope, ListPage,
         RecordList, UpdatePerson,
@@ -37,7 +37,7 @@ pub(crate) fn access(agency: &Agency, secret: &str) -> Result<TokenAccess, Code>
     if has_key {
         let view = access.view.as_ref().expect("I8: only a view releases a key");
         let entry = agency.log().swap_remove(view.log_index.0 as usize);
-        assert_eq!(entry.action, CustodyAction::Viewed);
+        assert_eq!(entry.action, CustodyEvent::Viewed);
         assert_eq!(entry.evidence_id, Some(view.record.evidence_id));
     }
     Ok(*access)
@@ -95,7 +95,7 @@ fn r26_a_sign_in_link_starts_one_session_of_its_owner_in_time() {
     }
     assert_eq!(run(&mut agency, &head(), start("a", "s")), Err(Code::TokenInvalid));
     run(&mut agency, &custodian(), start("a", "s")).expect("signed in");
-    assert_eq!(agency.last_entry().action, CustodyAction::SignedIn);
+    assert_eq!(agency.last_entry().action, CustodyEvent::SignedIn);
     assert_eq!(run(&mut agency, &custodian(), start("a", "t")), Err(Code::TokenInvalid), "used");
     assert_eq!(run(&mut agency, &custodian(), start("s", "t")), Err(Code::TokenInvalid), "no link");
     pass(&mut agency, 10 * MINUTE_MS);
@@ -152,7 +152,7 @@ fn r19_a_link_permits_only_what_its_owner_may_do_now() {
     {
         run(&mut agency, &actor, link(secret, target(evidence))).expect("created");
         let view = access(&agency, secret).expect("valid").view.expect("the key");
-        assert_eq!(agency.entry(view.log_index).action, CustodyAction::Viewed);
+        assert_eq!(agency.entry(view.log_index).action, CustodyEvent::Viewed);
     }
     assert_eq!(access(&agency, &id_of("a").to_string()), Err(Code::TokenInvalid), "I8");
 

@@ -1,7 +1,7 @@
 //! Uploads that are accepted. The tables in [`rejections`](crate::rejections) have the others.
 
 use custos_core::{
-    Actor, ChunkSize, CustodyAction, Descriptor, ErasureProfile, EvidenceKind, EvidenceRecord,
+    Actor, ChunkSize, CustodyEvent, Descriptor, ErasureProfile, EvidenceKind, EvidenceRecord,
     LogIndex, PlacementGroupId, RejectionCode, Rule, SealedParts, Timestamp, UploadKey,
     UploadSession,
     records::{Classification, Station, UpdateStation},
@@ -92,7 +92,7 @@ fn an_aborted_upload_is_gone_and_recorded_once() {
     let done = world.execute(&station(), abort(1));
     let entry = world.last_entry();
     assert_eq!(done, Ok(Outcome::Aborted(entry.index)));
-    assert_eq!((entry.action, entry.evidence_id), (CustodyAction::UploadAborted, Some(id(1))));
+    assert_eq!((entry.action, entry.evidence_id), (CustodyEvent::UploadAborted, Some(id(1))));
     assert_eq!((world.upload(1), world.evidence(1)), (None, None));
     assert_eq!(world.execute(&station(), abort(1)), done);
     assert_eq!(world.last_entry(), entry);

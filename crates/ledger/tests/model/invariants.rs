@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    CustodyAction, CustodyEntry, EvidenceId, LogIndex,
+    CustodyEntry, CustodyEvent, EvidenceId, LogIndex,
     records::{
         CaseName, CaseState, ClockQuery, DispositionState, GrantState, HistoryPage, ListPage,
         Record, RecordKind, RecordList, RecordName, Revision,
@@ -198,13 +198,13 @@ fn check_clock(kv: &MemoryKv, model: &Model) -> Result<(), Failure> {
 
 /// Accepted minus destroyed equals present (invariant I5), according to the custody log alone.
 fn check_complete(kv: &MemoryKv, log: &[CustodyEntry]) -> Result<(), Failure> {
-    let about = |action: CustodyAction| -> BTreeSet<EvidenceId> {
+    let about = |action: CustodyEvent| -> BTreeSet<EvidenceId> {
         log.iter()
             .filter(|entry| entry.action == action)
             .filter_map(|entry| entry.evidence_id)
             .collect()
     };
-    let (accepted, destroyed) = (about(CustodyAction::Sealed), about(CustodyAction::Destroyed));
+    let (accepted, destroyed) = (about(CustodyEvent::Sealed), about(CustodyEvent::Destroyed));
     let page = ask(kv, ListEvidence { after: None, limit: 1000, case: None, recording: None });
     let present: BTreeSet<EvidenceId> = page.items.iter().map(|it| it.evidence_id).collect();
     ensure(
@@ -240,8 +240,8 @@ fn check_destroyed(kv: &MemoryKv, model: &Model, log: &[CustodyEntry]) -> Result
             && record.blake3 == destroyed.record.parts.blake3
             && record.size == destroyed.record.parts.size
             && Some(record.authorization_index) == destroyed.authorized_at
-            && of(record.authorization_index).action == CustodyAction::DispositionExecuted
-            && of(record.destruction_index).action == CustodyAction::Destroyed
+            && of(record.authorization_index).action == CustodyEvent::DispositionExecuted
+            && of(record.destruction_index).action == CustodyEvent::Destroyed
             && of(record.destruction_index).time == record.destroyed_at;
         ensure(is_right, "destruction_record", || format!("{record:?}\nmodel: {destroyed:?}"))?;
         ensure(

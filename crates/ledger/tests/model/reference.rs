@@ -54,8 +54,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use custos_core::{
     Actor, Descriptor, EvidenceId, EvidenceRecord, LogIndex, Role, Rule, Stage, Timestamp,
     records::{
-        AnyCommand, Attribution, Case, Classification, Disposition, EvidenceMetadata, Grant, Hold,
-        MediaCopy, Note, OrgUnit, Person, Record, Recorder, RecordsPolicy, Relation, Station,
+        Attribution, Case, Classification, Disposition, EvidenceMetadata, Grant, Hold, MediaCopy,
+        Note, OrgUnit, Person, Record, Recorder, RecordsCommand, RecordsPolicy, Relation, Station,
     },
 };
 
@@ -184,42 +184,42 @@ impl Sealed {
 }
 
 impl Check<'_> {
-    fn check_records(&self, command: &AnyCommand) {
+    fn check_records(&self, command: &RecordsCommand) {
         match command {
-            AnyCommand::UpdateOrgUnit(it) => self.check_update_org_unit(&it.org_unit),
-            AnyCommand::UpdatePerson(it) => self.check_update_person(&it.person),
-            AnyCommand::UpdateRecorder(it) => self.check_update_recorder(&it.recorder),
-            AnyCommand::UpdateStation(it) => self.check_update_station(&it.station),
-            AnyCommand::UpdatePolicy(it) => self.check_update_policy(&it.policy),
-            AnyCommand::ConfirmClock(it) => self.check_confirm_clock(it),
-            AnyCommand::CreateCase(it) => self.check_create_case(it),
-            AnyCommand::UpdateCase(it) => self.check_update_case(it),
-            AnyCommand::ChangeCaseStage(it) => self.check_change_case_stage(it),
-            AnyCommand::CloseCase(it) => self.check_close_case(it),
-            AnyCommand::ArchiveCase(it) => self.check_archive_case(it),
-            AnyCommand::ReopenCase(it) => self.check_reopen_case(it),
-            AnyCommand::ClassifyCase(it) => self.check_classify_case(it),
-            AnyCommand::AssignEvidence(it) => self.check_assign_evidence(it),
-            AnyCommand::CreateNote(it) => self.check_create_note(it),
-            AnyCommand::UpdateEvidence(it) => self.check_update_evidence(it),
-            AnyCommand::CreateRelation(it) => self.check_create_relation(it),
-            AnyCommand::ClassifyEvidence(it) => self.check_classify_evidence(it),
-            AnyCommand::ExtendRetention(it) => self.check_extend_retention(it),
-            AnyCommand::CreateMediaCopy(it) => self.check_create_media_copy(it),
-            AnyCommand::CreateHold(it) => self.check_create_hold(it),
-            AnyCommand::ReleaseHold(it) => self.check_release_hold(it),
-            AnyCommand::CreateGrant(it) => self.check_create_grant(it),
-            AnyCommand::ApproveGrant(it) => self.check_approve_grant(it),
-            AnyCommand::DenyGrant(it) => {
+            RecordsCommand::UpdateOrgUnit(it) => self.check_update_org_unit(&it.org_unit),
+            RecordsCommand::UpdatePerson(it) => self.check_update_person(&it.person),
+            RecordsCommand::UpdateRecorder(it) => self.check_update_recorder(&it.recorder),
+            RecordsCommand::UpdateStation(it) => self.check_update_station(&it.station),
+            RecordsCommand::UpdatePolicy(it) => self.check_update_policy(&it.policy),
+            RecordsCommand::ConfirmClock(it) => self.check_confirm_clock(it),
+            RecordsCommand::CreateCase(it) => self.check_create_case(it),
+            RecordsCommand::UpdateCase(it) => self.check_update_case(it),
+            RecordsCommand::ChangeCaseStage(it) => self.check_change_case_stage(it),
+            RecordsCommand::CloseCase(it) => self.check_close_case(it),
+            RecordsCommand::ArchiveCase(it) => self.check_archive_case(it),
+            RecordsCommand::ReopenCase(it) => self.check_reopen_case(it),
+            RecordsCommand::ClassifyCase(it) => self.check_classify_case(it),
+            RecordsCommand::AssignEvidence(it) => self.check_assign_evidence(it),
+            RecordsCommand::CreateNote(it) => self.check_create_note(it),
+            RecordsCommand::UpdateEvidence(it) => self.check_update_evidence(it),
+            RecordsCommand::CreateRelation(it) => self.check_create_relation(it),
+            RecordsCommand::ClassifyEvidence(it) => self.check_classify_evidence(it),
+            RecordsCommand::ExtendRetention(it) => self.check_extend_retention(it),
+            RecordsCommand::CreateMediaCopy(it) => self.check_create_media_copy(it),
+            RecordsCommand::CreateHold(it) => self.check_create_hold(it),
+            RecordsCommand::ReleaseHold(it) => self.check_release_hold(it),
+            RecordsCommand::CreateGrant(it) => self.check_create_grant(it),
+            RecordsCommand::ApproveGrant(it) => self.check_approve_grant(it),
+            RecordsCommand::DenyGrant(it) => {
                 self.check_pending(&it.grant, &it.reason);
             }
-            AnyCommand::RevokeGrant(it) => self.check_revoke_grant(it),
-            AnyCommand::CreateDisposition(it) => self.check_create_disposition(it),
-            AnyCommand::ApproveDisposition(it) => self.check_approve_disposition(it),
-            AnyCommand::CancelDisposition(it) => self.check_cancel_disposition(it),
-            AnyCommand::ExecuteDisposition(it) => self.check_execute_disposition(it),
-            AnyCommand::CompleteDestruction(it) => self.check_complete_destruction(it),
-            AnyCommand::ReportInvalidPolicy(it) => {
+            RecordsCommand::RevokeGrant(it) => self.check_revoke_grant(it),
+            RecordsCommand::CreateDisposition(it) => self.check_create_disposition(it),
+            RecordsCommand::ApproveDisposition(it) => self.check_approve_disposition(it),
+            RecordsCommand::CancelDisposition(it) => self.check_cancel_disposition(it),
+            RecordsCommand::ExecuteDisposition(it) => self.check_execute_disposition(it),
+            RecordsCommand::CompleteDestruction(it) => self.check_complete_destruction(it),
+            RecordsCommand::ReportInvalidPolicy(it) => {
                 self.check_role(Permission::Register);
                 self.text("error", &it.error, 512);
             }

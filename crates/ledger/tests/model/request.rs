@@ -2,7 +2,7 @@
 
 use custos_core::{
     Actor, Descriptor, EvidenceId, Timestamp,
-    records::{AnyCommand, GrantScope, RecordKind, RecordName, RecordsPolicy},
+    records::{GrantScope, RecordKind, RecordName, RecordsCommand, RecordsPolicy},
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -11,7 +11,7 @@ pub(crate) enum Request {
     Seal(EvidenceId),
     Abort(EvidenceId),
     View(View),
-    Records(Box<AnyCommand>),
+    Records(Box<RecordsCommand>),
     /// Continues from a backup of the current state on a new node with this number.
     Restore(u64),
 }
@@ -56,7 +56,7 @@ pub(crate) enum Expected {
     Later,
 }
 
-impl<T: Into<AnyCommand>> From<T> for Request {
+impl<T: Into<RecordsCommand>> From<T> for Request {
     fn from(command: T) -> Self {
         Self::Records(Box::new(command.into()))
     }
@@ -79,28 +79,30 @@ impl Request {
     pub(crate) fn changes(&self) -> Option<RecordName> {
         let Self::Records(command) = self else { return None };
         let (kind, id) = match &**command {
-            AnyCommand::UpdateOrgUnit(it) => (RecordKind::OrgUnit, &it.org_unit.id),
-            AnyCommand::UpdatePerson(it) => (RecordKind::Person, &it.person.id),
-            AnyCommand::UpdateRecorder(it) => (RecordKind::Recorder, &it.recorder.id),
-            AnyCommand::UpdateStation(it) => (RecordKind::Station, &it.station.id),
-            AnyCommand::UpdatePolicy(_) => (RecordKind::Policy, &RecordsPolicy::ID.to_owned()),
-            AnyCommand::UpdateCase(it) => (RecordKind::Case, &it.case),
-            AnyCommand::ChangeCaseStage(it) => (RecordKind::Case, &it.case),
-            AnyCommand::CloseCase(it) => (RecordKind::Case, &it.case),
-            AnyCommand::ArchiveCase(it) => (RecordKind::Case, &it.case),
-            AnyCommand::ReopenCase(it) => (RecordKind::Case, &it.case),
-            AnyCommand::ClassifyCase(it) => (RecordKind::Case, &it.case),
-            AnyCommand::AssignEvidence(it) => (RecordKind::Evidence, &it.evidence.to_string()),
-            AnyCommand::UpdateEvidence(it) => (RecordKind::Evidence, &it.evidence.to_string()),
-            AnyCommand::ClassifyEvidence(it) => (RecordKind::Evidence, &it.evidence.to_string()),
-            AnyCommand::ExtendRetention(it) => (RecordKind::Evidence, &it.evidence.to_string()),
-            AnyCommand::ReleaseHold(it) => (RecordKind::Hold, &it.hold),
-            AnyCommand::ApproveGrant(it) => (RecordKind::Grant, &it.grant),
-            AnyCommand::DenyGrant(it) => (RecordKind::Grant, &it.grant),
-            AnyCommand::RevokeGrant(it) => (RecordKind::Grant, &it.grant),
-            AnyCommand::ApproveDisposition(it) => (RecordKind::Disposition, &it.disposition),
-            AnyCommand::CancelDisposition(it) => (RecordKind::Disposition, &it.disposition),
-            AnyCommand::ExecuteDisposition(it) => (RecordKind::Disposition, &it.disposition),
+            RecordsCommand::UpdateOrgUnit(it) => (RecordKind::OrgUnit, &it.org_unit.id),
+            RecordsCommand::UpdatePerson(it) => (RecordKind::Person, &it.person.id),
+            RecordsCommand::UpdateRecorder(it) => (RecordKind::Recorder, &it.recorder.id),
+            RecordsCommand::UpdateStation(it) => (RecordKind::Station, &it.station.id),
+            RecordsCommand::UpdatePolicy(_) => (RecordKind::Policy, &RecordsPolicy::ID.to_owned()),
+            RecordsCommand::UpdateCase(it) => (RecordKind::Case, &it.case),
+            RecordsCommand::ChangeCaseStage(it) => (RecordKind::Case, &it.case),
+            RecordsCommand::CloseCase(it) => (RecordKind::Case, &it.case),
+            RecordsCommand::ArchiveCase(it) => (RecordKind::Case, &it.case),
+            RecordsCommand::ReopenCase(it) => (RecordKind::Case, &it.case),
+            RecordsCommand::ClassifyCase(it) => (RecordKind::Case, &it.case),
+            RecordsCommand::AssignEvidence(it) => (RecordKind::Evidence, &it.evidence.to_string()),
+            RecordsCommand::UpdateEvidence(it) => (RecordKind::Evidence, &it.evidence.to_string()),
+            RecordsCommand::ClassifyEvidence(it) => {
+                (RecordKind::Evidence, &it.evidence.to_string())
+            }
+            RecordsCommand::ExtendRetention(it) => (RecordKind::Evidence, &it.evidence.to_string()),
+            RecordsCommand::ReleaseHold(it) => (RecordKind::Hold, &it.hold),
+            RecordsCommand::ApproveGrant(it) => (RecordKind::Grant, &it.grant),
+            RecordsCommand::DenyGrant(it) => (RecordKind::Grant, &it.grant),
+            RecordsCommand::RevokeGrant(it) => (RecordKind::Grant, &it.grant),
+            RecordsCommand::ApproveDisposition(it) => (RecordKind::Disposition, &it.disposition),
+            RecordsCommand::CancelDisposition(it) => (RecordKind::Disposition, &it.disposition),
+            RecordsCommand::ExecuteDisposition(it) => (RecordKind::Disposition, &it.disposition),
             _ => return None,
         };
         Some(RecordName { kind, id: id.clone() })
@@ -118,8 +120,8 @@ macro_rules! names {
         /// Names of all records commands.
         pub(crate) const RECORDS_NAMES: &[&str] = &[$($name),+];
 
-        fn records_name(command: &AnyCommand) -> &'static str {
-            match command { $(AnyCommand::$variant(_) => $name,)+ _ => not_modelled() }
+        fn records_name(command: &RecordsCommand) -> &'static str {
+            match command { $(RecordsCommand::$variant(_) => $name,)+ _ => not_modelled() }
         }
     };
 }

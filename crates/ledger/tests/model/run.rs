@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use custos_core::{
-    ChunkSize, CustodyAction, CustodyEntry, ErasureProfile, EvidenceId, EvidenceRecord, LogIndex,
+    ChunkSize, CustodyEntry, CustodyEvent, ErasureProfile, EvidenceId, EvidenceRecord, LogIndex,
     PlacementGroupId, Rejection, Rule, Salt, SealedParts, Sha256Hash, Timestamp, UploadKey,
     records::{Record, RecordKind, RecordsPolicy, Revision},
 };
@@ -160,7 +160,7 @@ impl World {
         }
         let mut entries = self.new_entries();
         if has_jumped {
-            let is_jump = |it: &CustodyEntry| it.action == CustodyAction::ClusterChanged;
+            let is_jump = |it: &CustodyEntry| it.action == CustodyEvent::ClusterChanged;
             let first = (!entries.is_empty()).then(|| entries.remove(0));
             ensure(first.as_ref().is_some_and(is_jump), "clock: a jump has no entry", || {
                 format!("{first:?}")
@@ -236,7 +236,7 @@ impl World {
         let is_entry = match entries {
             [] => !has_entry || can_be_merged,
             [entry] => {
-                let is_rejected = entry.action == CustodyAction::Rejected;
+                let is_rejected = entry.action == CustodyEvent::Rejected;
                 has_entry && is_rejected && entry.actor == Some(name_of(step))
             }
             _ => false,
@@ -263,7 +263,7 @@ impl World {
         let (record, sealed, log_index) = parts_of(outcome);
         let orders: Vec<_> = entries
             .iter()
-            .filter(|entry| entry.action == CustodyAction::DispositionExecuted)
+            .filter(|entry| entry.action == CustodyEvent::DispositionExecuted)
             .filter_map(|entry| Some((entry.evidence_id?, entry.index)))
             .collect();
         let seen = Seen { sealed, orders: &orders, record: record.map(|it| &it.record) };
@@ -306,7 +306,7 @@ impl World {
         &self,
         entries: &'a [CustodyEntry],
     ) -> Result<&'a [CustodyEntry], Failure> {
-        let is_cancelled = |it: &&CustodyEntry| it.action == CustodyAction::DispositionCancelled;
+        let is_cancelled = |it: &&CustodyEntry| it.action == CustodyEvent::DispositionCancelled;
         let is: Vec<_> =
             entries.iter().filter(is_cancelled).filter_map(|it| it.record.clone()).collect();
         let expected = self.model.dispositions.iter().filter(|it| can_be_cancelled(it));

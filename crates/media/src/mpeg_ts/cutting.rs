@@ -7,7 +7,7 @@ mod video;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use custos_core::media::{Container, MediaInfo};
+use custos_core::media::{FileProperties, Format};
 use mpeg2ts_reader::packet::Packet;
 use mpeg2ts_reader::psi::pmt::PmtSection;
 
@@ -49,7 +49,7 @@ struct Stream {
 impl Stream {
     fn read(file: &mut Reader) -> Option<Self> {
         let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
-        let mut info = MediaInfo::of_container(Container::MpegTs);
+        let mut info = FileProperties::of_format(Format::MpegTs);
         let (mut sounds, mut pictures) = (BTreeSet::new(), BTreeMap::new());
         let program = |_, unit: &[u8]| {
             let program = program(unit, &mut info, stride)?;

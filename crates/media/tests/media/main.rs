@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::process::{self, Command};
 use std::sync::Once;
 
-use custos_core::media::{Area, FileProperties, MediaInfo};
+use custos_core::media::{Area, FileProperties};
 use custos_media::{BLOCK_BYTES, Scanner, inspect};
 
 const ROUTE: Area = Area {
@@ -93,8 +93,8 @@ fn check_sparse(size: u64, parts: &[(u64, &[u8])]) -> (Option<FileProperties>, u
     })
 }
 
-fn check(bytes: &[u8]) -> Option<MediaInfo> {
-    properties(bytes)?.media_info()
+fn check(bytes: &[u8]) -> Option<FileProperties> {
+    properties(bytes)?.summary()
 }
 
 fn properties(bytes: &[u8]) -> Option<FileProperties> {

@@ -7,7 +7,7 @@ mod tracks;
 
 use std::ops::Range;
 
-use custos_core::media::{Container, MediaInfo};
+use custos_core::media::{FileProperties, Format};
 use custos_media::{ClipError, ClipFile, clip, gps_track, playlist};
 
 use crate::{PANICKED, ROUTE, blocks, check, fixture};
@@ -23,7 +23,7 @@ fn assembled(clip: &ClipFile, bytes: &[u8]) -> Vec<u8> {
 }
 
 /// Asserts what holds for any input.
-pub(crate) fn check_any(bytes: &[u8], info: &MediaInfo, start_ms: u64) {
+pub(crate) fn check_any(bytes: &[u8], info: &FileProperties, start_ms: u64) {
     let size = bytes.len() as u64;
     let memory = allocation_counter::measure(|| {
         if let Ok(clip) = clip(size, &(start_ms..start_ms + 500), &mut blocks(bytes)) {
@@ -74,10 +74,10 @@ fn no_clip_is_made_after_the_end_or_without_an_index() {
 fn only_streams_without_an_index_have_a_playlist() {
     let of = |container, bytes: &[u8]| playlist(container, bytes.len() as u64, &mut blocks(bytes));
     let stream = fixture("clip.ts");
-    let boundaries = of(Container::MpegTs, &stream).expect("a playlist").boundaries;
+    let boundaries = of(Format::MpegTs, &stream).expect("a playlist").boundaries;
     assert_eq!(boundaries, [(188, 0), (stream.len() as u64, 2000)]);
-    assert_eq!(of(Container::Mp4, &fixture("clip.mp4")), None);
-    assert_eq!(of(Container::Mp4, &fixture("fragments.mp4")), None, "its offsets are absolute");
+    assert_eq!(of(Format::Mp4, &fixture("clip.mp4")), None);
+    assert_eq!(of(Format::Mp4, &fixture("fragments.mp4")), None, "its offsets are absolute");
 }
 
 #[test]

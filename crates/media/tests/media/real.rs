@@ -1,14 +1,14 @@
 //! The files that `files/generate.sh` writes.
 
-use custos_core::media::Container::{self, Avi, Matroska, Mp4, MpegTs};
-use custos_core::media::{Area, MediaInfo};
+use custos_core::media::Format::{self, Avi, Matroska, Mp4, MpegTs};
+use custos_core::media::{Area, FileProperties};
 
 use crate::{ROUTE, check, fixture, properties};
 
 const POINT: Area = Area { north_e7: ROUTE.south_e7, east_e7: ROUTE.west_e7, ..ROUTE };
 
 /// Durations of TS and AVI are those of the video stream.
-pub(crate) const FILES: [(&str, Container, u64, &str, Option<Area>); 15] = [
+pub(crate) const FILES: [(&str, Format, u64, &str, Option<Area>); 15] = [
     ("clip.mp4", Mp4, 2000, "h264 64 48 aac", Some(POINT)),
     ("clip.mkv", Matroska, 2128, "h264 64 48 aac", Some(POINT)),
     ("clip.ts", MpegTs, 2000, "h264 64 48 aac", None),
@@ -30,7 +30,7 @@ pub(crate) const FILES: [(&str, Container, u64, &str, Option<Area>); 15] = [
 fn healthy_files_give_all_properties() {
     for (name, container, duration_ms, streams, area) in FILES {
         let mut words = streams.split(' ');
-        let expected = MediaInfo {
+        let expected = FileProperties {
             container,
             duration_ms: Some(duration_ms),
             captured_at: "2026-03-01T08:00:00Z"
@@ -42,7 +42,7 @@ fn healthy_files_give_all_properties() {
             height: words.next().and_then(|word| word.parse().ok()),
             audio_codec: words.next().map(str::to_owned),
             area,
-            incomplete: false,
+            ..FileProperties::default()
         };
         assert_eq!(check(&fixture(name)), Some(expected), "{name}");
     }
@@ -55,7 +55,7 @@ fn truncated_files_give_what_is_known() {
         let info = check(&bytes[..bytes.len() - 301]).expect(name);
         assert!(info.incomplete && info.width.is_some(), "{name}: {info:?}");
     }
-    let without_moov = MediaInfo { incomplete: true, ..MediaInfo::of_container(Mp4) };
+    let without_moov = FileProperties { incomplete: true, ..FileProperties::of_format(Mp4) };
     assert_eq!(check(&fixture("clip.mp4")[..2000]), Some(without_moov));
 }
 
@@ -64,7 +64,11 @@ fn a_transport_stream_can_start_within_a_packet() {
     for name in ["route.ts", "hevc.m2ts"] {
         let bytes = fixture(name);
         let whole = check(&bytes).expect(name);
-        assert_eq!(check(&bytes[100..]), Some(MediaInfo { incomplete: true, ..whole }), "{name}");
+        assert_eq!(
+            check(&bytes[100..]),
+            Some(FileProperties { incomplete: true, ..whole }),
+            "{name}"
+        );
     }
 }
 
@@ -89,6 +93,9 @@ fn other_content_is_not_recognized() {
 fn a_false_signature_gives_no_properties() {
     for (name, length) in [("clip.mp4", 32), ("clip.mkv", 40), ("clip.avi", 12)] {
         let info = check(&[&fixture(name)[..length], &fixture("clip.ts")].concat()).expect(name);
-        assert_eq!(info, MediaInfo { incomplete: true, ..MediaInfo::of_container(info.container) });
+        assert_eq!(
+            info,
+            FileProperties { incomplete: true, ..FileProperties::of_format(info.container) }
+        );
     }
 }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use custos_core::{
     Calendar, CalendarUnit, Period, Timestamp,
-    statistics::{AnyFigure, Counts, Dimension, Figure},
+    statistics::{Counts, Dimension, Figure},
 };
 use fixedbitset::FixedBitSet;
 use tantivy::Result;
@@ -23,7 +23,7 @@ pub(super) struct Share {
     missing_segments: u32,
 }
 
-const _: () = assert!(AnyFigure::COUNTS.len() <= u32::BITS as usize);
+const _: () = assert!(Figure::COUNTS.len() <= u32::BITS as usize);
 
 impl Share {
     pub(super) fn of(figure: Figure) -> Self {
@@ -43,10 +43,10 @@ impl Share {
         if counts { Self { flags: self.flags | flag(figure) as u32, ..self } } else { self }
     }
 
-    pub(super) fn get(self, figure: AnyFigure) -> u64 {
+    pub(super) fn get(self, figure: Figure) -> u64 {
         match figure {
-            AnyFigure::Basic(Figure::Hours) => self.duration_ms.into(),
-            AnyFigure::Basic(Figure::MissingSegments) => self.missing_segments.into(),
+            Figure::Hours => self.duration_ms.into(),
+            Figure::MissingSegments => self.missing_segments.into(),
             _ => u64::from(i64::from(self.flags) & flag(figure) != 0),
         }
     }
@@ -55,7 +55,7 @@ impl Share {
 /// A sum of shares.
 #[derive(Default)]
 pub(super) struct Tally {
-    flags: [u64; AnyFigure::COUNTS.len()],
+    flags: [u64; Figure::COUNTS.len()],
     duration_ms: u64,
     missing_segments: u64,
 }
@@ -72,7 +72,7 @@ impl Tally {
     }
 
     pub(super) fn counts(&self) -> Counts {
-        Counts::from_fn(|it| self.flags[it.slot()])
+        Counts::from_fn(|it| self.flags[it as usize])
             .with(Figure::Hours, self.duration_ms)
             .with(Figure::MissingSegments, self.missing_segments)
     }

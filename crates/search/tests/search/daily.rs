@@ -10,14 +10,9 @@ const COMMITS: [Commit; 2] = [Commit::WhenFull, Commit::Now];
 
 impl World {
     #[track_caller]
-    fn expect(
-        &self,
-        reader: &Actor,
-        expected: &[EvidenceId],
-        set: impl FnOnce(&mut SearchFilter, &mut Refinement),
-    ) {
-        let mut query = RefinedSearch::default();
-        set(&mut query.search.filter, &mut query.refinement);
+    fn expect(&self, reader: &Actor, expected: &[EvidenceId], set: impl FnOnce(&mut SearchFilter)) {
+        let mut query = Search::default();
+        set(&mut query.filter);
         let page = self.index.search(reader, &query).expect("searched");
         let found = Vec::from_iter(page.results.iter().map(|it| it.evidence.evidence_id));
         assert_eq!(
@@ -134,24 +129,24 @@ fn names_and_short_numbers_find_evidence() {
         for (word, expected) in
             [("赵敏", own), ("min", own), ("mi", &[]), ("17", &[named]), ("４２", &[recorded])]
         {
-            world.expect(&zhao, &[], |filter, _| filter.text = vec![word.into()]);
-            world.expect(&zhao, expected, |filter, it| {
-                (filter.text, it.lenient) = (vec![word.into()], true)
+            world.expect(&zhao, &[], |filter| filter.text = vec![word.into()]);
+            world.expect(&zhao, expected, |filter| {
+                (filter.text, filter.lenient) = (vec![word.into()], true)
             });
         }
-        world.expect(&zhao, &[named], |filter, it| {
-            (filter.case, it.lenient) = (Some("17".into()), true)
+        world.expect(&zhao, &[named], |filter| {
+            (filter.case, filter.lenient) = (Some("17".into()), true)
         });
-        world.expect(&zhao, &[], |filter, it| (filter.case, it.lenient) = (Some("-".into()), true));
-        world.expect(&zhao, &[recorded], |filter, it| {
-            (filter.recorder, it.lenient) = (Some("42".into()), true)
+        world.expect(&zhao, &[], |filter| (filter.case, filter.lenient) = (Some("-".into()), true));
+        world.expect(&zhao, &[recorded], |filter| {
+            (filter.recorder, filter.lenient) = (Some("42".into()), true)
         });
-        world.expect(&zhao, own, |filter, it| {
-            (filter.officer, it.lenient) = (Some("110".into()), true)
+        world.expect(&zhao, own, |filter| {
+            (filter.officer, filter.lenient) = (Some("110".into()), true)
         });
-        world.expect(&zhao, own, |_, it| it.mine = true);
-        world.expect(&zhao, &[uploaded], |_, it| (it.mine, it.unassigned) = (true, true));
-        world.expect(&zhao, &[recorded], |_, it| it.among = vec![recorded]);
+        world.expect(&zhao, own, |it| it.mine = true);
+        world.expect(&zhao, &[uploaded], |it| (it.mine, it.unassigned) = (true, true));
+        world.expect(&zhao, &[recorded], |it| it.among = vec![recorded]);
     }
 }
 
@@ -164,11 +159,9 @@ fn r10_what_expires_follows_a_policy_that_is_newer_than_the_index() {
     };
     let check = |world: &World| {
         let (at, after) = (Some(end(world)), Some(end(world).plus_seconds(1)));
-        world.expect(&developer(), &[], |_, it| it.expires_before = at);
-        world.expect(&developer(), &[], |_, it| it.expires_since = after);
-        world.expect(&developer(), &[id], |_, it| {
-            (it.expires_since, it.expires_before) = (at, after)
-        });
+        world.expect(&developer(), &[], |it| it.expires_before = at);
+        world.expect(&developer(), &[], |it| it.expires_since = after);
+        world.expect(&developer(), &[id], |it| (it.expires_since, it.expires_before) = (at, after));
     };
     for commit in COMMITS {
         world.update(commit);

@@ -387,16 +387,9 @@ fn r17_i8_an_officer_neither_fills_a_gap_nor_blames_a_colleague_nor_hides_a_vide
         world.put_with(uploader, descriptor, |_| {}).expect("sealed");
     }
     let disguised = Descriptor { kind: EvidenceKind::Document, ..by("9999", -9000) };
-    let media = media::MediaInfo {
-        container: media::Container::Mp4,
-        duration_ms: None,
-        captured_at: None,
+    let media = media::FileProperties {
         video_codec: Some("h264".into()),
-        width: None,
-        height: None,
-        audio_codec: None,
-        area: None,
-        incomplete: false,
+        ..media::FileProperties::of_format(media::Format::Mp4)
     };
     world.put_with(&ma, disguised, |parts| parts.media = Some(Box::new(media))).expect("sealed");
     assert_eq!(world.rows(filter(MARCH, &[]), Dimension::Officer, Figure::MissingSegments), "li=1");

@@ -131,7 +131,7 @@ impl World {
     pub(crate) fn execute(
         &mut self,
         actor: &Actor,
-        command: impl Into<AnyCommand>,
+        command: impl Into<RecordsCommand>,
     ) -> Result<Outcome, Rejection> {
         self.submit(
             actor,
@@ -140,12 +140,12 @@ impl World {
     }
 
     #[track_caller]
-    pub(crate) fn must(&mut self, command: impl Into<AnyCommand>) {
+    pub(crate) fn must(&mut self, command: impl Into<RecordsCommand>) {
         self.execute(&developer(), command).expect("executed");
     }
 
     /// Sends a command as two persons, which lowers a classification too. Ignores rejections.
-    pub(crate) fn twice(&mut self, command: impl Into<AnyCommand> + Clone) {
+    pub(crate) fn twice(&mut self, command: impl Into<RecordsCommand> + Clone) {
         for name in ["dev", "other"] {
             let _ = self.execute(&actor(name, Role::Developer), command.clone());
         }

@@ -9,8 +9,8 @@ use custos_codec::{
     ChunkEncoder, ChunkLayout, DataKey, EvidenceManifest, ManifestEntry, Sha256Midstate,
 };
 use custos_core::records::{
-    AnyCommand, ApproveDisposition, Classification, ConfirmClock, CreateDisposition,
-    ExecuteDisposition, OrgUnit, Person, Record, UpdateOrgUnit, UpdatePerson,
+    ApproveDisposition, Classification, ConfirmClock, CreateDisposition, ExecuteDisposition,
+    OrgUnit, Person, Record, RecordsCommand, UpdateOrgUnit, UpdatePerson,
 };
 use custos_core::{
     Actor, Blake3Hash, ChunkIndex, ChunkSize, Descriptor, DiskGeneration, DiskId, ErasureProfile,
@@ -135,7 +135,7 @@ async fn signed_elsewhere(
 async fn execute(
     ledger: &MemoryLedger,
     actor: &Actor,
-    command: impl Into<AnyCommand>,
+    command: impl Into<RecordsCommand>,
 ) -> Option<Record> {
     let command = Box::new(command.into());
     let command = Command::Records { command, expected_revision: None };

@@ -13,16 +13,6 @@ pub trait CommandRequest: Rpc {
     /// The field that has no valid value.
     fn into_parts(self) -> Result<CommandParts, FieldError>;
 
-    /// Also parses the commands that are newer than [`RecordsCommand`].
-    #[doc(hidden)]
-    fn into_any_parts(self) -> Result<AnyCommandParts, FieldError>
-    where
-        Self: Sized,
-    {
-        let CommandParts { request_id, expected_revision, command } = self.into_parts()?;
-        Ok(AnyCommandParts { request_id, expected_revision, command: command.into() })
-    }
-
     /// Returns the response for a command that was executed.
     fn response(log_index: LogIndex, revision: Option<&Revision>) -> Self::Response;
 }
@@ -35,24 +25,6 @@ pub struct CommandParts {
     /// The command fails if the record has another revision.
     pub expected_revision: Option<u32>,
     pub command: RecordsCommand,
-}
-
-/// [`CommandParts`] for every command.
-#[doc(hidden)]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AnyCommandParts {
-    pub request_id: [u8; 16],
-    pub expected_revision: Option<u32>,
-    pub command: AnyCommand,
-}
-
-impl AnyCommandParts {
-    fn of_first_release(&self) -> Result<CommandParts, FieldError> {
-        let Self { request_id, expected_revision, .. } = *self;
-        let newer = || FieldError::new("is a command that `RecordsCommand` does not have");
-        let command = self.command.of_first_release().ok_or_else(newer)?;
-        Ok(CommandParts { request_id, expected_revision, command })
-    }
 }
 
 /// A command with a public request.
@@ -79,16 +51,12 @@ macro_rules! command {
     ) => {
         impl CommandRequest for v1::$request {
             fn into_parts(self) -> Result<CommandParts, FieldError> {
-                self.into_any_parts()?.of_first_release()
-            }
-
-            fn into_any_parts(self) -> Result<AnyCommandParts, FieldError> {
                 #[allow(unused_mut)]
                 let mut expected_revision = None;
                 $(if !self.$etag.is_empty() {
                     expected_revision = Some(parse_etag(&self.$etag)?);
                 })?
-                Ok(AnyCommandParts {
+                Ok(CommandParts {
                     request_id: parse_request_id(&self.request_id)?,
                     expected_revision,
                     command: $command::from_proto(self)?.into(),
@@ -136,6 +104,8 @@ pub fn parse_request_id(text: &str) -> Result<[u8; 16], FieldError> {
         .map_err(|_| FieldError::new("must be a UUID").in_field("request_id"))
 }
 
+// Commands on units, people, recorders and stations.
+
 proto_message!(UpdateOrgUnit => v1::UpdateOrgUnitRequest {
 } required { org_unit } header { request_id, etag, update_mask });
 command!(UpdateOrgUnit(UpdateOrgUnitRequest [etag]) -> UpdateOrgUnitResponse { org_unit: OrgUnit, change: Change });
@@ -143,6 +113,15 @@ command!(UpdateOrgUnit(UpdateOrgUnitRequest [etag]) -> UpdateOrgUnitResponse { o
 proto_message!(UpdatePerson => v1::UpdatePersonRequest {
 } required { person } header { request_id, etag, update_mask });
 command!(UpdatePerson(UpdatePersonRequest [etag]) -> UpdatePersonResponse { person: Person, change: Change });
+
+proto_message!(InvitePerson => v1::InvitePersonRequest { invitation, valid_seconds } required { person } header { request_id, etag });
+command!(InvitePerson(InvitePersonRequest [etag]) -> InvitePersonResponse {});
+
+proto_message!(InviteFirstAdministrator => v1::InviteFirstAdministratorRequest { invitation } header { request_id });
+command!(InviteFirstAdministrator(InviteFirstAdministratorRequest) -> InviteFirstAdministratorResponse {});
+
+proto_message!(CancelInvitation => v1::CancelInvitationRequest { person } header { request_id });
+command!(CancelInvitation(CancelInvitationRequest) -> CancelInvitationResponse {});
 
 proto_message!(UpdateRecorder => v1::UpdateRecorderRequest {
 } required { recorder } header { request_id, etag, update_mask });
@@ -152,12 +131,46 @@ proto_message!(UpdateStation => v1::UpdateStationRequest {
 } required { station } header { request_id, etag, update_mask });
 command!(UpdateStation(UpdateStationRequest [etag]) -> UpdateStationResponse { station: Station, change: Change });
 
+proto_message!(InviteStation => v1::InviteStationRequest { station, org_unit, code_key } header { request_id, etag });
+command!(InviteStation(InviteStationRequest [etag]) -> InviteStationResponse { station: Station, change: Change });
+
+proto_message!(SetZone => v1::SetZoneRequest { kind, id, utc_offset_minutes } header { request_id, etag });
+command!(SetZone(SetZoneRequest [etag]) -> SetZoneResponse {});
+
+// Commands on keys, proposed changes, the policy and the clock.
+
+proto_message!(AddKey => v1::AddKeyRequest { key, holder, role } header { request_id });
+command!(AddKey(AddKeyRequest) -> AddKeyResponse { key: Key, change: Change });
+
+proto_message!(RevokeKey => v1::RevokeKeyRequest { key, holder, reason } header { request_id });
+command!(RevokeKey(RevokeKeyRequest) -> RevokeKeyResponse { key: Key });
+
+proto_message!(RecoverKey => v1::RecoverKeyRequest { signature, reason } header { request_id });
+command!(RecoverKey(RecoverKeyRequest) -> RecoverKeyResponse { key: Key });
+
+proto_message!(RotateKek => v1::RotateKekRequest { key, reason } header { request_id });
+command!(RotateKek(RotateKekRequest) -> RotateKekResponse { change: Change });
+
+proto_message!(ApproveChange => v1::ApproveChangeRequest { change, request } header { request_id });
+command!(ApproveChange(ApproveChangeRequest) -> ApproveChangeResponse { change: Change });
+
+proto_message!(RejectChange => v1::RejectChangeRequest { change, reason } header { request_id });
+command!(RejectChange(RejectChangeRequest) -> RejectChangeResponse { change: Change });
+
 proto_message!(UpdatePolicy => v1::UpdatePolicyRequest {
 } required { policy } header { request_id, etag });
 command!(UpdatePolicy(UpdatePolicyRequest [etag]) -> UpdatePolicyResponse { policy: RecordsPolicy, change: Change });
 
+proto_message!(UpdatePolicySettings => v1::UpdatePolicySettingsRequest { settings, policy } header { request_id, etag });
+command!(UpdatePolicySettings(UpdatePolicySettingsRequest [etag]) -> UpdatePolicySettingsResponse { policy: RecordsPolicy, change: Change });
+
 proto_message!(ReportInvalidPolicy => v1::ReportInvalidPolicyRequest { error } header { request_id });
 command!(ReportInvalidPolicy(ReportInvalidPolicyRequest) -> ReportInvalidPolicyResponse {});
+
+proto_message!(ConfirmClock => v1::ConfirmClockRequest { reason } header { request_id });
+command!(ConfirmClock(ConfirmClockRequest) -> ConfirmClockResponse {});
+
+// Commands on cases.
 
 proto_message!(CreateCase => v1::CreateCaseRequest {
     case, case_type, org_unit, title, location, officers, parties, custodian, classification,
@@ -169,10 +182,23 @@ proto_message!(UpdateCase => v1::UpdateCaseRequest {
 } header { request_id, etag });
 command!(UpdateCase(UpdateCaseRequest [etag]) -> UpdateCaseResponse { case: Case });
 
+proto_message!(SetCaseParties => v1::SetCasePartiesRequest {
+    case, parties, reason,
+} header { request_id, etag });
+command!(SetCaseParties(SetCasePartiesRequest [etag]) -> SetCasePartiesResponse { case: Case });
+
 proto_message!(ChangeCaseStage => v1::ChangeCaseStageRequest {
     case, stage, reason,
 } header { request_id, etag });
 command!(ChangeCaseStage(ChangeCaseStageRequest [etag]) -> ChangeCaseStageResponse { case: Case });
+
+proto_message!(MarkCaseMajor => v1::MarkCaseMajorRequest { case, reason } header { request_id, etag });
+command!(MarkCaseMajor(MarkCaseMajorRequest [etag]) -> MarkCaseMajorResponse { case: Case });
+
+proto_message!(CreateLegalReview => v1::CreateLegalReviewRequest {
+    case, opinion, reason,
+} header { request_id, etag });
+command!(CreateLegalReview(CreateLegalReviewRequest [etag]) -> CreateLegalReviewResponse { case: Case });
 
 proto_message!(CloseCase => v1::CloseCaseRequest { case, reason } header { request_id, etag });
 command!(CloseCase(CloseCaseRequest [etag]) -> CloseCaseResponse { case: Case });
@@ -192,35 +218,70 @@ proto_message!(ClassifyCase => v1::ClassifyCaseRequest {
 } header { request_id, etag });
 command!(ClassifyCase(ClassifyCaseRequest [etag]) -> ClassifyCaseResponse { case: Case });
 
-proto_message!(UpdateEvidence => v1::UpdateEvidenceRequest {
-    evidence, reason,
-} required { descriptor } header { request_id, etag, update_mask });
-command!(UpdateEvidence(UpdateEvidenceRequest [etag]) -> UpdateEvidenceResponse { metadata: EvidenceMetadata });
-
-proto_message!(AssignEvidence => v1::AssignEvidenceRequest {
-    evidence, case, stage, reason,
-} header { request_id, etag });
-command!(AssignEvidence(AssignEvidenceRequest [etag]) -> AssignEvidenceResponse { metadata: EvidenceMetadata });
-
-proto_message!(ClassifyEvidence => v1::ClassifyEvidenceRequest {
-    evidence, classification, reason,
-} header { request_id, etag });
-command!(ClassifyEvidence(ClassifyEvidenceRequest [etag]) -> ClassifyEvidenceResponse { metadata: EvidenceMetadata });
+// Commands on the description of evidence, and on its copies.
 
 proto_message!(CreateNote => v1::CreateNoteRequest {
     evidence, text, supersedes, position_ms,
 } header { request_id });
 command!(CreateNote(CreateNoteRequest) -> CreateNoteResponse { note: Note });
 
+proto_message!(UpdateEvidence => v1::UpdateEvidenceRequest {
+    evidence, reason,
+} required { descriptor } header { request_id, etag, update_mask });
+command!(UpdateEvidence(UpdateEvidenceRequest [etag]) -> UpdateEvidenceResponse { metadata: EvidenceMetadata });
+
+proto_message!(UpdateEvidenceDetails => v1::UpdateEvidenceDetailsRequest {
+    evidence, others_present, position, reason,
+} header { request_id, etag });
+command!(UpdateEvidenceDetails(UpdateEvidenceDetailsRequest [etag]) -> UpdateEvidenceDetailsResponse { metadata: EvidenceMetadata });
+
 proto_message!(CreateRelation => v1::CreateRelationRequest {
     evidence, kind, related_evidence,
 } header { request_id });
 command!(CreateRelation(CreateRelationRequest) -> CreateRelationResponse { relation: Relation });
 
+proto_message!(ClassifyEvidence => v1::ClassifyEvidenceRequest {
+    evidence, classification, reason,
+} header { request_id, etag });
+command!(ClassifyEvidence(ClassifyEvidenceRequest [etag]) -> ClassifyEvidenceResponse { metadata: EvidenceMetadata });
+
 proto_message!(CreateMediaCopy => v1::CreateMediaCopyRequest {
     evidence, blake3, medium, location, package, reason,
 } header { request_id });
 command!(CreateMediaCopy(CreateMediaCopyRequest) -> CreateMediaCopyResponse { media_copy: MediaCopy });
+
+proto_message!(RecordMediumFailure => v1::RecordMediumFailureRequest { copy, reason } header { request_id });
+command!(RecordMediumFailure(RecordMediumFailureRequest) -> RecordMediumFailureResponse {});
+
+// Commands on the case or volume of evidence, and on whose it is.
+
+proto_message!(AssignEvidence => v1::AssignEvidenceRequest {
+    evidence, case, stage, reason,
+} header { request_id, etag });
+command!(AssignEvidence(AssignEvidenceRequest [etag]) -> AssignEvidenceResponse { metadata: EvidenceMetadata });
+
+proto_message!(AssignVolume => v1::AssignVolumeRequest { evidence, routine } header { request_id, etag });
+command!(AssignVolume(AssignVolumeRequest [etag]) -> AssignVolumeResponse { metadata: EvidenceMetadata });
+
+proto_message!(CreateDispatchRules => v1::CreateDispatchRulesRequest { lines, source } header { request_id });
+command!(CreateDispatchRules(CreateDispatchRulesRequest) -> CreateDispatchRulesResponse {});
+
+proto_message!(WithdrawDispatchRule => v1::WithdrawDispatchRuleRequest { rule, reason } header { request_id });
+command!(WithdrawDispatchRule(WithdrawDispatchRuleRequest) -> WithdrawDispatchRuleResponse {});
+
+proto_message!(AllowDispatch => v1::AllowDispatchRequest { integration, allowed } header { request_id, etag });
+command!(AllowDispatch(AllowDispatchRequest [etag]) -> AllowDispatchResponse { person: Person, change: Change });
+
+proto_message!(DismissMatch => v1::DismissMatchRequest { evidence, reason } header { request_id, etag });
+command!(DismissMatch(DismissMatchRequest [etag]) -> DismissMatchResponse {});
+
+proto_message!(AttributeEvidence => v1::AttributeEvidenceRequest { evidence, person, reason } header { request_id, etag });
+command!(AttributeEvidence(AttributeEvidenceRequest [etag]) -> AttributeEvidenceResponse {});
+
+proto_message!(RejectAttribution => v1::RejectAttributionRequest { evidence, reason } header { request_id, etag });
+command!(RejectAttribution(RejectAttributionRequest [etag]) -> RejectAttributionResponse {});
+
+// Commands on retention, holds and dispositions.
 
 proto_message!(ExtendRetention => v1::ExtendRetentionRequest {
     evidence, reason,
@@ -232,24 +293,17 @@ proto_message!(CreateHold => v1::CreateHoldRequest {
 } required { target } header { request_id });
 command!(CreateHold(CreateHoldRequest) -> CreateHoldResponse { hold: Hold });
 
+proto_message!(DeclineHold => v1::DeclineHoldRequest { evidence, reason } header { request_id, etag });
+command!(DeclineHold(DeclineHoldRequest [etag]) -> DeclineHoldResponse {});
+
+proto_message!(ReviewHold => v1::ReviewHoldRequest { hold, review_at, reason } header { request_id, etag });
+command!(ReviewHold(ReviewHoldRequest [etag]) -> ReviewHoldResponse { hold: Hold });
+
+proto_message!(RequestHoldRelease => v1::RequestHoldReleaseRequest { hold, reason } header { request_id, etag });
+command!(RequestHoldRelease(RequestHoldReleaseRequest [etag]) -> RequestHoldReleaseResponse { hold: Hold });
+
 proto_message!(ReleaseHold => v1::ReleaseHoldRequest { hold, reason } header { request_id, etag });
 command!(ReleaseHold(ReleaseHoldRequest [etag]) -> ReleaseHoldResponse { hold: Hold });
-
-proto_message!(CreateGrant => v1::CreateGrantRequest {
-    external_party, scope, evidence, case, range, clip, purpose, requested_until,
-} header { request_id });
-command!(CreateGrant(CreateGrantRequest) -> CreateGrantResponse { grant: Grant });
-
-proto_message!(ApproveGrant => v1::ApproveGrantRequest {
-    grant, reason, valid_until, max_uses,
-} header { request_id, etag });
-command!(ApproveGrant(ApproveGrantRequest [etag]) -> ApproveGrantResponse { grant: Grant });
-
-proto_message!(DenyGrant => v1::DenyGrantRequest { grant, reason } header { request_id, etag });
-command!(DenyGrant(DenyGrantRequest [etag]) -> DenyGrantResponse { grant: Grant });
-
-proto_message!(RevokeGrant => v1::RevokeGrantRequest { grant, reason } header { request_id, etag });
-command!(RevokeGrant(RevokeGrantRequest [etag]) -> RevokeGrantResponse { grant: Grant });
 
 proto_message!(CreateDisposition => v1::CreateDispositionRequest {
     evidence, reason,
@@ -271,24 +325,38 @@ proto_message!(ExecuteDisposition => v1::ExecuteDispositionRequest {
 } header { request_id, etag });
 command!(ExecuteDisposition(ExecuteDispositionRequest [etag]) -> ExecuteDispositionResponse { disposition: Disposition });
 
-proto_message!(ConfirmClock => v1::ConfirmClockRequest { reason } header { request_id });
-command!(ConfirmClock(ConfirmClockRequest) -> ConfirmClockResponse {});
+// Commands on grants and their packages.
 
-proto_message!(SetCaseParties => v1::SetCasePartiesRequest {
-    case, parties, reason,
+proto_message!(CreateGrant => v1::CreateGrantRequest {
+    external_party, scope, evidence, case, range, clip, purpose, requested_until,
+} header { request_id });
+command!(CreateGrant(CreateGrantRequest) -> CreateGrantResponse { grant: Grant });
+
+proto_message!(RecordGrantArrival => v1::RecordGrantArrivalRequest {
+    grant,
+} required { arrived_at } header { request_id, etag });
+command!(RecordGrantArrival(RecordGrantArrivalRequest [etag]) -> RecordGrantArrivalResponse { grant: Grant });
+
+proto_message!(ApproveGrant => v1::ApproveGrantRequest {
+    grant, reason, valid_until, max_uses,
 } header { request_id, etag });
-command!(SetCaseParties(SetCasePartiesRequest [etag]) -> SetCasePartiesResponse { case: Case });
+command!(ApproveGrant(ApproveGrantRequest [etag]) -> ApproveGrantResponse { grant: Grant });
 
-proto_message!(MarkCaseMajor => v1::MarkCaseMajorRequest { case, reason } header { request_id, etag });
-command!(MarkCaseMajor(MarkCaseMajorRequest [etag]) -> MarkCaseMajorResponse { case: Case });
+proto_message!(DenyGrant => v1::DenyGrantRequest { grant, reason } header { request_id, etag });
+command!(DenyGrant(DenyGrantRequest [etag]) -> DenyGrantResponse { grant: Grant });
 
-proto_message!(CreateLegalReview => v1::CreateLegalReviewRequest {
-    case, opinion, reason,
-} header { request_id, etag });
-command!(CreateLegalReview(CreateLegalReviewRequest [etag]) -> CreateLegalReviewResponse { case: Case });
+proto_message!(RevokeGrant => v1::RevokeGrantRequest { grant, reason } header { request_id, etag });
+command!(RevokeGrant(RevokeGrantRequest [etag]) -> RevokeGrantResponse { grant: Grant });
 
-proto_message!(AssignVolume => v1::AssignVolumeRequest { evidence, routine } header { request_id, etag });
-command!(AssignVolume(AssignVolumeRequest [etag]) -> AssignVolumeResponse { metadata: EvidenceMetadata });
+proto_message!(IncludeNotes => v1::IncludeNotesRequest { grant, notes } header { request_id });
+command!(IncludeNotes(IncludeNotesRequest) -> IncludeNotesResponse {});
+
+proto_message!(CreateExport => v1::CreateExportRequest {
+    case, evidence, grant, purpose,
+} header { request_id });
+command!(CreateExport(CreateExportRequest) -> CreateExportResponse {});
+
+// Commands on samples, reviews, findings and exports of metadata.
 
 proto_message!(CreateSample => v1::CreateSampleRequest {
     org_unit, until, per, percent, count,
@@ -314,84 +382,3 @@ command!(CloseFinding(CloseFindingRequest [etag]) -> CloseFindingResponse { find
 proto_message!(ExportRecords => v1::ExportRecordsRequest {
     purpose,
 } required { filter } header { request_id });
-
-proto_message!(AddKey => v1::AddKeyRequest { key, holder, role } header { request_id });
-command!(AddKey(AddKeyRequest) -> AddKeyResponse { key: Key, change: Change });
-
-proto_message!(RotateKek => v1::RotateKekRequest { key, reason } header { request_id });
-command!(RotateKek(RotateKekRequest) -> RotateKekResponse { change: Change });
-
-proto_message!(RevokeKey => v1::RevokeKeyRequest { key, holder, reason } header { request_id });
-command!(RevokeKey(RevokeKeyRequest) -> RevokeKeyResponse { key: Key });
-
-proto_message!(RecoverKey => v1::RecoverKeyRequest { signature, reason } header { request_id });
-command!(RecoverKey(RecoverKeyRequest) -> RecoverKeyResponse { key: Key });
-
-proto_message!(ApproveChange => v1::ApproveChangeRequest { change, request } header { request_id });
-command!(ApproveChange(ApproveChangeRequest) -> ApproveChangeResponse { change: Change });
-
-proto_message!(RejectChange => v1::RejectChangeRequest { change, reason } header { request_id });
-command!(RejectChange(RejectChangeRequest) -> RejectChangeResponse { change: Change });
-
-proto_message!(SetZone => v1::SetZoneRequest { kind, id, utc_offset_minutes } header { request_id, etag });
-command!(SetZone(SetZoneRequest [etag]) -> SetZoneResponse {});
-
-proto_message!(CreateExport => v1::CreateExportRequest {
-    case, evidence, grant, purpose,
-} header { request_id });
-command!(CreateExport(CreateExportRequest) -> CreateExportResponse {});
-
-proto_message!(IncludeNotes => v1::IncludeNotesRequest { grant, notes } header { request_id });
-command!(IncludeNotes(IncludeNotesRequest) -> IncludeNotesResponse {});
-
-proto_message!(UpdateEvidenceDetails => v1::UpdateEvidenceDetailsRequest {
-    evidence, others_present, position, reason,
-} header { request_id, etag });
-command!(UpdateEvidenceDetails(UpdateEvidenceDetailsRequest [etag]) -> UpdateEvidenceDetailsResponse { metadata: EvidenceMetadata });
-
-proto_message!(ReviewHold => v1::ReviewHoldRequest { hold, review_at, reason } header { request_id, etag });
-command!(ReviewHold(ReviewHoldRequest [etag]) -> ReviewHoldResponse { hold: Hold });
-proto_message!(RequestHoldRelease => v1::RequestHoldReleaseRequest { hold, reason } header { request_id, etag });
-command!(RequestHoldRelease(RequestHoldReleaseRequest [etag]) -> RequestHoldReleaseResponse { hold: Hold });
-
-proto_message!(RecordGrantArrival => v1::RecordGrantArrivalRequest {
-    grant,
-} required { arrived_at } header { request_id, etag });
-command!(RecordGrantArrival(RecordGrantArrivalRequest [etag]) -> RecordGrantArrivalResponse { grant: Grant });
-
-proto_message!(CreateDispatchRules => v1::CreateDispatchRulesRequest { lines, source } header { request_id });
-command!(CreateDispatchRules(CreateDispatchRulesRequest) -> CreateDispatchRulesResponse {});
-
-proto_message!(WithdrawDispatchRule => v1::WithdrawDispatchRuleRequest { rule, reason } header { request_id });
-command!(WithdrawDispatchRule(WithdrawDispatchRuleRequest) -> WithdrawDispatchRuleResponse {});
-
-proto_message!(InviteStation => v1::InviteStationRequest { station, org_unit, code_key } header { request_id, etag });
-command!(InviteStation(InviteStationRequest [etag]) -> InviteStationResponse { station: Station, change: Change });
-proto_message!(AllowDispatch => v1::AllowDispatchRequest { integration, allowed } header { request_id, etag });
-command!(AllowDispatch(AllowDispatchRequest [etag]) -> AllowDispatchResponse { person: Person, change: Change });
-
-proto_message!(DismissMatch => v1::DismissMatchRequest { evidence, reason } header { request_id, etag });
-command!(DismissMatch(DismissMatchRequest [etag]) -> DismissMatchResponse {});
-
-proto_message!(DeclineHold => v1::DeclineHoldRequest { evidence, reason } header { request_id, etag });
-command!(DeclineHold(DeclineHoldRequest [etag]) -> DeclineHoldResponse {});
-
-proto_message!(AttributeEvidence => v1::AttributeEvidenceRequest { evidence, person, reason } header { request_id, etag });
-command!(AttributeEvidence(AttributeEvidenceRequest [etag]) -> AttributeEvidenceResponse {});
-proto_message!(RejectAttribution => v1::RejectAttributionRequest { evidence, reason } header { request_id, etag });
-command!(RejectAttribution(RejectAttributionRequest [etag]) -> RejectAttributionResponse {});
-
-proto_message!(UpdatePolicySettings => v1::UpdatePolicySettingsRequest { settings, policy } header { request_id, etag });
-command!(UpdatePolicySettings(UpdatePolicySettingsRequest [etag]) -> UpdatePolicySettingsResponse { policy: RecordsPolicy, change: Change });
-
-proto_message!(RecordMediumFailure => v1::RecordMediumFailureRequest { copy, reason } header { request_id });
-command!(RecordMediumFailure(RecordMediumFailureRequest) -> RecordMediumFailureResponse {});
-
-proto_message!(InvitePerson => v1::InvitePersonRequest { invitation, valid_seconds } required { person } header { request_id, etag });
-command!(InvitePerson(InvitePersonRequest [etag]) -> InvitePersonResponse {});
-
-proto_message!(InviteFirstAdministrator => v1::InviteFirstAdministratorRequest { invitation } header { request_id });
-command!(InviteFirstAdministrator(InviteFirstAdministratorRequest) -> InviteFirstAdministratorResponse {});
-
-proto_message!(CancelInvitation => v1::CancelInvitationRequest { person } header { request_id });
-command!(CancelInvitation(CancelInvitationRequest) -> CancelInvitationResponse {});

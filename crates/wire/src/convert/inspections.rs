@@ -4,7 +4,6 @@
 use custos_core::{
     details::DescriptorDetails,
     media::{FileProperties, Format, Inspection, TimeSource, Zone, ZoneSource},
-    search::Refinement as SearchRefinement,
 };
 
 use crate::{FieldError, ProtoField, v1};
@@ -47,14 +46,52 @@ pub(super) use open_messages;
 open_enums!(Format, TimeSource, ZoneSource);
 open_messages! {
     DescriptorDetails { first_sequence, last_sequence, others_present, position, important }
-    SearchRefinement {
-        stage, volume, media_type, consent, causes, undescribed, important, mine, unassigned,
-        expires_before, expires_since, declassifying, lenient, among
-    }
     Zone { utc_offset_minutes, source }
     Inspection { log_index, properties }
     FileProperties {
         container, duration_ms, captured_at, time_source, zone, video_codec, width, height,
         audio_codec, area, incomplete
+    }
+}
+
+const CONTAINERS: [(Format, v1::Container); 4] = [
+    (Format::Mp4, v1::Container::Mp4),
+    (Format::Matroska, v1::Container::Matroska),
+    (Format::MpegTs, v1::Container::MpegTs),
+    (Format::Avi, v1::Container::Avi),
+];
+
+/// Only for a [`FileProperties::summary`].
+impl ProtoField<v1::MediaInfo> for FileProperties {
+    fn to_proto(&self) -> v1::MediaInfo {
+        let container = CONTAINERS.iter().find(|it| it.0 == self.container).expect("a summary").1;
+        v1::MediaInfo {
+            container: container.into(),
+            duration_ms: self.duration_ms,
+            captured_at: self.captured_at.to_proto(),
+            video_codec: self.video_codec.clone(),
+            width: self.width,
+            height: self.height,
+            audio_codec: self.audio_codec.clone(),
+            area: self.area.to_proto(),
+            incomplete: self.incomplete,
+        }
+    }
+
+    fn from_proto(sent: v1::MediaInfo) -> Result<Self, FieldError> {
+        let found = CONTAINERS.iter().find(|it| it.1 == sent.container());
+        let (format, _) = found.ok_or_else(|| FieldError::required().in_field("container"))?;
+        Ok(Self {
+            duration_ms: sent.duration_ms,
+            captured_at: ProtoField::from_proto(sent.captured_at)
+                .map_err(|error| error.in_field("captured_at"))?,
+            video_codec: sent.video_codec,
+            width: sent.width,
+            height: sent.height,
+            audio_codec: sent.audio_codec,
+            area: ProtoField::from_proto(sent.area)?,
+            incomplete: sent.incomplete,
+            ..Self::of_format(*format)
+        })
     }
 }

@@ -3,15 +3,11 @@
 use custos_core::{
     feed::{Change, ChangeBatch, ChangeKind},
     reference::{CheckReferences, Reference, ReferenceKind, SimilarRecord, UnknownReference},
-    search::{SearchFilter, SearchResult, TimeOfDay},
+    search::{SearchResult, TimeOfDay},
 };
 
 use crate::{FieldError, ProtoField, Resource, proto_enum, proto_message, v1};
 
-proto_message!(SearchFilter => v1::SearchFilter {
-    text, since, until, time_of_day, officer, recorder, station, location, org_unit, case, case_type,
-    recording, kind, classification, held, hold, findings, evidence,
-});
 proto_message!(TimeOfDay => v1::TimeOfDay { from_minute, until_minute, utc_offset_minutes });
 proto_message!(SearchResult => v1::SearchResult { findings } required { evidence, captured_at });
 

@@ -50,15 +50,15 @@ proto_message!(Statistics => v1::GetStatisticsResponse {
     total, rows, weights, policy_revision, log_size,
 } required { time } header { score });
 proto_message!(CountedRecord => v1::CountedRecord {
-    amount, keys, evidence, findings, reviews, missing,
+    amount, keys, evidence, findings, reviews, missing, missing_items,
 } required { record, time });
 
 /// Rates are computed from the counts, so they are not parsed.
 impl ProtoField<Option<v1::Figures>> for Counts {
     fn to_proto(&self) -> Option<v1::Figures> {
-        let counts = AnyFigure::COUNTS.iter().filter(|it| self.get(**it) > 0);
+        let counts = Figure::COUNTS.iter().filter(|it| self[**it] > 0);
         Some(v1::Figures {
-            counts: counts.map(|it| (it.to_string(), self.get(*it))).collect(),
+            counts: counts.map(|it| (it.to_string(), self[*it])).collect(),
             rates: Default::default(),
         })
     }

@@ -258,8 +258,8 @@ macro_rules! generate_commands {
     ($($name:ident $permission:tt $fields:tt)+) => {
         generate_structs! { $($name $fields)+ }
 
-        pub(crate) fn records_commands(source: &Source) -> BoxedStrategy<AnyCommand> {
-            union!(source, AnyCommand { $($name($name)),+ })
+        pub(crate) fn records_commands(source: &Source) -> BoxedStrategy<RecordsCommand> {
+            union!(source, RecordsCommand { $($name($name)),+ })
         }
     };
 }

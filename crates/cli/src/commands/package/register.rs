@@ -101,10 +101,12 @@ async fn is_of_cluster(session: &Session<'_>, keys: KeySet) -> bool {
 async fn missing(session: &Session<'_>) -> Result<()> {
     let packaged = read(session).await?.into_evidence();
     let held = SearchFilter { held: Some(true), ..SearchFilter::default() };
-    let pages = session.client.search(find::request(&held, page_size(None))).map_ok(|page| {
-        let results = page.into_iter().map(|(result, _)| result);
-        results.filter(|it| !packaged.contains(&it.evidence.evidence_id)).collect()
-    });
+    let pages = session.client.search(custos_wire::search::request(&held, page_size(None))).map_ok(
+        |page| {
+            let results = page.into_iter().map(|(result, _)| result);
+            results.filter(|it| !packaged.contains(&it.evidence.evidence_id)).collect()
+        },
+    );
     let if_empty = "all evidence under a hold that you may read is in a registered package";
     session.list(pages, None, if_empty, find::row, find::object).await.map(drop)
 }

@@ -19,7 +19,7 @@ mod tasks;
 
 use custos_core::{
     LogIndex, Timestamp,
-    records::{AnyCommand, Record, RecordKind, Revision},
+    records::{Record, RecordKind, RecordsCommand, Revision},
     reference::{Reference, ReferenceKind},
 };
 use custos_gateway_client::ClientError;
@@ -64,7 +64,7 @@ impl Session<'_> {
     /// Executes a command and prints the changed record.
     pub(super) async fn execute(
         &self,
-        command: impl PublicCommand + Clone + Into<AnyCommand>,
+        command: impl PublicCommand + Clone + Into<RecordsCommand>,
     ) -> Result<()> {
         let execution = self.client.execute(command.clone());
         self.print_executed(self.submit_suggesting(command.into(), execution).await?)
@@ -74,7 +74,7 @@ impl Session<'_> {
     async fn execute_on(
         &self,
         revision: &Revision,
-        command: impl PublicCommand + Clone + Into<AnyCommand>,
+        command: impl PublicCommand + Clone + Into<RecordsCommand>,
     ) -> Result<()> {
         let execution = self.client.execute_on(revision, command.clone());
         self.print_executed(self.submit_suggesting(command.into(), execution).await?)
@@ -83,7 +83,7 @@ impl Session<'_> {
     /// Like [`Self::submit`], but suggests IDs for the names in a rejected command.
     async fn submit_suggesting<T>(
         &self,
-        command: AnyCommand,
+        command: RecordsCommand,
         execution: impl Future<Output = Result<T, ClientError>>,
     ) -> Result<T> {
         self.submit(async {

@@ -4,8 +4,8 @@ use custos_core::{
     Role,
     media::UtcOffset,
     records::{
-        AnyCommand, ClusterMode, OrgUnit, Person, Record, RecordKind, Recorder, Revision, SetZone,
-        Station, UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
+        ClusterMode, OrgUnit, Person, Record, RecordKind, Recorder, RecordsCommand, Revision,
+        SetZone, Station, UpdateOrgUnit, UpdatePerson, UpdateRecorder, UpdateStation,
     },
 };
 use custos_wire::{
@@ -220,7 +220,7 @@ impl Session<'_> {
     async fn add<R: GetRequest>(
         &self,
         record: Record,
-        command: impl PublicCommand + Clone + Into<AnyCommand>,
+        command: impl PublicCommand + Clone + Into<RecordsCommand>,
         identity: Option<(&Path, Role)>,
     ) -> Result<()> {
         let id = record.id();

@@ -1,5 +1,5 @@
 use custos_core::{
-    CustodyAction, EvidenceId, LogIndex, Timestamp,
+    CustodyEvent, EvidenceId, LogIndex, Timestamp,
     records::{
         ApproveDisposition, CancelDisposition, CreateDisposition, CreateHold, DeclineHold,
         DestructionRecord, DispositionState, EvidenceFilter, ExecuteDisposition, ExtendRetention,
@@ -21,7 +21,7 @@ use super::{Session, summary};
 use crate::{
     args::{DisposeCommand, HoldCommand, HoldPlaceArgs, RetentionCommand},
     commands::{
-        find, proof,
+        proof,
         session::{marked, page_size},
     },
     error::{CliError, Result},
@@ -120,7 +120,7 @@ async fn print_hold(
     {
         session.warn_of_unmatched(Reference::of_target(&hold.target)).await;
         let filter = SearchFilter { hold: Some(id.to_owned()), ..SearchFilter::default() };
-        match session.client.call(find::request(&filter, 1)).await {
+        match session.client.call(custos_wire::search::request(&filter, 1)).await {
             Ok(found) => covered_items = found.total_size,
             Err(error) => session
                 .console
@@ -217,13 +217,13 @@ async fn show_certificate(session: &Session<'_>, evidence: EvidenceId) -> Result
         ("content", proof::content_commitment(session, evidence, *blake3, *sha256).await?),
         ("time", sealed_at.to_string()),
     ];
-    proof::check_entry(&seal, evidence, CustodyAction::Sealed, &content)?;
+    proof::check_entry(&seal, evidence, CustodyEvent::Sealed, &content)?;
     let destruction = session.client.inclusion_proof(record.destruction_index).await?;
     let cause = [
         ("record", format!("{}/{}", RecordKind::Disposition, record.disposition)),
         ("time", destroyed_at.to_string()),
     ];
-    proof::check_entry(&destruction, evidence, CustodyAction::Destroyed, &cause)?;
+    proof::check_entry(&destruction, evidence, CustodyEvent::Destroyed, &cause)?;
 
     let mut lines = table::fields(&[
         ("evidence", evidence.to_string()),

@@ -7,7 +7,7 @@ use axum::{
 };
 use custos_core::{
     Calendar, CalendarUnit, Period, RejectionCode, Timestamp,
-    records::{CaseName, OrgUnit, Record, RecordKind},
+    records::{OrgUnit, Record, RecordKind},
     reference::{Reference, ReferenceKind, SimilarRecord, fold},
     statistics::{
         CountedRecord, Counts, Dimension, Figure, GetStatistics, ListCounted, Selector, Statistics,
@@ -545,7 +545,7 @@ pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
     let (mut items, mut rows, page) = (Vec::new(), Vec::new(), &visit.page);
     for counted in found.records {
         let officers = page.officers(counted.values(Dimension::Officer));
-        let CountedRecord { record, evidence, findings, missing, .. } = counted;
+        let CountedRecord { record, evidence, findings, missing_items, .. } = counted;
         if let Some(mut evidence) = evidence {
             evidence.metadata = Some(record);
             items.push(Item { findings, officers, ..Item::new(evidence, &visit.page) });
@@ -554,7 +554,11 @@ pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
         let id = record.record.id().to_owned();
         let (url, title, state) = match record.record {
             Record::Case(it) => {
-                let missing = describe_missing(&visit, &id, &missing).await?;
+                let missing = Vec::from_iter(
+                    missing_items
+                        .iter()
+                        .map(|item| format!("{} · {}", page.name(item.stage), page.missing(item))),
+                );
                 (Some(case_url(&id)), it.title, [vec![page.name(it.state)], missing].concat())
             }
             Record::Finding(it) => {
@@ -577,20 +581,6 @@ pub(crate) async fn records(visit: Visit) -> Result<Response, Failure> {
         items,
         rows,
     }))
-}
-
-/// The index has English texts. The report of the case has what they were made from.
-async fn describe_missing(
-    visit: &Visit,
-    case: &str,
-    texts: &[String],
-) -> Result<Vec<String>, Failure> {
-    if texts.is_empty() {
-        return Ok(Vec::new());
-    }
-    let (page, report) = (&visit.page, visit.read(CaseName { case: case.to_owned() }).await?);
-    let items = report.missing_items.iter().filter(|it| texts.contains(&it.to_string()));
-    Ok(items.map(|it| format!("{} · {}", page.name(it.stage), page.missing(it))).collect())
 }
 
 /// Says in one line what a figure counts. `docs/reference/statistics.md` is exact.

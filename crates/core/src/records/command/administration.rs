@@ -1,53 +1,7 @@
-//! Commands on the directory, keys, the policy and the clock.
+//! Commands on keys, proposed changes, the policy and the clock.
 
 topic! {
     $ administration
-
-    /// Registers a unit or updates it. Its parent cannot change.
-    UpdateOrgUnit = "update_org_unit" {
-        org_unit: OrgUnit,
-    } => |it| {
-        permission: Register,
-        signature: Signature::Certificate,
-        approval: Approval::SecondAdministrator,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DirectoryChanged,
-        subject: Subject::record(RecordKind::OrgUnit, &it.org_unit.id),
-    }
-
-    UpdatePerson = "update_person" {
-        person: Person,
-    } => |it| {
-        permission: Register,
-        signature: Signature::Certificate,
-        approval: Approval::SecondAdministrator,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DirectoryChanged,
-        subject: Subject::record(RecordKind::Person, &it.person.id),
-    }
-
-    /// Registers a recorder, updates it or issues it to a person.
-    UpdateRecorder = "update_recorder" {
-        recorder: Recorder,
-    } => |it| {
-        permission: Issue,
-        signature: Signature::Certificate,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DirectoryChanged,
-        subject: Subject::record(RecordKind::Recorder, &it.recorder.id),
-    }
-
-    UpdateStation = "update_station" {
-        station: Station,
-    } => |it| {
-        permission: Register,
-        signature: Signature::Certificate,
-        approval: Approval::SecondAdministrator,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DirectoryChanged,
-        subject: Subject::record(RecordKind::Station, &it.station.id),
-    }
 
     /// Registers the key of a client certificate.
     AddKey = "add_key" {
@@ -56,10 +10,11 @@ topic! {
         role: Role,
     } => |it| {
         permission: Register,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::SecondAdministrator,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DirectoryChanged,
+        event: CustodyEvent::DirectoryChanged,
         subject: Subject::record(RecordKind::Key, &it.key),
     }
 
@@ -71,10 +26,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: Register, // The holder needs none.
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DirectoryChanged,
+        event: CustodyEvent::DirectoryChanged,
         subject: Subject::record(RecordKind::Key, &it.key),
     }
 
@@ -85,10 +41,11 @@ topic! {
         reason: String,
     } => |_| {
         permission: Register,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DirectoryChanged,
+        event: CustodyEvent::DirectoryChanged,
         subject: Subject::NONE,
     }
 
@@ -99,10 +56,11 @@ topic! {
         reason: String,
     } => |_| {
         permission: Register,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::SecondAdministrator,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::ClusterChanged,
+        event: CustodyEvent::ClusterChanged,
         subject: Subject::NONE,
     }
 
@@ -113,10 +71,11 @@ topic! {
         request: String,
     } => |it| {
         permission: Register,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::ChangeApproved,
+        event: CustodyEvent::ChangeApproved,
         subject: Subject::record(RecordKind::Change, &it.change),
     }
 
@@ -126,10 +85,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: Register,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::ChangeRejected,
+        event: CustodyEvent::ChangeRejected,
         subject: Subject::record(RecordKind::Change, &it.change),
     }
 
@@ -138,11 +98,41 @@ topic! {
         policy: RecordsPolicy,
     } => |_| {
         permission: Register,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::SecondAdministrator,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::PolicySet,
+        event: CustodyEvent::PolicySet,
         subject: Subject::record(RecordKind::Policy, RecordsPolicy::ID),
+    }
+
+    /// Changes the named settings of the policy. The others keep their values.
+    UpdatePolicySettings = "update_policy_settings" {
+        settings: super::PolicySettings,
+        /// If present, it replaces the rest of the policy in the same step.
+        policy: Option<RecordsPolicy>,
+    } => |_| {
+        permission: Register,
+        protocol: 2,
+        signature: Signature::Certificate,
+        approval: Approval::SecondAdministrator,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::PolicySet,
+        subject: Subject::record(RecordKind::Policy, RecordsPolicy::ID),
+    }
+
+    /// Records an attempt to set a policy that could not be parsed.
+    ReportInvalidPolicy = "report_invalid_policy" {
+        /// 1 to 512 bytes.
+        error: String,
+    } => |_| {
+        permission: Register,
+        protocol: 1,
+        signature: Signature::None,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::Rejected,
+        subject: Subject::NONE,
     }
 
     /// Confirms that cluster time is correct after a large step (rule R3), and that everything lost
@@ -152,10 +142,11 @@ topic! {
         reason: String,
     } => |_| {
         permission: ConfirmClock,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::ClockConfirmed,
+        event: CustodyEvent::ClockConfirmed,
         subject: Subject::NONE,
     }
 }

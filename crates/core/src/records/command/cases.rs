@@ -1,4 +1,4 @@
-//! Commands on cases and their evidence.
+//! Commands on cases.
 
 topic! {
     $ cases
@@ -19,10 +19,11 @@ topic! {
         classification: Classification,
     } => |it| {
         permission: RunCase,
+        protocol: 1,
         signature: if it.officers.is_empty() { Signature::None } else { Signature::ByPolicy },
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CaseOpened,
+        event: CustodyEvent::CaseOpened,
         subject: Subject::record(RecordKind::Case, &it.case),
     }
 
@@ -38,10 +39,26 @@ topic! {
         reason: String,
     } => |it| {
         permission: RunCase,
+        protocol: 1,
         signature: if it.add_officers.is_empty() { Signature::None } else { Signature::Certificate },
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CaseChanged,
+        event: CustodyEvent::CaseChanged,
+        subject: Subject::record(RecordKind::Case, &it.case),
+    }
+
+    /// Replaces the parties of a case, to correct or remove some.
+    SetCaseParties = "set_case_parties" {
+        case: String,
+        parties: Vec<Party>,
+        reason: String,
+    } => |it| {
+        permission: RunCase,
+        protocol: 2,
+        signature: Signature::None,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::CaseChanged,
         subject: Subject::record(RecordKind::Case, &it.case),
     }
 
@@ -53,10 +70,39 @@ topic! {
         reason: Option<String>,
     } => |it| {
         permission: RunCase,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CaseChanged,
+        event: CustodyEvent::CaseChanged,
+        subject: Subject::record(RecordKind::Case, &it.case),
+    }
+
+    /// Marks the decision of a case as major. It then needs a legal review (rule R28).
+    MarkCaseMajor = "mark_case_major" {
+        case: String,
+        reason: String,
+    } => |it| {
+        permission: RunCase, // Legal reviewers use their own.
+        protocol: 1,
+        signature: Signature::None,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::CaseChanged,
+        subject: Subject::record(RecordKind::Case, &it.case),
+    }
+
+    CreateLegalReview = "create_legal_review" {
+        case: String,
+        opinion: LegalOpinion,
+        reason: String,
+    } => |it| {
+        permission: LegalReview,
+        protocol: 1,
+        signature: Signature::ByPolicyOrBrowser,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::LegalReviewRecorded,
         subject: Subject::record(RecordKind::Case, &it.case),
     }
 
@@ -66,10 +112,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: RunCase,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CaseClosed,
+        event: CustodyEvent::CaseClosed,
         subject: Subject::record(RecordKind::Case, &it.case),
     }
 
@@ -80,10 +127,11 @@ topic! {
         override_reason: Option<String>,
     } => |it| {
         permission: Archive,
+        protocol: 1,
         signature: if it.override_reason.is_none() { Signature::None } else { Signature::ByPolicy },
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CaseArchived,
+        event: CustodyEvent::CaseArchived,
         subject: Subject::record(RecordKind::Case, &it.case),
     }
 
@@ -93,10 +141,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: Reopen,
+        protocol: 1,
         signature: Signature::ByPolicy,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CaseReopened,
+        event: CustodyEvent::CaseReopened,
         subject: Subject::record(RecordKind::Case, &it.case),
     }
 
@@ -107,118 +156,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: Classify,
+        protocol: 1,
         signature: Signature::ByPolicy,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Classified,
+        event: CustodyEvent::Classified,
         subject: Subject::record(RecordKind::Case, &it.case),
-    }
-
-    AssignEvidence = "assign_evidence" {
-        evidence: EvidenceId,
-        case: String,
-        stage: Stage,
-        /// Required if the evidence is already assigned.
-        reason: Option<String>,
-    } => |it| {
-        permission: Assign,
-        signature: Signature::CertificateOrBrowser,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Assigned,
-        subject: Subject::evidence(it.evidence).and(RecordKind::Case, Some(&it.case)),
-    }
-
-    CreateNote = "create_note" {
-        evidence: EvidenceId,
-        /// 1 to 4096 bytes, can have several lines.
-        text: String,
-        /// Number of the note that this one replaces.
-        supersedes: Option<u32>,
-        /// The moment that the note is about, from the start of the recording.
-        position_ms: Option<u64>,
-    } => |it| {
-        permission: Note,
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Noted,
-        subject: Subject::evidence(it.evidence),
-    }
-
-    /// Replaces the descriptor of evidence. Earlier descriptors remain visible.
-    UpdateEvidence = "update_evidence" {
-        evidence: EvidenceId,
-        /// Kind, case, stage, recording and sequence cannot change.
-        descriptor: Descriptor,
-        reason: String,
-    } => |it| {
-        permission: Assign,
-        signature: Signature::ByPolicy,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::EvidenceUpdated,
-        subject: Subject::evidence(it.evidence),
-    }
-
-    CreateRelation = "create_relation" {
-        evidence: EvidenceId,
-        kind: RelationKind,
-        related_evidence: EvidenceId,
-    } => |it| {
-        permission: Assign,
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Related,
-        subject: Subject::evidence(it.evidence),
-    }
-
-    /// Classifies evidence. A lower classification requires the approval of a second person.
-    ClassifyEvidence = "classify_evidence" {
-        evidence: EvidenceId,
-        classification: Classification,
-        reason: String,
-    } => |it| {
-        permission: Classify,
-        signature: Signature::ByPolicy,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Classified,
-        subject: Subject::evidence(it.evidence),
-    }
-
-    ExtendRetention = "extend_retention" {
-        evidence: EvidenceId,
-        until: Timestamp,
-        reason: String,
-    } => |it| {
-        permission: Extend,
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::RetentionExtended,
-        subject: Subject::evidence(it.evidence),
-    }
-
-    /// Registers a copy of evidence on other media after the copy was read back and verified.
-    CreateMediaCopy = "create_media_copy" {
-        evidence: EvidenceId,
-        /// Hash of the copy.
-        blake3: Blake3Hash,
-        /// Label of the medium, 1 to 256 bytes.
-        medium: String,
-        /// Where the medium is stored, 1 to 256 bytes.
-        location: String,
-        /// If the copy is in a package: the hash of its manifest.
-        package: Option<crate::Sha256Hash>,
-        reason: String,
-    } => |it| {
-        permission: Copy,
-        signature: Signature::ByPolicy,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CopyRegistered,
-        subject: Subject::evidence(it.evidence),
     }
 }

@@ -11,7 +11,7 @@ use super::{
     rules::{AfterRestore, Approval, Rules, Signature, Subject, commands},
 };
 use crate::{
-    Blake3Hash, CustodyAction, Descriptor, EvidenceId, Role, Rule, Stage, Timestamp,
+    Blake3Hash, CustodyEvent, Descriptor, EvidenceId, Role, Rule, Stage, Timestamp,
     statistics::StatisticsFilter,
 };
 
@@ -30,17 +30,18 @@ macro_rules! topic {
 #[macro_use]
 mod administration;
 #[macro_use]
-mod attribution;
-#[macro_use]
 mod cases;
 #[macro_use]
-mod packages;
+mod directory;
 #[macro_use]
-mod protocol_2;
+mod evidence;
+#[macro_use]
+mod filing;
+#[macro_use]
+mod grants;
 #[macro_use]
 mod retention;
 #[macro_use]
 mod supervision;
 
-// The golden files have the commands in this order.
-administration! { [cases retention supervision protocol_2 packages attribution commands] }
+directory! { [administration cases evidence filing retention grants supervision commands] }

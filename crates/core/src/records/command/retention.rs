@@ -1,7 +1,21 @@
-//! Commands on holds, grants and dispositions.
+//! Commands on retention, holds and dispositions.
 
 topic! {
     $ retention
+
+    ExtendRetention = "extend_retention" {
+        evidence: EvidenceId,
+        until: Timestamp,
+        reason: String,
+    } => |it| {
+        permission: Extend,
+        protocol: 1,
+        signature: Signature::None,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::RetentionExtended,
+        subject: Subject::evidence(it.evidence),
+    }
 
     CreateHold = "create_hold" {
         reason: HoldReason,
@@ -13,12 +27,57 @@ topic! {
         review_at: Option<Timestamp>,
     } => |it| {
         permission: Hold,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::HoldPlaced,
+        event: CustodyEvent::HoldPlaced,
         subject: Subject::if_single(it.target.evidence.as_slice())
             .and(RecordKind::Case, it.target.case.as_deref()),
+    }
+
+    /// Decides that evidence which a camera has marked as important needs no legal hold.
+    DeclineHold = "decline_hold" {
+        evidence: EvidenceId,
+        reason: String,
+    } => |it| {
+        permission: Triage,
+        protocol: 2,
+        signature: Signature::CertificateOrBrowser,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::HoldDeclined,
+        subject: Subject::evidence(it.evidence),
+    }
+
+    /// Records that a hold is still needed, and schedules its next review.
+    ReviewHold = "review_hold" {
+        hold: String,
+        /// Defaults to the policy's period.
+        review_at: Option<Timestamp>,
+        reason: String,
+    } => |it| {
+        permission: ReviewHold,
+        protocol: 2,
+        signature: Signature::CertificateOrBrowser,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::HoldReviewed,
+        subject: Subject::record(RecordKind::Hold, &it.hold),
+    }
+
+    /// Asks those who may release a hold to do so. The hold stays until they have.
+    RequestHoldRelease = "request_hold_release" {
+        hold: String,
+        reason: String,
+    } => |it| {
+        permission: ReviewHold,
+        protocol: 2,
+        signature: Signature::CertificateOrBrowser,
+        approval: Approval::None,
+        after_restore: AfterRestore::Allowed,
+        event: CustodyEvent::HoldReleaseRequested,
+        subject: Subject::record(RecordKind::Hold, &it.hold),
     }
 
     /// Releases a hold, or requests the release if a second person must approve it.
@@ -27,76 +86,12 @@ topic! {
         reason: String,
     } => |it| {
         permission: Release,
+        protocol: 1,
         signature: Signature::CertificateOrBrowser,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::HoldReleased,
+        event: CustodyEvent::HoldReleased,
         subject: Subject::record(RecordKind::Hold, &it.hold),
-    }
-
-    /// Applies for access to evidence, for the actor or an external party.
-    CreateGrant = "create_grant" {
-        external_party: Option<ExternalParty>,
-        scope: GrantScope,
-        evidence: Vec<EvidenceId>,
-        /// Covers all evidence of a case, if `evidence` is empty.
-        case: Option<String>,
-        /// Limits the grant to a part of a single evidence item.
-        range: Option<ByteRange>,
-        /// Limits the grant to a time range of a single evidence item.
-        clip: Option<Clip>,
-        /// The end of the validity that the applicant asks for.
-        requested_until: Option<Timestamp>,
-        /// 1 to 512 bytes.
-        purpose: String,
-    } => |it| {
-        permission: Apply,
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::GrantRequested,
-        subject: Subject::if_single(&it.evidence).and(RecordKind::Case, it.case.as_deref()),
-    }
-
-    ApproveGrant = "approve_grant" {
-        grant: String,
-        reason: String,
-        /// Defaults to the requested end, limited by the policy's maximum.
-        valid_until: Option<Timestamp>,
-        /// 0 sets the default of 1000.
-        max_uses: u32,
-    } => |it| {
-        permission: Decide,
-        signature: Signature::CertificateOrBrowser,
-        approval: Approval::None,
-        after_restore: AfterRestore::Suspended,
-        action: CustodyAction::GrantApproved,
-        subject: Subject::record(RecordKind::Grant, &it.grant),
-    }
-
-    DenyGrant = "deny_grant" {
-        grant: String,
-        reason: String,
-    } => |it| {
-        permission: Decide,
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::GrantDenied,
-        subject: Subject::record(RecordKind::Grant, &it.grant),
-    }
-
-    /// Revokes a grant or withdraws an application. Active streams under the grant end.
-    RevokeGrant = "revoke_grant" {
-        grant: String,
-        reason: String,
-    } => |it| {
-        permission: Revoke, // The holder needs none.
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::GrantRevoked,
-        subject: Subject::record(RecordKind::Grant, &it.grant),
     }
 
     /// Proposes to destroy evidence.
@@ -106,10 +101,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: Propose,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DispositionProposed,
+        event: CustodyEvent::DispositionProposed,
         subject: Subject::if_single(&it.evidence),
     }
 
@@ -118,10 +114,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: Approve,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Suspended,
-        action: CustodyAction::DispositionApproved,
+        event: CustodyEvent::DispositionApproved,
         subject: Subject::record(RecordKind::Disposition, &it.disposition),
     }
 
@@ -131,10 +128,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: CancelDisposition,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::DispositionCancelled,
+        event: CustodyEvent::DispositionCancelled,
         subject: Subject::record(RecordKind::Disposition, &it.disposition),
     }
 
@@ -143,10 +141,11 @@ topic! {
         disposition: String,
     } => |it| {
         permission: ExecuteDisposition,
+        protocol: 1,
         signature: Signature::Certificate,
         approval: Approval::None,
         after_restore: AfterRestore::Suspended,
-        action: CustodyAction::DispositionExecuted,
+        event: CustodyEvent::DispositionExecuted,
         subject: Subject::record(RecordKind::Disposition, &it.disposition),
     }
 
@@ -156,10 +155,11 @@ topic! {
         evidence: EvidenceId,
     } => |it| {
         permission: CompleteDestruction,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Suspended,
-        action: CustodyAction::Destroyed,
+        event: CustodyEvent::Destroyed,
         subject: Subject::evidence(it.evidence).and(RecordKind::Disposition, Some(&it.disposition)),
     }
 }

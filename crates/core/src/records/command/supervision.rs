@@ -1,46 +1,7 @@
-//! Commands on case files, samples, reviews and exports.
+//! Commands on samples, reviews, findings and exports of metadata.
 
 topic! {
     $ supervision
-
-    /// Marks the decision of a case as major. It then needs a legal review (rule R28).
-    MarkCaseMajor = "mark_case_major" {
-        case: String,
-        reason: String,
-    } => |it| {
-        permission: RunCase, // Legal reviewers use their own.
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::CaseChanged,
-        subject: Subject::record(RecordKind::Case, &it.case),
-    }
-
-    CreateLegalReview = "create_legal_review" {
-        case: String,
-        opinion: LegalOpinion,
-        reason: String,
-    } => |it| {
-        permission: LegalReview,
-        signature: Signature::ByPolicyOrBrowser,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::LegalReviewRecorded,
-        subject: Subject::record(RecordKind::Case, &it.case),
-    }
-
-    /// Puts unassigned evidence into the volume of its unit, this kind and its period (rule R30).
-    AssignVolume = "assign_volume" {
-        evidence: EvidenceId,
-        routine: CaseType,
-    } => |it| {
-        permission: Assign,
-        signature: Signature::ByPolicyOrBrowser,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Assigned,
-        subject: Subject::evidence(it.evidence),
-    }
 
     /// Draws a random sample of the video and audio that was sealed in a period (rule R16).
     CreateSample = "create_sample" {
@@ -54,10 +15,11 @@ topic! {
         count: Option<u32>,
     } => |_| {
         permission: Review,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::SampleDrawn,
+        event: CustodyEvent::SampleDrawn,
         subject: Subject::NONE,
     }
 
@@ -72,10 +34,11 @@ topic! {
         due: Option<Timestamp>,
     } => |it| {
         permission: Review,
+        protocol: 1,
         signature: Signature::ByPolicyOrBrowser,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Reviewed,
+        event: CustodyEvent::Reviewed,
         subject: Subject::evidence(it.evidence),
     }
 
@@ -93,10 +56,11 @@ topic! {
         due: Option<Timestamp>,
     } => |it| {
         permission: Review,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::FindingOpened,
+        event: CustodyEvent::FindingOpened,
         subject: Subject::if_single(it.evidence.as_slice())
             .and(RecordKind::Case, it.case.as_deref()),
     }
@@ -107,10 +71,11 @@ topic! {
         text: String,
     } => |it| {
         permission: Review, // Those whom it concerns need none.
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::FindingAnswered,
+        event: CustodyEvent::FindingAnswered,
         subject: Subject::record(RecordKind::Finding, &it.finding),
     }
 
@@ -119,10 +84,11 @@ topic! {
         reason: String,
     } => |it| {
         permission: Review,
+        protocol: 1,
         signature: Signature::ByPolicyOrBrowser,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::FindingClosed,
+        event: CustodyEvent::FindingClosed,
         subject: Subject::record(RecordKind::Finding, &it.finding),
     }
 
@@ -133,23 +99,11 @@ topic! {
         purpose: String,
     } => |_| {
         permission: Export,
+        protocol: 1,
         signature: Signature::None,
         approval: Approval::None,
         after_restore: AfterRestore::Allowed,
-        action: CustodyAction::RecordsExported,
-        subject: Subject::NONE,
-    }
-
-    /// Records an attempt to set a policy that could not be parsed.
-    ReportInvalidPolicy = "report_invalid_policy" {
-        /// 1 to 512 bytes.
-        error: String,
-    } => |_| {
-        permission: Register,
-        signature: Signature::None,
-        approval: Approval::None,
-        after_restore: AfterRestore::Allowed,
-        action: CustodyAction::Rejected,
+        event: CustodyEvent::RecordsExported,
         subject: Subject::NONE,
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use custos_core::{
     Actor, EvidenceId, Rejection, Timestamp,
-    records::{AnyCommand, Classification, Grant, Record, RevokeKey, UpdatePerson},
+    records::{Classification, Grant, Record, RecordsCommand, RevokeKey, UpdatePerson},
 };
 
 use super::{
@@ -49,7 +49,7 @@ pub(crate) fn respond(
         let mut run = |command| rehearse(&mut after, reader.actor(), command);
         // An invitation takes effect with its enrolment.
         if run(command.clone())
-            && let AnyCommand::InvitePerson(it) = command
+            && let RecordsCommand::InvitePerson(it) = command
             && let Some(key) = key_of(&before, &it.person.id)
         {
             run(UpdatePerson { person: it.person.clone() }.into());
@@ -85,7 +85,7 @@ pub(crate) fn respond(
 }
 
 /// Executes a command as if it had its approval. Returns whether it was accepted.
-fn rehearse(kv: &mut Overlay<'_>, actor: &Actor, command: AnyCommand) -> bool {
+fn rehearse(kv: &mut Overlay<'_>, actor: &Actor, command: RecordsCommand) -> bool {
     let envelope = Envelope {
         request_id: [0; 16],
         actor: actor.clone(),

@@ -1,7 +1,7 @@
 //! Compares a grant and its evidence with what they were at the approval.
 
 use custos_core::{
-    CustodyAction, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule, Timestamp,
+    CustodyEvent, EvidenceId, EvidenceRecord, LogIndex, Rejection, RejectionCode, Rule, Timestamp,
     records::{
         Classification, EvidenceMetadata, Grant, GrantScope, GrantState, Person, Record, RecordKind,
     },
@@ -59,7 +59,7 @@ impl<'a> Approval<'a> {
         let history = revisions::history(kv, RecordKind::Grant, &grant.id, 1, usize::MAX);
         let mut indexes = history.iter().rev().map(|it| it.log_index);
         let index =
-            indexes.find(|it| custody::leaf_at(kv, *it).action == CustodyAction::GrantApproved)?;
+            indexes.find(|it| custody::leaf_at(kv, *it).action == CustodyEvent::GrantApproved)?;
         let holder = find_person(kv, &grant.holder).filter(|_| grant.applied.role.is_person());
         let mut approval = Self {
             grant,

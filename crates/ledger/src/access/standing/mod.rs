@@ -12,7 +12,7 @@ pub(crate) mod reading;
 
 use custos_core::{
     EvidenceId, Timestamp,
-    records::{AnyCommand, Classification, Grant},
+    records::{Classification, Grant, RecordsCommand},
 };
 
 /// Most grants in one query or response.
@@ -140,7 +140,7 @@ pub struct WaitingGrants {}
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetConsequences {
     /// Those for which [`has_consequences`] holds.
-    pub commands: Vec<AnyCommand>,
+    pub commands: Vec<RecordsCommand>,
     /// The gateway's estimate of cluster time.
     pub now: Timestamp,
 }
@@ -160,18 +160,18 @@ pub struct Consequences {
 
 /// Returns whether a command can change what an approver saw.
 #[must_use]
-pub fn has_consequences(command: &AnyCommand) -> bool {
+pub fn has_consequences(command: &RecordsCommand) -> bool {
     matches!(
         command,
-        AnyCommand::ClassifyEvidence(_)
-            | AnyCommand::ClassifyCase(_)
-            | AnyCommand::AssignEvidence(_)
-            | AnyCommand::AssignVolume(_)
-            | AnyCommand::AttributeEvidence(_)
-            | AnyCommand::CreateDispatchRules(_)
-            | AnyCommand::UpdatePerson(_)
-            | AnyCommand::InvitePerson(_)
-            | AnyCommand::RevokeKey(_)
-            | AnyCommand::ApproveChange(_)
+        RecordsCommand::ClassifyEvidence(_)
+            | RecordsCommand::ClassifyCase(_)
+            | RecordsCommand::AssignEvidence(_)
+            | RecordsCommand::AssignVolume(_)
+            | RecordsCommand::AttributeEvidence(_)
+            | RecordsCommand::CreateDispatchRules(_)
+            | RecordsCommand::UpdatePerson(_)
+            | RecordsCommand::InvitePerson(_)
+            | RecordsCommand::RevokeKey(_)
+            | RecordsCommand::ApproveChange(_)
     )
 }

@@ -17,10 +17,10 @@ mod uploads;
 mod views;
 
 use custos_core::{
-    Actor, CustodyAction, LogIndex, Rejection, RejectionCode, Rule, Stage,
+    Actor, CustodyEvent, LogIndex, Rejection, RejectionCode, Rule, Stage,
     records::{
-        AnyCommand, GrantScope, OrgUnit, Person, Recorder, Station, UpdateOrgUnit, UpdatePerson,
-        UpdateRecorder, UpdateStation,
+        GrantScope, OrgUnit, Person, Recorder, RecordsCommand, Station, UpdateOrgUnit,
+        UpdatePerson, UpdateRecorder, UpdateStation,
     },
 };
 use custos_ledger::{Command, Outcome, ViewRequest};
@@ -153,9 +153,9 @@ impl Scene for Agency {
         };
         let record = grant.as_ref().map(|id| format!("grant/{id}"));
         let action = match scope {
-            GrantScope::View => CustodyAction::Viewed,
-            GrantScope::Copy => CustodyAction::Copied,
-            GrantScope::Original => CustodyAction::TakenOut,
+            GrantScope::View => CustodyEvent::Viewed,
+            GrantScope::Copy => CustodyEvent::Copied,
+            GrantScope::Original => CustodyEvent::TakenOut,
         };
         let outcome = self.execute(sender, command);
         let entry = self.entry(LogIndex(self.checkpoint().size - 1));
@@ -194,7 +194,7 @@ impl ToCommand for Command {
     }
 }
 
-impl ToCommand for AnyCommand {
+impl ToCommand for RecordsCommand {
     fn to_command(self, agency: &Agency) -> Command {
         match self {
             Self::UpdatePolicy(_) => expecting(agency.policy().1, self),
@@ -207,7 +207,7 @@ macro_rules! to_command {
     ($($kind:ident $permission:tt $fields:tt)+) => {$(
         impl ToCommand for custos_core::records::$kind {
             fn to_command(self, agency: &Agency) -> Command {
-                AnyCommand::from(self).to_command(agency)
+                RecordsCommand::from(self).to_command(agency)
             }
         }
     )+};
@@ -235,13 +235,13 @@ impl Agency {
 /// A register entry.
 trait Entry {
     /// Returns the command that stores the entry.
-    fn save(self) -> AnyCommand;
+    fn save(self) -> RecordsCommand;
 }
 
 macro_rules! entries {
     ($($kind:ident => $command:ident { $field:ident }),+ $(,)?) => {$(
         impl Entry for $kind {
-            fn save(self) -> AnyCommand {
+            fn save(self) -> RecordsCommand {
                 $command { $field: self }.into()
             }
         }
@@ -256,13 +256,13 @@ entries!(
 );
 
 /// Deactivates a unit.
-fn close_unit(id: &str) -> AnyCommand {
+fn close_unit(id: &str) -> RecordsCommand {
     let parent = UNITS.iter().find(|(unit, _)| *unit == id).expect("a unit of the agency").1;
     OrgUnit { active: false, ..org_unit(id, parent) }.save()
 }
 
 /// Deactivates a person.
-fn dismiss(actor: fn() -> Actor) -> AnyCommand {
+fn dismiss(actor: fn() -> Actor) -> RecordsCommand {
     Person { active: false, ..person(&actor()) }.save()
 }
 

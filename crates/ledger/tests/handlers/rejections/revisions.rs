@@ -2,7 +2,7 @@
 
 use custos_core::{
     Actor, Rule, Stage,
-    records::{AnyCommand, Classification, HoldReason, UpdatePolicy},
+    records::{Classification, HoldReason, RecordsCommand, UpdatePolicy},
 };
 
 use super::{Entry, scenarios};
@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// A command on each kind of record, with an actor who lacks the permission.
-fn changes(agency: &Agency) -> Vec<(Actor, AnyCommand)> {
+fn changes(agency: &Agency) -> Vec<(Actor, RecordsCommand)> {
     let policy = agency.policy().0;
     vec![
         (officer(), org_unit("city", None).save()),

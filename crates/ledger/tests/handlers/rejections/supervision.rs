@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use custos_core::{
-    Actor, CustodyAction, Descriptor, EvidenceId, LogIndex, Role, Rule, Timestamp,
+    Actor, CustodyEvent, Descriptor, EvidenceId, LogIndex, Role, Rule, Timestamp,
     records::*,
     statistics::{Dimension, Selector, StatisticsFilter},
 };
@@ -188,7 +188,7 @@ scenarios! {
             do assert_eq!(agency.finding().escalated_to.as_deref(), step.1);
         }
         let entries = agency.entries_of("finding/F1");
-        do assert_eq!(entries.iter().filter(|it| it.action == CustodyAction::FindingEscalated).count(), 2);
+        do assert_eq!(entries.iter().filter(|it| it.action == CustodyEvent::FindingEscalated).count(), 2);
         reviewer | head: closing("done") => OutsideScope R16 finding;
         auditor: closing("done") => done;
         do assert!(agency.finding().is_overdue(agency.now));
@@ -214,7 +214,7 @@ scenarios! {
         auditor: export("market", " ") => FieldRequired R25 purpose;
         custodian: export("market", "report") => done;
         let entry = agency.last_entry();
-        do assert_eq!(entry.action, CustodyAction::RecordsExported);
+        do assert_eq!(entry.action, CustodyEvent::RecordsExported);
         do assert!(entry.parameters.to_string().ends_with("selector unit=market, clearance trade-secret: report"));
     }
 }

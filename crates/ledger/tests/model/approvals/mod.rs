@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 
 use custos_codec::kek::{SecretKek, fingerprint};
 use custos_core::{
-    CustodyAction, LogIndex,
+    CustodyEvent, LogIndex,
     RejectionCode::*,
     Role, Timestamp,
     keys::{KekPublicKey, ProcessReport},
     records::{
-        AddKey, AnyCommand, ApproveChange, Change, Person, Record, RecordKind, RecordName,
+        AddKey, ApproveChange, Change, Person, Record, RecordKind, RecordName, RecordsCommand,
         RecoverKey, RejectChange, Revision, RevokeKey, RotateKek, UpdatePerson,
     },
 };
@@ -183,7 +183,7 @@ impl Sequence<'_> {
         }
     }
 
-    fn command(&self, by: &Administrator, request: Request) -> AnyCommand {
+    fn command(&self, by: &Administrator, request: Request) -> RecordsCommand {
         let reason = "as agreed".to_owned();
         match request {
             Request::UpdatePerson { name, role, active } => {
@@ -228,7 +228,7 @@ impl Sequence<'_> {
         assert_eq!(rejection.as_ref().map(|it| (it.code, &*it.field)), reason, "{step}");
         let log: Vec<_> =
             entries(&cluster.kv, from, None, None).iter().map(|it| it.action).collect();
-        assert_eq!(log, expected.unwrap_or(vec![CustodyAction::Rejected]), "{step}");
+        assert_eq!(log, expected.unwrap_or(vec![CustodyEvent::Rejected]), "{step}");
         self.seen.insert((name, reason));
         self.compare(&step);
     }

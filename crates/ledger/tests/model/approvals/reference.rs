@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use custos_core::{
-    Actor, CustodyAction,
+    Actor, CustodyEvent,
     RejectionCode::{self, *},
     Role,
     records::ChangeState,
@@ -85,7 +85,7 @@ pub(super) struct Model {
 /// Code and field of a rejection.
 pub(super) type Reason = (RejectionCode, &'static str);
 /// The entries of an accepted request.
-type Verdict = Result<Vec<CustodyAction>, Reason>;
+type Verdict = Result<Vec<CustodyEvent>, Reason>;
 
 fn require(is_so: bool, code: RejectionCode, field: &'static str) -> Result<(), Reason> {
     if is_so { Ok(()) } else { Err((code, field)) }
@@ -126,7 +126,7 @@ impl Model {
             revision: self.revision(request),
             state: ChangeState::Pending,
         });
-        Ok(vec![CustodyAction::ChangeProposed])
+        Ok(vec![CustodyEvent::ChangeProposed])
     }
 
     fn is_founder(&self, actor: &Actor) -> bool {
@@ -170,7 +170,7 @@ impl Model {
         )?;
         let (id, holder) = (holder.key_id(), Some((holder.name.clone(), holder.role)));
         self.keys.insert(id, Key { holder, valid_from_hour, is_revoked: false });
-        Ok(vec![CustodyAction::DirectoryChanged])
+        Ok(vec![CustodyEvent::DirectoryChanged])
     }
 
     fn administrators_with_keys(&self) -> usize {
@@ -186,11 +186,11 @@ impl Model {
                 let revision = self.revision(request).unwrap_or(0) + 1;
                 self.persons
                     .insert(name.clone(), Person { role: *role, active: *active, revision });
-                let mut entries = vec![CustodyAction::DirectoryChanged];
+                let mut entries = vec![CustodyEvent::DirectoryChanged];
                 for key in self.keys.values_mut().filter(|it| !it.is_revoked) {
                     if key.holder.iter().any(|it| it.0 == *name && (it.1 != *role || !active)) {
                         key.is_revoked = true;
-                        entries.push(CustodyAction::DirectoryChanged);
+                        entries.push(CustodyEvent::DirectoryChanged);
                     }
                 }
                 Ok(entries)
@@ -207,7 +207,7 @@ impl Model {
                 require(holder.is_none() || *holder == name, InvalidReference, "key")?;
                 require(found.is_none_or(|it| !it.is_revoked), InvalidState, "key")?;
                 self.keys.entry(key.clone()).or_default().is_revoked = true;
-                Ok(vec![CustodyAction::DirectoryChanged])
+                Ok(vec![CustodyEvent::DirectoryChanged])
             }
             Request::RecoverKey { is_vouched } => {
                 require(*is_vouched, PermissionDenied, "signature")?;
@@ -216,7 +216,7 @@ impl Model {
             Request::RotateKek(number) => {
                 self.check_next_kek(*number)?;
                 (self.rotations, self.is_rotating) = (self.rotations + 1, true);
-                Ok(vec![CustodyAction::ClusterChanged])
+                Ok(vec![CustodyEvent::ClusterChanged])
             }
             Request::ApproveChange { index, is_as_proposed } => {
                 let change = self.pending(*index)?;
@@ -230,13 +230,13 @@ impl Model {
                 )?;
                 let mut entries = self.execute(actor, &change.request)?;
                 self.changes[*index].state = ChangeState::Approved;
-                entries.push(CustodyAction::ChangeApproved);
+                entries.push(CustodyEvent::ChangeApproved);
                 Ok(entries)
             }
             Request::RejectChange { index } => {
                 self.pending(*index)?;
                 self.changes[*index].state = ChangeState::Rejected;
-                Ok(vec![CustodyAction::ChangeRejected])
+                Ok(vec![CustodyEvent::ChangeRejected])
             }
         }
     }

@@ -3,7 +3,7 @@
 use custos_core::{
     Actor, Blake3Hash, EvidenceId, EvidenceKind, Role, Stage, Timestamp,
     records::{
-        AnyCommand, Attribution, ByteRange, Classification, HoldReason, Party, RecordsPolicy,
+        Attribution, ByteRange, Classification, HoldReason, Party, RecordsCommand, RecordsPolicy,
     },
 };
 
@@ -42,23 +42,23 @@ impl Generator {
     fn party(&mut self, model: &Model, request: &Request) -> Option<Actor> {
         let Request::Records(command) = request else { return None };
         let attributions: Vec<&Attribution> = match &**command {
-            AnyCommand::ApproveDisposition(it) => {
+            RecordsCommand::ApproveDisposition(it) => {
                 let found = model.disposition(&it.disposition)?;
                 found.approvals.iter().chain([&found.proposed]).collect()
             }
-            AnyCommand::ConfirmClock(_) => model.confirmed_by.iter().collect(),
-            AnyCommand::ClassifyCase(it) => {
+            RecordsCommand::ConfirmClock(_) => model.confirmed_by.iter().collect(),
+            RecordsCommand::ClassifyCase(it) => {
                 model.cases.get(&it.case)?.classification_request.iter().collect()
             }
-            AnyCommand::ClassifyEvidence(it) => {
+            RecordsCommand::ClassifyEvidence(it) => {
                 model.sealed(it.evidence)?.metadata.classification_request.iter().collect()
             }
-            AnyCommand::ReleaseHold(it) => {
+            RecordsCommand::ReleaseHold(it) => {
                 let hold = model.hold(&it.hold)?;
                 hold.release_requested.iter().chain([&hold.placed]).collect()
             }
-            AnyCommand::ApproveGrant(it) => vec![&model.grant(&it.grant)?.applied],
-            AnyCommand::DenyGrant(it) => vec![&model.grant(&it.grant)?.applied],
+            RecordsCommand::ApproveGrant(it) => vec![&model.grant(&it.grant)?.applied],
+            RecordsCommand::DenyGrant(it) => vec![&model.grant(&it.grant)?.applied],
             _ => return None,
         };
         let attribution = *self.rng.pick(&attributions)?;
@@ -110,50 +110,50 @@ impl Generator {
     }
 
     /// Sets a text of the command to an invalid one.
-    fn mutate_text(&mut self, command: &mut AnyCommand) {
+    fn mutate_text(&mut self, command: &mut RecordsCommand) {
         let bad = self.bad_text();
         match command {
-            AnyCommand::UpdateOrgUnit(it) => match self.rng.below(2) {
+            RecordsCommand::UpdateOrgUnit(it) => match self.rng.below(2) {
                 0 => it.org_unit.title = bad,
                 _ => it.org_unit.id = self.bad_id(65),
             },
-            AnyCommand::UpdatePerson(it) => it.person.id = self.bad_id(65),
-            AnyCommand::UpdateRecorder(it) => it.recorder.id = self.bad_id(65),
-            AnyCommand::UpdateStation(it) => it.station.id = self.bad_id(65),
-            AnyCommand::CreateCase(it) => it.case = self.bad_id(129),
-            AnyCommand::ConfirmClock(it) => it.reason = bad,
-            AnyCommand::UpdateCase(it) => it.reason = bad,
-            AnyCommand::ChangeCaseStage(it) => it.reason = Some(bad),
-            AnyCommand::CloseCase(it) => it.reason = bad,
-            AnyCommand::ArchiveCase(it) => it.override_reason = Some(bad),
-            AnyCommand::ReopenCase(it) => it.reason = bad,
-            AnyCommand::ClassifyCase(it) => it.reason = bad,
-            AnyCommand::AssignEvidence(it) => it.reason = Some(bad),
-            AnyCommand::CreateNote(it) => {
+            RecordsCommand::UpdatePerson(it) => it.person.id = self.bad_id(65),
+            RecordsCommand::UpdateRecorder(it) => it.recorder.id = self.bad_id(65),
+            RecordsCommand::UpdateStation(it) => it.station.id = self.bad_id(65),
+            RecordsCommand::CreateCase(it) => it.case = self.bad_id(129),
+            RecordsCommand::ConfirmClock(it) => it.reason = bad,
+            RecordsCommand::UpdateCase(it) => it.reason = bad,
+            RecordsCommand::ChangeCaseStage(it) => it.reason = Some(bad),
+            RecordsCommand::CloseCase(it) => it.reason = bad,
+            RecordsCommand::ArchiveCase(it) => it.override_reason = Some(bad),
+            RecordsCommand::ReopenCase(it) => it.reason = bad,
+            RecordsCommand::ClassifyCase(it) => it.reason = bad,
+            RecordsCommand::AssignEvidence(it) => it.reason = Some(bad),
+            RecordsCommand::CreateNote(it) => {
                 it.text = self.rng.one(&[String::new(), "执".repeat(1400), "\u{7}".to_owned()]);
             }
-            AnyCommand::UpdateEvidence(it) => it.reason = bad,
-            AnyCommand::ClassifyEvidence(it) => it.reason = bad,
-            AnyCommand::ExtendRetention(it) => it.reason = bad,
-            AnyCommand::CreateMediaCopy(it) => match self.rng.below(3) {
+            RecordsCommand::UpdateEvidence(it) => it.reason = bad,
+            RecordsCommand::ClassifyEvidence(it) => it.reason = bad,
+            RecordsCommand::ExtendRetention(it) => it.reason = bad,
+            RecordsCommand::CreateMediaCopy(it) => match self.rng.below(3) {
                 0 => it.medium = bad,
                 1 => it.location = bad,
                 _ => it.reason = bad,
             },
-            AnyCommand::CreateHold(it) => it.text = Some("a\nb".to_owned()),
-            AnyCommand::ReleaseHold(it) => it.reason = bad,
-            AnyCommand::CreateGrant(it) => it.purpose = bad,
-            AnyCommand::ApproveGrant(it) => it.reason = bad,
-            AnyCommand::DenyGrant(it) => it.reason = bad,
-            AnyCommand::RevokeGrant(it) => it.reason = bad,
-            AnyCommand::CreateDisposition(it) => it.reason = bad,
-            AnyCommand::ApproveDisposition(it) => it.reason = bad,
-            AnyCommand::CancelDisposition(it) => it.reason = bad,
-            AnyCommand::ReportInvalidPolicy(it) => it.error = bad,
-            AnyCommand::UpdatePolicy(_)
-            | AnyCommand::CreateRelation(_)
-            | AnyCommand::ExecuteDisposition(_)
-            | AnyCommand::CompleteDestruction(_) => {}
+            RecordsCommand::CreateHold(it) => it.text = Some("a\nb".to_owned()),
+            RecordsCommand::ReleaseHold(it) => it.reason = bad,
+            RecordsCommand::CreateGrant(it) => it.purpose = bad,
+            RecordsCommand::ApproveGrant(it) => it.reason = bad,
+            RecordsCommand::DenyGrant(it) => it.reason = bad,
+            RecordsCommand::RevokeGrant(it) => it.reason = bad,
+            RecordsCommand::CreateDisposition(it) => it.reason = bad,
+            RecordsCommand::ApproveDisposition(it) => it.reason = bad,
+            RecordsCommand::CancelDisposition(it) => it.reason = bad,
+            RecordsCommand::ReportInvalidPolicy(it) => it.error = bad,
+            RecordsCommand::UpdatePolicy(_)
+            | RecordsCommand::CreateRelation(_)
+            | RecordsCommand::ExecuteDisposition(_)
+            | RecordsCommand::CompleteDestruction(_) => {}
             _ => crate::request::not_modelled(),
         }
     }
@@ -167,10 +167,10 @@ impl Generator {
         }
     }
 
-    fn mutate_records(&mut self, model: &Model, command: &mut AnyCommand) {
+    fn mutate_records(&mut self, model: &Model, command: &mut RecordsCommand) {
         let unknown = EvidenceId::from_bytes([0xee; 16]);
         match command {
-            AnyCommand::UpdateOrgUnit(it) => {
+            RecordsCommand::UpdateOrgUnit(it) => {
                 it.org_unit.parent = self.rng.one(&[
                     None,
                     Some("nowhere".to_owned()),
@@ -178,21 +178,21 @@ impl Generator {
                     Some("east".to_owned()),
                 ]);
             }
-            AnyCommand::UpdatePerson(it) => match self.rng.below(5) {
+            RecordsCommand::UpdatePerson(it) => match self.rng.below(5) {
                 0 => it.person.role = self.rng.one(&[Role::System, Role::Station]),
                 1 => it.person.org_unit = "nowhere".to_owned(),
                 2 => it.person.certificate_no = None,
                 3 => it.person.certificate_no = Some("N1".to_owned()),
                 _ => it.person.id = "adm.one".to_owned(),
             },
-            AnyCommand::UpdateRecorder(it) => match self.rng.below(3) {
+            RecordsCommand::UpdateRecorder(it) => match self.rng.below(3) {
                 0 => it.recorder.signing_key = Some("12".to_owned()),
                 1 => it.recorder.issued_to = Some("off.old".to_owned()),
                 _ => it.recorder.org_unit = "nowhere".to_owned(),
             },
-            AnyCommand::UpdateStation(it) => it.station.org_unit = "nowhere".to_owned(),
-            AnyCommand::UpdatePolicy(it) => self.mutate_policy(&mut it.policy),
-            AnyCommand::CreateCase(it) => match self.rng.below(5) {
+            RecordsCommand::UpdateStation(it) => it.station.org_unit = "nowhere".to_owned(),
+            RecordsCommand::UpdatePolicy(it) => self.mutate_policy(&mut it.policy),
+            RecordsCommand::CreateCase(it) => match self.rng.below(5) {
                 0 => it.custodian = "off.a".to_owned(),
                 1 => {
                     let number = self.rng.one(&["N1", "M1"]).to_owned();
@@ -203,7 +203,7 @@ impl Generator {
                 3 => it.officers.push("N-none".to_owned()),
                 _ => it.org_unit = "nowhere".to_owned(),
             },
-            AnyCommand::UpdateCase(it) => match self.rng.below(6) {
+            RecordsCommand::UpdateCase(it) => match self.rng.below(6) {
                 0 => it.case = "C-none".to_owned(),
                 1 => it.custodian = Some("off.a".to_owned()),
                 2 => {
@@ -221,23 +221,25 @@ impl Generator {
                     it.add_parties.clear();
                 }
             },
-            AnyCommand::ChangeCaseStage(it) => match self.rng.below(3) {
+            RecordsCommand::ChangeCaseStage(it) => match self.rng.below(3) {
                 0 => it.stage = self.rng.one(Stage::ALL),
                 1 => it.reason = None,
                 _ => it.stage = Stage::Archiving,
             },
-            AnyCommand::CloseCase(it) => it.case = self.a_case(model),
-            AnyCommand::ArchiveCase(it) => it.override_reason = None,
-            AnyCommand::ReopenCase(it) => it.stage = self.rng.one(Stage::ALL),
-            AnyCommand::ClassifyCase(it) => it.classification = self.rng.one(Classification::ALL),
-            AnyCommand::AssignEvidence(it) => match self.rng.below(4) {
+            RecordsCommand::CloseCase(it) => it.case = self.a_case(model),
+            RecordsCommand::ArchiveCase(it) => it.override_reason = None,
+            RecordsCommand::ReopenCase(it) => it.stage = self.rng.one(Stage::ALL),
+            RecordsCommand::ClassifyCase(it) => {
+                it.classification = self.rng.one(Classification::ALL)
+            }
+            RecordsCommand::AssignEvidence(it) => match self.rng.below(4) {
                 0 => it.evidence = unknown,
                 1 => it.case = self.a_case(model),
                 2 => it.stage = self.rng.one(Stage::ALL),
                 _ => it.reason = None,
             },
-            AnyCommand::CreateNote(it) => it.supersedes = Some(77),
-            AnyCommand::UpdateEvidence(it) => match self.rng.below(7) {
+            RecordsCommand::CreateNote(it) => it.supersedes = Some(77),
+            RecordsCommand::UpdateEvidence(it) => match self.rng.below(7) {
                 0 => it.descriptor.kind = self.rng.one(EvidenceKind::ALL),
                 1 => it.descriptor.case = Some(self.a_case(model)),
                 2 => it.descriptor.stage = Some(self.rng.one(Stage::ALL)),
@@ -250,26 +252,26 @@ impl Generator {
                 5 => it.descriptor.classification = Some(self.rng.one(Classification::ALL)),
                 _ => it.descriptor.location = Some(String::new()),
             },
-            AnyCommand::CreateRelation(it) => {
+            RecordsCommand::CreateRelation(it) => {
                 it.related_evidence = self.rng.one(&[it.evidence, unknown]);
             }
-            AnyCommand::ClassifyEvidence(it) => {
+            RecordsCommand::ClassifyEvidence(it) => {
                 it.classification = self.rng.one(Classification::ALL)
             }
-            AnyCommand::ExtendRetention(it) => {
+            RecordsCommand::ExtendRetention(it) => {
                 let days = self.rng.one(&[1, 37_000]);
                 it.until = Timestamp::from_millis(model.now.as_millis() + days * DAY_MS);
             }
-            AnyCommand::CreateMediaCopy(it) => it.blake3 = Blake3Hash([0; 32]),
+            RecordsCommand::CreateMediaCopy(it) => it.blake3 = Blake3Hash([0; 32]),
             other => self.mutate_more(model, other),
         }
     }
 
-    fn mutate_more(&mut self, model: &Model, command: &mut AnyCommand) {
+    fn mutate_more(&mut self, model: &Model, command: &mut RecordsCommand) {
         let unknown = EvidenceId::from_bytes([0xee; 16]);
         let now = model.now.as_millis();
         match command {
-            AnyCommand::CreateHold(it) => match self.rng.below(5) {
+            RecordsCommand::CreateHold(it) => match self.rng.below(5) {
                 0 => it.target = custos_core::records::EvidenceFilter::default(),
                 1 => (it.reason, it.text) = (HoldReason::Other, None),
                 2 => {
@@ -279,8 +281,8 @@ impl Generator {
                 3 => it.target.evidence = Some(unknown),
                 _ => it.target.case = Some("C-none".to_owned()),
             },
-            AnyCommand::ReleaseHold(it) => it.hold = self.numbered('H', model.holds.len()),
-            AnyCommand::CreateGrant(it) => match self.rng.below(5) {
+            RecordsCommand::ReleaseHold(it) => it.hold = self.numbered('H', model.holds.len()),
+            RecordsCommand::CreateGrant(it) => match self.rng.below(5) {
                 0 => it.evidence.clear(),
                 1 => it.case = Some(self.a_case(model)),
                 2 => it.purpose = String::new(),
@@ -290,8 +292,8 @@ impl Generator {
                 }
                 _ => it.evidence.push(self.any_evidence(model)),
             },
-            AnyCommand::DenyGrant(it) => it.grant = self.numbered('G', model.grants.len()),
-            AnyCommand::ApproveGrant(it) => match self.rng.below(3) {
+            RecordsCommand::DenyGrant(it) => it.grant = self.numbered('G', model.grants.len()),
+            RecordsCommand::ApproveGrant(it) => match self.rng.below(3) {
                 0 => it.max_uses = 1001,
                 1 => {
                     let days = i64::from(model.policy().max_grant_days);
@@ -300,22 +302,22 @@ impl Generator {
                 }
                 _ => it.grant = self.numbered('G', model.grants.len()),
             },
-            AnyCommand::RevokeGrant(it) => it.grant = self.numbered('G', model.grants.len()),
-            AnyCommand::CreateDisposition(it) => match self.rng.below(3) {
+            RecordsCommand::RevokeGrant(it) => it.grant = self.numbered('G', model.grants.len()),
+            RecordsCommand::CreateDisposition(it) => match self.rng.below(3) {
                 0 => it.evidence.clear(),
                 1 => it.evidence.push(it.evidence[0]),
                 _ => it.evidence.push(self.any_evidence(model)),
             },
-            AnyCommand::ApproveDisposition(it) => {
+            RecordsCommand::ApproveDisposition(it) => {
                 it.disposition = self.numbered('D', model.dispositions.len());
             }
-            AnyCommand::CancelDisposition(it) => {
+            RecordsCommand::CancelDisposition(it) => {
                 it.disposition = self.numbered('D', model.dispositions.len());
             }
-            AnyCommand::ExecuteDisposition(it) => {
+            RecordsCommand::ExecuteDisposition(it) => {
                 it.disposition = self.numbered('D', model.dispositions.len());
             }
-            AnyCommand::CompleteDestruction(it) => match self.rng.below(2) {
+            RecordsCommand::CompleteDestruction(it) => match self.rng.below(2) {
                 0 => it.disposition = self.numbered('D', model.dispositions.len()),
                 _ => it.evidence = self.any_evidence(model),
             },

@@ -1,8 +1,8 @@
 //! Effects of accepted requests.
 
 use custos_core::{
-    Actor, CustodyAction, EvidenceId, EvidenceRecord, LogIndex,
-    records::{AnyCommand, DispositionState, ExcludedEvidence, GrantScope, Record},
+    Actor, CustodyEvent, EvidenceId, EvidenceRecord, LogIndex,
+    records::{DispositionState, ExcludedEvidence, GrantScope, Record, RecordsCommand},
 };
 
 use super::Model;
@@ -54,7 +54,7 @@ impl Seen<'_> {
 pub(crate) struct Expected {
     /// Created or changed record.
     pub(crate) record: Option<Record>,
-    pub(crate) action: CustodyAction,
+    pub(crate) action: CustodyEvent,
     /// Evidence of the entry.
     pub(crate) evidence: Option<EvidenceId>,
     /// Whether there can be one entry for each of several items.
@@ -62,7 +62,7 @@ pub(crate) struct Expected {
 }
 
 impl Expected {
-    fn entry(action: CustodyAction, evidence: Option<EvidenceId>) -> Self {
+    fn entry(action: CustodyEvent, evidence: Option<EvidenceId>) -> Self {
         Self { record: None, action, evidence, is_many: false }
     }
 }
@@ -78,29 +78,29 @@ impl Model {
         match request {
             Request::Put(put) => {
                 self.do_put(actor, put);
-                Expected::entry(CustodyAction::UploadOpened, Some(put.evidence))
+                Expected::entry(CustodyEvent::UploadOpened, Some(put.evidence))
             }
             Request::Seal(id) => {
                 self.do_seal(*id, seen);
-                Expected::entry(CustodyAction::Sealed, Some(*id))
+                Expected::entry(CustodyEvent::Sealed, Some(*id))
             }
             Request::Abort(id) => {
                 self.do_abort(*id);
-                Expected::entry(CustodyAction::UploadAborted, Some(*id))
+                Expected::entry(CustodyEvent::UploadAborted, Some(*id))
             }
             Request::View(view) => {
                 self.do_view(view);
                 let action = match view.scope {
-                    GrantScope::View => CustodyAction::Viewed,
-                    GrantScope::Copy => CustodyAction::Copied,
-                    GrantScope::Original => CustodyAction::TakenOut,
+                    GrantScope::View => CustodyEvent::Viewed,
+                    GrantScope::Copy => CustodyEvent::Copied,
+                    GrantScope::Original => CustodyEvent::TakenOut,
                 };
                 Expected::entry(action, Some(view.evidence))
             }
             Request::Records(command) => self.perform_records(actor, command, seen),
             Request::Restore(_) => {
                 self.do_restore(actor);
-                Expected::entry(CustodyAction::ClusterChanged, None)
+                Expected::entry(CustodyEvent::ClusterChanged, None)
             }
         }
     }
@@ -108,31 +108,31 @@ impl Model {
     fn perform_records(
         &mut self,
         actor: &Actor,
-        command: &AnyCommand,
+        command: &RecordsCommand,
         seen: &Seen<'_>,
     ) -> Expected {
         let (record, action) = match command {
-            AnyCommand::UpdateOrgUnit(it) => {
+            RecordsCommand::UpdateOrgUnit(it) => {
                 self.units.insert(it.org_unit.id.clone(), it.org_unit.clone());
-                (Record::OrgUnit(it.org_unit.clone()), CustodyAction::DirectoryChanged)
+                (Record::OrgUnit(it.org_unit.clone()), CustodyEvent::DirectoryChanged)
             }
-            AnyCommand::UpdatePerson(it) => {
+            RecordsCommand::UpdatePerson(it) => {
                 self.persons.insert(it.person.id.clone(), it.person.clone());
-                (Record::Person(it.person.clone()), CustodyAction::DirectoryChanged)
+                (Record::Person(it.person.clone()), CustodyEvent::DirectoryChanged)
             }
-            AnyCommand::UpdateRecorder(it) => {
+            RecordsCommand::UpdateRecorder(it) => {
                 self.recorders.insert(it.recorder.id.clone(), it.recorder.clone());
-                (Record::Recorder(it.recorder.clone()), CustodyAction::DirectoryChanged)
+                (Record::Recorder(it.recorder.clone()), CustodyEvent::DirectoryChanged)
             }
-            AnyCommand::UpdateStation(it) => {
+            RecordsCommand::UpdateStation(it) => {
                 self.stations.insert(it.station.id.clone(), it.station.clone());
-                (Record::Station(it.station.clone()), CustodyAction::DirectoryChanged)
+                (Record::Station(it.station.clone()), CustodyEvent::DirectoryChanged)
             }
-            AnyCommand::UpdatePolicy(it) => {
+            RecordsCommand::UpdatePolicy(it) => {
                 self.policies.push(it.policy.clone());
-                (Record::Policy(it.policy.clone()), CustodyAction::PolicySet)
+                (Record::Policy(it.policy.clone()), CustodyEvent::PolicySet)
             }
-            AnyCommand::ConfirmClock(it) => {
+            RecordsCommand::ConfirmClock(it) => {
                 match self.confirmed_by.take() {
                     Some(_) => {
                         self.now = self.latest_time();
@@ -141,95 +141,95 @@ impl Model {
                     }
                     None => self.confirmed_by = Some(self.attribution(actor, &it.reason)),
                 }
-                return Expected::entry(CustodyAction::ClockConfirmed, None);
+                return Expected::entry(CustodyEvent::ClockConfirmed, None);
             }
-            AnyCommand::ReportInvalidPolicy(_) => {
-                return Expected::entry(CustodyAction::Rejected, None);
+            RecordsCommand::ReportInvalidPolicy(_) => {
+                return Expected::entry(CustodyEvent::Rejected, None);
             }
-            AnyCommand::CreateCase(it) => {
-                (Record::Case(self.do_create_case(it)), CustodyAction::CaseOpened)
+            RecordsCommand::CreateCase(it) => {
+                (Record::Case(self.do_create_case(it)), CustodyEvent::CaseOpened)
             }
-            AnyCommand::UpdateCase(it) => {
-                (Record::Case(self.do_update_case(it)), CustodyAction::CaseChanged)
+            RecordsCommand::UpdateCase(it) => {
+                (Record::Case(self.do_update_case(it)), CustodyEvent::CaseChanged)
             }
-            AnyCommand::ChangeCaseStage(it) => {
-                (Record::Case(self.do_change_case_stage(it)), CustodyAction::CaseChanged)
+            RecordsCommand::ChangeCaseStage(it) => {
+                (Record::Case(self.do_change_case_stage(it)), CustodyEvent::CaseChanged)
             }
-            AnyCommand::CloseCase(it) => {
-                (Record::Case(self.do_close_case(it)), CustodyAction::CaseClosed)
+            RecordsCommand::CloseCase(it) => {
+                (Record::Case(self.do_close_case(it)), CustodyEvent::CaseClosed)
             }
-            AnyCommand::ArchiveCase(it) => {
-                (Record::Case(self.do_archive_case(it)), CustodyAction::CaseArchived)
+            RecordsCommand::ArchiveCase(it) => {
+                (Record::Case(self.do_archive_case(it)), CustodyEvent::CaseArchived)
             }
-            AnyCommand::ReopenCase(it) => {
-                (Record::Case(self.do_reopen_case(it)), CustodyAction::CaseReopened)
+            RecordsCommand::ReopenCase(it) => {
+                (Record::Case(self.do_reopen_case(it)), CustodyEvent::CaseReopened)
             }
-            AnyCommand::ClassifyCase(it) => {
-                (Record::Case(self.do_classify_case(actor, it)), CustodyAction::Classified)
+            RecordsCommand::ClassifyCase(it) => {
+                (Record::Case(self.do_classify_case(actor, it)), CustodyEvent::Classified)
             }
-            AnyCommand::AssignEvidence(it) => {
-                (Record::Evidence(self.do_assign_evidence(it)), CustodyAction::Assigned)
+            RecordsCommand::AssignEvidence(it) => {
+                (Record::Evidence(self.do_assign_evidence(it)), CustodyEvent::Assigned)
             }
-            AnyCommand::CreateNote(it) => {
-                (Record::Note(self.do_create_note(actor, it)), CustodyAction::Noted)
+            RecordsCommand::CreateNote(it) => {
+                (Record::Note(self.do_create_note(actor, it)), CustodyEvent::Noted)
             }
-            AnyCommand::UpdateEvidence(it) => {
-                (Record::Evidence(self.do_update_evidence(it)), CustodyAction::EvidenceUpdated)
+            RecordsCommand::UpdateEvidence(it) => {
+                (Record::Evidence(self.do_update_evidence(it)), CustodyEvent::EvidenceUpdated)
             }
-            AnyCommand::CreateRelation(it) => {
-                (Record::Relation(self.do_create_relation(it)), CustodyAction::Related)
+            RecordsCommand::CreateRelation(it) => {
+                (Record::Relation(self.do_create_relation(it)), CustodyEvent::Related)
             }
-            AnyCommand::ClassifyEvidence(it) => {
-                (Record::Evidence(self.do_classify_evidence(actor, it)), CustodyAction::Classified)
+            RecordsCommand::ClassifyEvidence(it) => {
+                (Record::Evidence(self.do_classify_evidence(actor, it)), CustodyEvent::Classified)
             }
-            AnyCommand::ExtendRetention(it) => {
-                (Record::Evidence(self.do_extend_retention(it)), CustodyAction::RetentionExtended)
+            RecordsCommand::ExtendRetention(it) => {
+                (Record::Evidence(self.do_extend_retention(it)), CustodyEvent::RetentionExtended)
             }
-            AnyCommand::CreateMediaCopy(it) => {
+            RecordsCommand::CreateMediaCopy(it) => {
                 let copy = self.do_create_media_copy(actor, it);
-                (Record::MediaCopy(copy), CustodyAction::CopyRegistered)
+                (Record::MediaCopy(copy), CustodyEvent::CopyRegistered)
             }
-            AnyCommand::CreateHold(it) => {
-                (Record::Hold(self.do_create_hold(actor, it)), CustodyAction::HoldPlaced)
+            RecordsCommand::CreateHold(it) => {
+                (Record::Hold(self.do_create_hold(actor, it)), CustodyEvent::HoldPlaced)
             }
-            AnyCommand::ReleaseHold(it) => {
+            RecordsCommand::ReleaseHold(it) => {
                 let hold = self.do_release_hold(actor, it);
                 let action = match hold.released.is_some() {
-                    true => CustodyAction::HoldReleased,
-                    false => CustodyAction::HoldReleaseRequested,
+                    true => CustodyEvent::HoldReleased,
+                    false => CustodyEvent::HoldReleaseRequested,
                 };
                 (Record::Hold(hold), action)
             }
-            AnyCommand::CreateGrant(it) => {
-                (Record::Grant(self.do_create_grant(actor, it)), CustodyAction::GrantRequested)
+            RecordsCommand::CreateGrant(it) => {
+                (Record::Grant(self.do_create_grant(actor, it)), CustodyEvent::GrantRequested)
             }
-            AnyCommand::ApproveGrant(it) => {
-                (Record::Grant(self.do_approve_grant(actor, it)), CustodyAction::GrantApproved)
+            RecordsCommand::ApproveGrant(it) => {
+                (Record::Grant(self.do_approve_grant(actor, it)), CustodyEvent::GrantApproved)
             }
-            AnyCommand::DenyGrant(it) => {
-                (Record::Grant(self.do_deny_grant(actor, it)), CustodyAction::GrantDenied)
+            RecordsCommand::DenyGrant(it) => {
+                (Record::Grant(self.do_deny_grant(actor, it)), CustodyEvent::GrantDenied)
             }
-            AnyCommand::RevokeGrant(it) => {
-                (Record::Grant(self.do_revoke_grant(actor, it)), CustodyAction::GrantRevoked)
+            RecordsCommand::RevokeGrant(it) => {
+                (Record::Grant(self.do_revoke_grant(actor, it)), CustodyEvent::GrantRevoked)
             }
-            AnyCommand::CreateDisposition(it) => {
+            RecordsCommand::CreateDisposition(it) => {
                 let disposition = self.do_create_disposition(actor, it);
-                (Record::Disposition(disposition), CustodyAction::DispositionProposed)
+                (Record::Disposition(disposition), CustodyEvent::DispositionProposed)
             }
-            AnyCommand::ApproveDisposition(it) => {
+            RecordsCommand::ApproveDisposition(it) => {
                 let disposition = self.do_approve_disposition(actor, it);
-                (Record::Disposition(disposition), CustodyAction::DispositionApproved)
+                (Record::Disposition(disposition), CustodyEvent::DispositionApproved)
             }
-            AnyCommand::CancelDisposition(it) => {
+            RecordsCommand::CancelDisposition(it) => {
                 let disposition = self.do_cancel_disposition(actor, it);
-                (Record::Disposition(disposition), CustodyAction::DispositionCancelled)
+                (Record::Disposition(disposition), CustodyEvent::DispositionCancelled)
             }
-            AnyCommand::ExecuteDisposition(it) => {
+            RecordsCommand::ExecuteDisposition(it) => {
                 let disposition = self.do_execute_disposition(it, seen);
-                (Record::Disposition(disposition), CustodyAction::DispositionExecuted)
+                (Record::Disposition(disposition), CustodyEvent::DispositionExecuted)
             }
-            AnyCommand::CompleteDestruction(it) => {
-                (Record::Disposition(self.do_complete_destruction(it)), CustodyAction::Destroyed)
+            RecordsCommand::CompleteDestruction(it) => {
+                (Record::Disposition(self.do_complete_destruction(it)), CustodyEvent::Destroyed)
             }
             _ => crate::request::not_modelled(),
         };

@@ -1,6 +1,6 @@
 //! Finds frames by their first packet alone, for playlists and [`v1`](super::v1).
 
-use custos_core::media::{Container, MediaInfo};
+use custos_core::media::{FileProperties, Format};
 
 use crate::mpeg_ts::timeline::find_in;
 use crate::mpeg_ts::{
@@ -36,7 +36,7 @@ pub(super) struct Frame {
 impl Video {
     pub(super) fn find(file: &mut Reader) -> Option<Self> {
         let stride = stride(&file.read(&(0..file.size), (SYNC_PACKETS + 1) * M2TS_BYTES)?)?;
-        let mut info = MediaInfo::of_container(Container::MpegTs);
+        let mut info = FileProperties::of_format(Format::MpegTs);
         let program = |_, unit: &[u8]| program(unit, &mut info, stride);
         let pid = find_unit(file, stride, SEARCH_BLOCKS_MAX, program)?.video?;
         let ticks = |found, unit: &[u8]| (found == pid).then(|| Some(pes(unit)?.0))?;

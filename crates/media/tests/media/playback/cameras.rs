@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use custos_core::media::Container;
+use custos_core::media::Format;
 use custos_media::{ClipError, playlist};
 
 use super::generated::with_edits;
@@ -45,7 +45,7 @@ fn time_continues_where_the_clock_of_a_stream_restarts() {
     let bytes = camera("clock_restart.ts");
     let info = check(&bytes).expect("a stream");
     assert_eq!((info.duration_ms, info.incomplete), (Some(12_000), false));
-    let list = playlist(Container::MpegTs, bytes.len() as u64, &mut blocks(&bytes)).expect("one");
+    let list = playlist(Format::MpegTs, bytes.len() as u64, &mut blocks(&bytes)).expect("one");
     let [(offset, 8000)] = list.restarts[..] else { panic!("{list:?}") };
     assert!(list.boundaries.ends_with(&[(offset, 8000), (bytes.len() as u64, 12_000)]), "{list:?}");
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::process::Command;
 
-use custos_core::media::Container;
+use custos_core::media::Format;
 use custos_media::ClipFile;
 
 /// Runs ffmpeg in a folder of its own, which remains if a test fails.
@@ -57,7 +57,7 @@ impl Player {
         let info = crate::check(bytes).expect("a known format");
         let has_sound = info.audio_codec.is_some();
         // ffmpeg 5 loses frames of H.264 if a file ends just after the start of an open group.
-        let is_tiny = info.container == Container::Mp4 && info.duration_ms < Some(1000);
+        let is_tiny = info.container == Format::Mp4 && info.duration_ms < Some(1000);
         let flags = if is_tiny { "-flags2 showall" } else { "" };
         let arguments = format!(
             "-y -copyts -threads 1 {flags} -i {name} -vsync passthrough -enc_time_base:v 1:90000 \

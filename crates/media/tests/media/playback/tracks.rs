@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use custos_core::media::Container;
+use custos_core::media::Format;
 use custos_testkit::short_or_long;
 
 use super::player::Player;
@@ -25,10 +25,10 @@ fn check(player: &Player, bytes: &[u8], marked: Range<u64>) -> Range<u64> {
     assert_eq!(shown.len(), originals.len());
     // The time of a transport stream starts with its first picture.
     let container = crate::check(bytes).expect("a known format").container;
-    let start = if container == Container::MpegTs { originals[0].frames[0].0 } else { 0.0 };
+    let start = if container == Format::MpegTs { originals[0].frames[0].0 } else { 0.0 };
     for (number, (mut original, mut shown)) in originals.into_iter().zip(shown).enumerate() {
         original.shift(-start);
-        if number > 0 && container == Container::Matroska {
+        if number > 0 && container == Format::Matroska {
             // A further picture can skip frames after the mark.
             let edge = marked.end as f64..clip.covered_ms.end as f64;
             shown.frames.retain(|it| !(edge.contains(&it.0) && original.frames.contains(it)));
