@@ -17,7 +17,6 @@ pub const OTHERS_PRESENT_MAX: usize = 16;
 /// Further claims of the uploader. They are fixed by the seal, and do not identify an upload.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DescriptorDetails {
     /// Number of the first segment of the recording. Any segment can state it.
     pub first_sequence: Option<u64>,
@@ -122,7 +121,6 @@ serde_as_text!(Position);
 
 /// The segments that one recording has in a stage of a case.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct CaseRecording {
     pub stage: Stage,
     /// Empty for the video and audio that names no recording.

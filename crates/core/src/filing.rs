@@ -27,7 +27,6 @@ pub struct DispatchLine {
 
 /// A line that the ledger has accepted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct DispatchRule {
     /// `DR1`, `DR2` …
     pub id: String,
@@ -43,22 +42,8 @@ pub struct DispatchRule {
     pub withdrawn: Option<Attribution>,
 }
 
-impl DispatchRule {
-    #[must_use]
-    pub fn new(
-        id: String,
-        line: DispatchLine,
-        added: Attribution,
-        key: String,
-        log_index: LogIndex,
-    ) -> Self {
-        Self { id, line, added, key, log_index, withdrawn: None }
-    }
-}
-
 /// Whether a line is valid, and what its rule has done.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct DispatchVerdict {
     /// Why the line would be rejected.
     pub problem: Option<String>,
@@ -111,7 +96,6 @@ named_enum!(
 
 /// What the ledger has decided about evidence by itself.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Filing {
     /// The person who had the recorder at the capture, or on whom two people have decided.
     pub attributed_to: Option<String>,
@@ -129,7 +113,6 @@ pub struct Filing {
 
 /// A [`Filing`] with the rules that it names, as far as the reader may read their cases.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct FilingReport {
     #[serde(flatten)]
     pub filing: Filing,
@@ -138,7 +121,6 @@ pub struct FilingReport {
 
 /// To whom evidence is attributed, what contradicts that, and what people have decided.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct AttributionReport {
     pub person: Option<String>,
     /// That person's certificate number.

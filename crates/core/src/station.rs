@@ -52,7 +52,6 @@ pub fn join_statement(key_id: &str) -> Vec<u8> {
 
 /// What a station says about itself. All times are by its own clock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct StationReport {
     pub version: String,
     /// When the report was sent.
@@ -146,7 +145,6 @@ named_enum!(
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct StationStatus {
     pub id: String,
     /// `None` if the station is not registered.

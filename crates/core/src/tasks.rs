@@ -26,7 +26,6 @@ named_enum!(
 
 /// Something that a person must do. It ends with its cause.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Task {
     /// What it is about, such as `evidence` or `medium`.
     pub kind: String,

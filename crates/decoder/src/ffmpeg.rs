@@ -29,7 +29,7 @@ use crate::{
     unpack_heif,
 };
 
-const DEFAULT_DURATION_MAX: Duration = Duration::from_hours(8);
+const DURATION_MAX: Duration = Duration::from_hours(8);
 pub(crate) const SIDE_PIXELS_MAX: u32 = 8192;
 /// Playlists and scripts, which name other files, are left out.
 const FORMATS: &str = "mov,matroska,avi,mpeg,mpegts,dhav,asf,flv,ogg,mxf,ivf,ifv,dv,rm,mjpeg,h264,hevc,\
@@ -48,7 +48,6 @@ pub struct Ffmpeg {
     ffmpeg: PathBuf,
     ffprobe: PathBuf,
     build: Arc<Build>,
-    duration_max: Duration,
 }
 
 impl Ffmpeg {
@@ -71,18 +70,12 @@ impl Ffmpeg {
         };
         let build = Build::parse(&about.stderr, &String::from_utf8_lossy(&about.stdout));
         let build = Arc::new(build.ok_or_else(|| unusable("is not ffmpeg"))?);
-        Ok(Self { sandbox, ffmpeg, ffprobe, build, duration_max: DEFAULT_DURATION_MAX })
+        Ok(Self { sandbox, ffmpeg, ffprobe, build })
     }
 
     /// Whether both have the same version and codecs.
     pub fn is_same_build(&self, other: &Self) -> bool {
         self.build == other.build
-    }
-
-    /// Sets the duration above which a recording is refused. The default is eight hours.
-    #[must_use]
-    pub fn with_duration_max(self, duration_max: Duration) -> Self {
-        Self { duration_max, ..self }
     }
 
     /// Returns the name and version of the tool.
@@ -122,8 +115,8 @@ impl Ffmpeg {
 
     /// Also applies to output, because a file can be longer than it claims.
     fn check_duration(&self, duration: Duration) -> Result<()> {
-        let [found, most] = [duration, self.duration_max].map(|it| it.as_secs().div_ceil(60));
-        match duration.as_secs() > self.duration_max.as_secs() {
+        let [found, most] = [duration, DURATION_MAX].map(|it| it.as_secs().div_ceil(60));
+        match duration.as_secs() > DURATION_MAX.as_secs() {
             true => Err(Reason::TooLong
                 .because(format!("the recording lasts {found} minutes; the limit is {most}"))),
             false => Ok(()),
@@ -202,8 +195,8 @@ impl Recording {
 
     /// Returns ffmpeg or ffprobe with the original as its input.
     fn program(&self, path: &Path, options: &str) -> Program {
-        let processor_time = PROCESSOR_TIME_BASE
-            + self.probe.duration.min(self.tool.duration_max) * PROCESSOR_TIME_FACTOR;
+        let processor_time =
+            PROCESSOR_TIME_BASE + self.probe.duration.min(DURATION_MAX) * PROCESSOR_TIME_FACTOR;
         Program::new(path)
             .limits(Limits { processor_time, ..Limits::default() })
             .source(ORIGINAL, self.source.clone())

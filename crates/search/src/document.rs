@@ -155,7 +155,7 @@ fn paths(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the keywords for the conditions on the filing and the description of an item.
-fn refining_keywords(kv: &impl KvRead, item: &Item) -> Vec<String> {
+fn described_keywords(kv: &impl KvRead, item: &Item) -> Vec<String> {
     let descriptor = item.descriptor();
     let media_type = descriptor
         .media_type
@@ -285,7 +285,7 @@ impl Document {
         let past = earlier.iter().flat_map(|it| mutable_keywords(kv, sealed, it));
         let past: Vec<_> = Tag::Past.all(past.filter(|it| !keywords.contains(it))).collect();
         keywords.extend(past);
-        keywords.extend(refining_keywords(kv, item));
+        keywords.extend(described_keywords(kv, item));
         keywords.extend([
             key.clone(),
             Tag::Kind.of(sealed.kind),
@@ -351,9 +351,9 @@ impl Document {
             (Figure::LateUploads, is_audio_visual && has_time.is_none()),
             (Figure::Reviewed, is_audio_visual && has_passed.is_some()),
             (Figure::FailedReviews, is_audio_visual && has_passed == Some(false)),
+            (Figure::MissingNotes, item.lacks_note(kv)),
         ];
-        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(it, _)| flag(it));
-        let flags = flags.chain(item.lacks_note(kv).then(|| flag(Figure::MissingNotes))).sum();
+        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(it, _)| flag(it)).sum();
         let duration = if is_audio_visual { duration_ms(item) } else { 0 };
         let [retained_from, retained_until] = item.retention(kv).map(Timestamp::as_millis);
         let entered = item.entered_at(kv).as_millis();

@@ -97,10 +97,8 @@ impl Plan {
     /// Returns the fields that a descriptor does not have.
     #[must_use]
     pub fn details(&self) -> DescriptorDetails {
-        let mut details = DescriptorDetails::default();
-        (details.first_sequence, details.last_sequence) = (self.first_sequence, self.last_sequence);
-        details.important = self.important;
-        details
+        let Self { first_sequence, last_sequence, important, .. } = *self;
+        DescriptorDetails { first_sequence, last_sequence, important, ..Default::default() }
     }
 
     /// Says why the time of a file is wrong or in doubt.

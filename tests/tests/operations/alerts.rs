@@ -185,9 +185,11 @@ fn faults_of_stations(prometheus: &Prometheus, cluster: &NodeCluster, scratch: &
         let path = scratch.path().join(format!("{name}.toml"));
         cluster.client(name, "station", Member::Gateway(0)).write(&path);
         let config = custos_gateway_client::ClientConfig::load(&path).expect("a configuration");
-        let mut report = custos_core::station::StationReport::default();
-        report.interval_seconds = interval_seconds;
-        report.oldest_waiting_since = since.map(custos_core::Timestamp::from_millis);
+        let report = custos_core::station::StationReport {
+            interval_seconds,
+            oldest_waiting_since: since.map(custos_core::Timestamp::from_millis),
+            ..Default::default()
+        };
         let send =
             async || custos_gateway_client::Client::connect(&config)?.report_station(&report).await;
         wait_until("an accepted report", LIMIT, || runtime.block_on(send()).is_ok());

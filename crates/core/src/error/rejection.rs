@@ -119,7 +119,7 @@ impl Rejection {
     }
 
     /// Stored rejections and those of release 0.2.0 have only their reason. This reads from it the
-    /// details without which a person would get wrong advice, so these three phrases must stay.
+    /// details without which a person would get wrong advice, so these phrases must stay.
     #[must_use]
     pub fn with_recovered_detail(self) -> Self {
         let after = |phrase: &str| self.reason.strip_prefix(phrase);
@@ -127,6 +127,8 @@ impl Rejection {
             Some(RejectionDetail::EnrolmentPending { check_code: code.to_owned() })
         } else if let Some(time) = after("are blocked until ") {
             time.parse().ok().map(|until| RejectionDetail::AttemptsBlocked { until })
+        } else if after("has no group in ").is_some() {
+            Some(RejectionDetail::GroupNotMapped)
         } else {
             after("is for another request").map(|_| RejectionDetail::SignedOtherRequest)
         };
@@ -143,6 +145,7 @@ mod tests {
     fn details_survive_metadata_and_the_stored_form() {
         let until = Timestamp::from_millis(1_800_000_000_123);
         for (detail, reason) in [
+            (GroupNotMapped, "has no group in `groups`".to_owned()),
             (SignedOtherRequest, "is for another request than {}".to_owned()),
             (AttemptsBlocked { until }, format!("are blocked until {until}")),
             (

@@ -124,7 +124,6 @@ impl FromStr for UtcOffset {
 
 /// The zone to which the clock of a camera is set.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Zone {
     pub utc_offset_minutes: i32,
     pub source: ZoneSource,
@@ -217,7 +216,6 @@ impl FileProperties {
 
 /// One reading of the content of evidence.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Inspection {
     /// Custody log entry of the seal or of the later reading.
     pub log_index: LogIndex,

@@ -5,7 +5,6 @@ use crate::{CustodyEvent, EvidenceId};
 
 /// What a command needs besides its permission, and how the custody log records it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Rules<'a> {
     /// The first version of the protocols that has the command (ADR 31).
     pub protocol: u32,
@@ -68,7 +67,6 @@ pub enum AfterRestore {
 
 /// What a command acts on. The entry of a rejection names it, and an `etag` refers to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Subject<'a> {
     pub evidence: Option<EvidenceId>,
     /// The ID is not validated.

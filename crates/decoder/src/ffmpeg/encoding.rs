@@ -201,7 +201,7 @@ impl Ffmpeg {
     }
 
     fn without_input(&self) -> Program {
-        let processor_time = self.duration_max.saturating_mul(PROCESSOR_TIME_FACTOR);
+        let processor_time = super::DURATION_MAX.saturating_mul(PROCESSOR_TIME_FACTOR);
         Program::new(&self.ffmpeg)
             .with_valid_input()
             .limits(Limits { processor_time, stall: STALL, ..Limits::default() })

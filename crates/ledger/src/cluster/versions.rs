@@ -2,7 +2,7 @@
 //! at a command that it does not know, so a gateway sends none that is newer than its cluster.
 
 use custos_core::{
-    records::{RecordsCommand, Setting},
+    records::{RecordsCommand, RecordsPolicy, Setting},
     redaction::RedactionStep,
 };
 
@@ -45,10 +45,23 @@ fn derived_protocol(command: &DerivedCommand) -> u32 {
 fn records_protocol(command: &RecordsCommand) -> u32 {
     match command {
         RecordsCommand::UpdatePolicySettings(it) => {
-            it.settings.iter().map(|(name, _)| setting_protocol(name)).fold(PROTOCOL_2, u32::max)
+            let settings = it.settings.iter().map(|(name, _)| setting_protocol(name));
+            settings.chain(it.policy.as_ref().map(policy_protocol)).fold(PROTOCOL_2, u32::max)
         }
+        RecordsCommand::UpdatePolicy(it) => policy_protocol(&it.policy),
         _ => command.rules().protocol,
     }
+}
+
+/// Members with protocol 2 decode only the figures of protocol 1 in a policy.
+fn policy_protocol(policy: &RecordsPolicy) -> u32 {
+    let newest = policy
+        .supervision
+        .assessment_weights
+        .iter()
+        .map(|it| it.figure.protocol())
+        .fold(1, u32::max);
+    if newest == PROTOCOL_2 { PROTOCOL_3 } else { newest }
 }
 
 /// Returns the first version of the protocols in which a command can name a setting.
@@ -56,5 +69,20 @@ pub(crate) fn setting_protocol(name: &str) -> u32 {
     match Setting::from_name(name) {
         Some(Setting::PlayerLinks | Setting::RestrictPlayerLinks) => PROTOCOL_3,
         _ => PROTOCOL_2,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use custos_core::{records::UpdatePolicy, statistics::Figure};
+
+    use super::*;
+
+    #[test]
+    fn older_members_get_no_policy_that_they_cannot_decode() {
+        let mut policy = RecordsPolicy::standard();
+        assert_eq!(records_protocol(&UpdatePolicy { policy: policy.clone() }.into()), 1);
+        policy.supervision.assessment_weights[0].figure = Figure::MissingNotes;
+        assert_eq!(records_protocol(&UpdatePolicy { policy }.into()), PROTOCOL_3);
     }
 }

@@ -24,6 +24,45 @@ macro_rules! stored_enum {
     };
 }
 
+/// Converts an enum to and from a message with one `oneof`, whose enum is imported as `Sent`. Each
+/// variant is listed once: `plain` ones are the alternative itself, `empty` ones have no content,
+/// `wrapped` ones are the only field of a message, and `nested` ones are another `oneof` in it.
+macro_rules! alternatives {
+    (
+        $domain:ident => $message:ident.$oneof:ident
+        plain { $($plain:ident),* $(,)? }
+        empty { $($empty:ident),* $(,)? }
+        wrapped { $($wrapped:ident: $($wrapper:ident)::+.$field:ident,)* }
+        nested { $($nested:ident: $($nest:ident)::+,)* }
+        others_to { $($to:tt)* }
+        others_from { $($from:tt)* }
+    ) => {
+        impl ProtoField<$message> for $domain {
+            fn to_proto(&self) -> $message {
+                let sent = match self {
+                    $(Self::$plain(it) => Sent::$plain(it.to_proto()),)*
+                    $(Self::$empty => Sent::$empty(internal::Nothing {}),)*
+                    $(Self::$wrapped(it) => Sent::$wrapped($($wrapper)::+ { $field: it.to_proto() }),)*
+                    $(Self::$nested(it) => Sent::$nested($($nest)::+ { $oneof: Some(it.to_proto()) }),)*
+                    $($to)*
+                };
+                $message { $oneof: Some(sent) }
+            }
+
+            fn from_proto(sent: $message) -> Result<Self, FieldError> {
+                let oneof = stringify!($oneof);
+                Ok(match sent.$oneof.ok_or_else(|| FieldError::required().in_field(oneof))? {
+                    $(Sent::$plain(it) => Self::$plain(field(stringify!($plain), it)?),)*
+                    $(Sent::$empty(_) => Self::$empty,)*
+                    $(Sent::$wrapped(it) => Self::$wrapped(field(stringify!($field), it.$field)?),)*
+                    $(Sent::$nested(it) => Self::$nested(required(oneof, it.$oneof)?),)*
+                    $($from)*
+                })
+            }
+        }
+    };
+}
+
 mod accounts;
 mod cluster;
 mod command;

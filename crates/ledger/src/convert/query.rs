@@ -10,7 +10,7 @@ use crate::{
     feed::Position,
     proto::internal::{
         self, ChangeListing, DamageListing, DamagePosition, EntryListing, EvidenceListing,
-        LedgerQuery, LedgerQueryBy, Nothing, RecordsQuery, ledger_query::Query as Sent,
+        LedgerQuery, LedgerQueryBy, RecordsQuery, ledger_query::Query as Sent,
     },
 };
 
@@ -77,130 +77,48 @@ impl Query {
     }
 }
 
-impl ProtoField<LedgerQuery> for Query {
-    fn to_proto(&self) -> LedgerQuery {
-        let query = match self {
-            Self::Cluster => Sent::Cluster(Nothing {}),
-            Self::Evidence(id) => Sent::Evidence(id.to_proto()),
-            Self::EvidenceSummary(id) => Sent::EvidenceSummary(id.to_proto()),
-            Self::Upload(id) => Sent::Upload(id.to_proto()),
-            Self::ShardPolicy(id) => Sent::ShardPolicy(id.to_proto()),
-            Self::ListEvidence(it) => Sent::ListEvidence(it.to_proto()),
-            Self::GroupItems(it) => Sent::GroupItems(it.to_proto()),
-            Self::RepairCounts { with_usage } => Sent::RepairCounts(*with_usage),
-            Self::Checkpoint => Sent::Checkpoint(Nothing {}),
-            Self::Entries(it) => Sent::Entries(it.to_proto()),
-            Self::ProveInclusion(it) => Sent::ProveInclusion(it.to_proto()),
-            Self::ProveConsistency(it) => Sent::ProveConsistency(it.to_proto()),
-            Self::Proof(it) => Sent::Proof(internal::ProofQuery { query: Some(it.to_proto()) }),
-            Self::ClusterMap { newer_than } => Sent::ClusterMap(newer_than.0),
-            Self::ListDamage(it) => Sent::ListDamage(it.to_proto()),
-            Self::LedgerMembers => Sent::LedgerMembers(Nothing {}),
-            Self::Token(it) => Sent::Token(it.to_proto()),
-            Self::Maintenance => Sent::Maintenance(Nothing {}),
-            Self::Derived(it) => {
-                Sent::Derived(internal::DerivedQuery { query: Some(it.to_proto()) })
-            }
-            Self::SignOn => Sent::SignOn(Nothing {}),
-            Self::Inspections(it) => {
-                Sent::Inspections(internal::InspectionsQuery { evidence: it.to_proto() })
-            }
-            Self::Details(it) => {
-                Sent::Details(internal::InspectionsQuery { evidence: it.to_proto() })
-            }
-            Self::Find(it) => Sent::Find(it.to_proto()),
-            Self::CaseRecordings(it) => Sent::CaseRecordings(it.clone()),
-            Self::Filing(it) => Sent::Filing(internal::FilingQuery { query: Some(it.to_proto()) }),
-            Self::ApprovalKeys => Sent::ApprovalKeys(Nothing {}),
-            Self::Settings => Sent::Settings(Nothing {}),
-            Self::Tasks(it) => Sent::Tasks(it.to_proto()),
-            Self::Alarms(now) => Sent::Alarms(now.to_proto()),
-            Self::FindEntries(it) => Sent::FindEntries(it.to_proto()),
-            Self::Standings(it) => Sent::Standings(it.to_proto()),
-            Self::Consequences(it) => Sent::Consequences(it.to_proto()),
-            Self::Releases => Sent::Releases(Nothing {}),
-            Self::Staffing => Sent::Staffing(Nothing {}),
-            Self::Accounts(it) => Sent::Accounts(it.to_proto()),
-            Self::Invitation(it) => Sent::Invitation(it.to_proto()),
-            Self::CopyFailures(it) => {
-                Sent::CopyFailures(custos_wire::v1::GetCopyFailuresRequest { copies: it.clone() })
-            }
-            Self::Zone(it) => Sent::Zone(it.to_proto()),
-            Self::Links => Sent::Links(Nothing {}),
-            Self::Permissions(it) => Sent::Permissions(it.to_proto()),
-            Self::References(it) => Sent::References(it.to_proto()),
-            Self::Preview(it) => Sent::Preview(it.to_proto()),
-            Self::Changes(it) => Sent::Changes(it.to_proto()),
-            Self::Search(it) => Sent::Search(it.to_proto()),
-            Self::Statistics(it) => Sent::Statistics(it.to_proto()),
-            Self::Counted(it) => Sent::Counted(it.to_proto()),
-            Self::Records(it) => Sent::Records(RecordsQuery { query: Some(it.to_proto()) }),
-            Self::By { reader, query } => Sent::By(Box::new(LedgerQueryBy {
-                reader: Some(reader.to_proto()),
-                query: Some(Box::new(query.to_proto())),
-            })),
-        };
-        LedgerQuery { query: Some(query) }
+alternatives! {
+    Query => LedgerQuery.query
+    plain {
+        Evidence, EvidenceSummary, Upload, ShardPolicy, ListEvidence, GroupItems, Entries,
+        ProveInclusion, ProveConsistency, ListDamage, Token, Find, CaseRecordings, Tasks, Alarms,
+        FindEntries, Standings, Consequences, Accounts, Invitation, Zone, Permissions, References,
+        Preview, Changes, Search, Statistics, Counted,
     }
-
-    fn from_proto(sent: LedgerQuery) -> Result<Self, FieldError> {
-        Ok(match sent.query.ok_or_else(|| FieldError::required().in_field("query"))? {
-            Sent::Cluster(Nothing {}) => Self::Cluster,
-            Sent::Evidence(it) => Self::Evidence(field("evidence", it)?),
-            Sent::EvidenceSummary(it) => Self::EvidenceSummary(field("evidence_summary", it)?),
-            Sent::Upload(it) => Self::Upload(field("upload", it)?),
-            Sent::ShardPolicy(it) => Self::ShardPolicy(field("shard_policy", it)?),
-            Sent::ListEvidence(it) => Self::ListEvidence(field("list_evidence", it)?),
-            Sent::GroupItems(it) => Self::GroupItems(field("group_items", it)?),
-            Sent::RepairCounts(with_usage) => Self::RepairCounts { with_usage },
-            Sent::Checkpoint(Nothing {}) => Self::Checkpoint,
-            Sent::Entries(it) => Self::Entries(field("entries", it)?),
-            Sent::ProveInclusion(it) => Self::ProveInclusion(field("prove_inclusion", it)?),
-            Sent::ProveConsistency(it) => Self::ProveConsistency(field("prove_consistency", it)?),
-            Sent::Proof(it) => Self::Proof(required("query", it.query)?),
-            Sent::ClusterMap(it) => Self::ClusterMap { newer_than: field("cluster_map", it)? },
-            Sent::ListDamage(it) => Self::ListDamage(field("list_damage", it)?),
-            Sent::LedgerMembers(Nothing {}) => Self::LedgerMembers,
-            Sent::Token(it) => Self::Token(field("token", it)?),
-            Sent::Maintenance(Nothing {}) => Self::Maintenance,
-            Sent::SignOn(Nothing {}) => Self::SignOn,
-            Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
-            Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
-            Sent::Find(it) => Self::Find(field("find", it)?),
-            Sent::CaseRecordings(it) => Self::CaseRecordings(it),
-            Sent::Derived(it) => Self::Derived(required("query", it.query)?),
-            Sent::Filing(it) => Self::Filing(required("query", it.query)?),
-            Sent::ApprovalKeys(Nothing {}) => Self::ApprovalKeys,
-            Sent::Settings(Nothing {}) => Self::Settings,
-            Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
-            Sent::Alarms(it) => Self::Alarms(field("alarms", it)?),
-            Sent::FindEntries(it) => Self::FindEntries(field("find_entries", it)?),
-            Sent::Standings(it) => Self::Standings(field("standings", it)?),
-            Sent::Consequences(it) => Self::Consequences(field("consequences", it)?),
-            Sent::Releases(Nothing {}) => Self::Releases,
-            Sent::Staffing(Nothing {}) => Self::Staffing,
-            Sent::Accounts(it) => Self::Accounts(field("accounts", it)?),
-            Sent::Invitation(it) => Self::Invitation(field("invitation", it)?),
-            Sent::CopyFailures(it) => Self::CopyFailures(it.copies),
-            Sent::Zone(it) => Self::Zone(field("zone", it)?),
-            Sent::Links(Nothing {}) => Self::Links,
-            Sent::Permissions(it) => Self::Permissions(field("permissions", it)?),
-            Sent::References(it) => Self::References(field("references", it)?),
-            Sent::Preview(it) => Self::Preview(field("preview", it)?),
-            Sent::Changes(it) => Self::Changes(field("changes", it)?),
-            Sent::Search(it) => Self::Search(field("search", it)?),
-            Sent::Statistics(it) => Self::Statistics(field("statistics", it)?),
-            Sent::Counted(it) => Self::Counted(field("counted", it)?),
-            Sent::Records(it) => Self::Records(required("query", it.query)?),
-            Sent::By(it) => {
-                // A nested `By` would let the sender choose between two readers.
-                let is_plain = |it: &LedgerQuery| !matches!(it.query, Some(Sent::By(_)));
-                let query = it.query.map(|it| *it).filter(is_plain);
-                Self::By {
-                    reader: required("reader", it.reader)?,
-                    query: required("query", query)?,
-                }
+    empty {
+        Cluster, Checkpoint, LedgerMembers, Maintenance, SignOn, ApprovalKeys, Settings, Releases,
+        Staffing, Links,
+    }
+    wrapped {
+        Inspections: internal::InspectionsQuery.evidence,
+        Details: internal::InspectionsQuery.evidence,
+        CopyFailures: custos_wire::v1::GetCopyFailuresRequest.copies,
+    }
+    nested {
+        Proof: internal::ProofQuery,
+        Derived: internal::DerivedQuery,
+        Filing: internal::FilingQuery,
+        Records: RecordsQuery,
+    }
+    others_to {
+        Self::RepairCounts { with_usage } => Sent::RepairCounts(*with_usage),
+        Self::ClusterMap { newer_than } => Sent::ClusterMap(newer_than.0),
+        Self::By { reader, query } => Sent::By(Box::new(LedgerQueryBy {
+            reader: Some(reader.to_proto()),
+            query: Some(Box::new(query.to_proto())),
+        })),
+    }
+    others_from {
+        Sent::RepairCounts(with_usage) => Self::RepairCounts { with_usage },
+        Sent::ClusterMap(it) => Self::ClusterMap { newer_than: field("cluster_map", it)? },
+        Sent::By(it) => {
+            // A nested `By` would let the sender choose between two readers.
+            let is_plain = |it: &LedgerQuery| !matches!(it.query, Some(Sent::By(_)));
+            let query = it.query.map(|it| *it).filter(is_plain);
+            Self::By {
+                reader: required("reader", it.reader)?,
+                query: required("query", query)?,
             }
-        })
+        }
     }
 }

@@ -52,146 +52,53 @@ impl QueryResponse {
     }
 }
 
-impl ProtoField<LedgerResponse> for QueryResponse {
-    fn to_proto(&self) -> LedgerResponse {
-        let response = match self {
-            Self::Cluster(it) => Sent::Cluster(internal::ClusterResponse { info: it.to_proto() }),
-            Self::Evidence(it) => {
-                Sent::Evidence(internal::EvidenceResponse { record: it.to_proto() })
-            }
-            Self::EvidenceSummary(it) => {
-                Sent::EvidenceSummary(internal::EvidenceSummaryResponse { evidence: it.to_proto() })
-            }
-            Self::Upload(it) => Sent::Upload(internal::UploadResponse { session: it.to_proto() }),
-            Self::ShardPolicy(it) => Sent::ShardPolicy(it.to_proto()),
-            Self::GroupItems(it) => Sent::GroupItems(it.to_proto()),
-            Self::RepairCounts(it) => Sent::RepairCounts(it.to_proto()),
-            Self::List(page) => Sent::ListEvidence(page.to_proto()),
-            Self::Checkpoint(it) => Sent::Checkpoint(it.to_proto()),
-            Self::Entries(page) => Sent::Entries(page.to_proto()),
-            Self::Inclusion(it) => {
-                Sent::Inclusion(internal::InclusionResponse { proof: it.to_proto() })
-            }
-            Self::Consistency(it) => {
-                Sent::Consistency(internal::ConsistencyResponse { proof: it.to_proto() })
-            }
-            Self::ClusterMap(it) => {
-                Sent::ClusterMap(internal::ClusterMapResponse { map: it.to_proto() })
-            }
-            Self::Damage(page) => Sent::Damage(page.to_proto()),
-            Self::LedgerMembers(it) => {
-                Sent::LedgerMembers(internal::LedgerMembersResponse { members: it.to_proto() })
-            }
-            Self::Proof(it) => {
-                Sent::Proof(internal::ProofResponse { response: Some(it.to_proto()) })
-            }
-            Self::Token(it) => Sent::Token(it.to_proto()),
-            Self::Maintenance(it) => Sent::Maintenance(it.to_proto()),
-            Self::Derived(it) => Sent::Derived(it.to_proto()),
-            Self::SignOn(it) => Sent::SignOn(it.to_proto()),
-            Self::Inspections(it) => {
-                Sent::Inspections(internal::InspectionsResponse { evidence: it.to_proto() })
-            }
-            Self::Details(it) => {
-                Sent::Details(internal::DetailsResponse { evidence: it.to_proto() })
-            }
-            Self::Found(it) => Sent::Found(it.to_proto()),
-            Self::CaseRecordings(it) => {
-                Sent::CaseRecordings(internal::CaseRecordingsResponse { recordings: it.to_proto() })
-            }
-            Self::Filing(it) => {
-                Sent::Filing(internal::FilingResponse { response: Some(it.to_proto()) })
-            }
-            Self::ApprovalKeys(it) => Sent::ApprovalKeys(it.to_proto()),
-            Self::Settings(it) => Sent::Settings(it.to_proto()),
-            Self::Tasks(it) => Sent::Tasks(it.to_proto()),
-            Self::Alarms(it) => Sent::Alarms(internal::Alarms { alarms: it.to_proto() }),
-            Self::Standings(it) => {
-                Sent::Standings(internal::Standings { standings: it.to_proto() })
-            }
-            Self::Consequences(it) => Sent::Consequences(it.to_proto()),
-            Self::Releases(it) => Sent::Releases(it.to_proto()),
-            Self::Staffing(it) => Sent::Staffing(it.to_proto()),
-            Self::Accounts(it) => Sent::Accounts(it.to_proto()),
-            Self::Invitation(it) => Sent::Invitation(it.to_proto()),
-            Self::CopyFailures(it) => {
-                Sent::CopyFailures(custos_wire::v1::GetCopyFailuresResponse {
-                    failures: it.to_proto(),
-                })
-            }
-            Self::Zone(it) => Sent::Zone(it.to_proto()),
-            Self::Links(it) => Sent::Links(internal::LinksResponse { links: it.to_proto() }),
-            Self::Permissions(it) => Sent::Permissions(internal::PermissionsResponse {
-                names: it.iter().map(|it| format!("{it:?}")).collect(),
-            }),
-            Self::References(it) => Sent::References(custos_wire::v1::CheckReferencesResponse {
-                unknown: it.to_proto(),
-            }),
-            Self::Preview(it) => Sent::Preview(it.to_proto()),
-            Self::Changes(it) => Sent::Changes(it.to_proto()),
-            Self::Search(it) => Sent::Search(it.to_proto()),
-            Self::Statistics(it) => Sent::Statistics(it.to_proto()),
-            Self::Counted(it) => Sent::Counted(it.to_proto()),
-            Self::Records(it) => {
-                Sent::Records(internal::RecordsResponse { response: Some(it.to_proto()) })
-            }
-        };
-        LedgerResponse { response: Some(response) }
+alternatives! {
+    QueryResponse => LedgerResponse.response
+    plain {
+        ShardPolicy, GroupItems, RepairCounts, Checkpoint, Entries, Damage, Token, Maintenance,
+        Derived, SignOn, Found, ApprovalKeys, Settings, Tasks, Consequences, Releases, Staffing,
+        Accounts, Invitation, Zone, Preview, Changes, Search, Statistics, Counted,
     }
-
-    fn from_proto(sent: LedgerResponse) -> Result<Self, FieldError> {
-        Ok(match sent.response.ok_or_else(|| FieldError::required().in_field("response"))? {
-            Sent::Cluster(it) => Self::Cluster(field("info", it.info)?),
-            Sent::Evidence(it) => Self::Evidence(field("record", it.record)?),
-            Sent::EvidenceSummary(it) => Self::EvidenceSummary(field("evidence", it.evidence)?),
-            Sent::Upload(it) => Self::Upload(field("session", it.session)?),
-            Sent::ShardPolicy(it) => Self::ShardPolicy(field("shard_policy", it)?),
-            Sent::GroupItems(it) => Self::GroupItems(field("group_items", it)?),
-            Sent::RepairCounts(it) => Self::RepairCounts(field("repair_counts", it)?),
-            Sent::ListEvidence(it) => Self::List(field("list_evidence", it)?),
-            Sent::Checkpoint(it) => Self::Checkpoint(field("checkpoint", it)?),
-            Sent::Entries(it) => Self::Entries(field("entries", it)?),
-            Sent::Inclusion(it) => Self::Inclusion(field("proof", it.proof)?),
-            Sent::Consistency(it) => Self::Consistency(field("proof", it.proof)?),
-            Sent::ClusterMap(it) => {
-                let map: Option<Box<ClusterMap>> = field("map", it.map)?;
-                map.as_deref().map_or(Ok(()), check_order)?;
-                Self::ClusterMap(map)
-            }
-            Sent::Damage(it) => Self::Damage(field("damage", it)?),
-            Sent::LedgerMembers(it) => Self::LedgerMembers(field("members", it.members)?),
-            Sent::Proof(it) => Self::Proof(required("response", it.response)?),
-            Sent::Token(it) => Self::Token(field("token", it)?),
-            Sent::Maintenance(it) => Self::Maintenance(field("maintenance", it)?),
-            Sent::SignOn(it) => Self::SignOn(field("sign_on", it)?),
-            Sent::Inspections(it) => Self::Inspections(field("evidence", it.evidence)?),
-            Sent::Details(it) => Self::Details(field("evidence", it.evidence)?),
-            Sent::Found(it) => Self::Found(field("found", it)?),
-            Sent::CaseRecordings(it) => Self::CaseRecordings(field("recordings", it.recordings)?),
-            Sent::Derived(it) => Self::Derived(field("derived", it)?),
-            Sent::Filing(it) => Self::Filing(required("response", it.response)?),
-            Sent::ApprovalKeys(it) => Self::ApprovalKeys(field("approval_keys", it)?),
-            Sent::Settings(it) => Self::Settings(field("settings", it)?),
-            Sent::Tasks(it) => Self::Tasks(field("tasks", it)?),
-            Sent::Alarms(it) => Self::Alarms(field("alarms", it.alarms)?),
-            Sent::Standings(it) => Self::Standings(field("standings", it.standings)?),
-            Sent::Consequences(it) => Self::Consequences(field("consequences", it)?),
-            Sent::Releases(it) => Self::Releases(field("releases", it)?),
-            Sent::Staffing(it) => Self::Staffing(field("staffing", it)?),
-            Sent::Accounts(it) => Self::Accounts(field("accounts", it)?),
-            Sent::Invitation(it) => Self::Invitation(field("invitation", it)?),
-            Sent::CopyFailures(it) => Self::CopyFailures(field("failures", it.failures)?),
-            Sent::Zone(it) => Self::Zone(field("zone", it)?),
-            Sent::Links(it) => Self::Links(field("links", it.links)?),
-            Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),
-            Sent::References(it) => Self::References(field("unknown", it.unknown)?),
-            Sent::Preview(it) => Self::Preview(field("preview", it)?),
-            Sent::Changes(it) => Self::Changes(field("changes", it)?),
-            Sent::Search(it) => Self::Search(field("search", it)?),
-            Sent::Statistics(it) => Self::Statistics(field("statistics", it)?),
-            Sent::Counted(it) => Self::Counted(field("counted", it)?),
-            Sent::Records(it) => Self::Records(required("response", it.response)?),
-        })
+    empty {}
+    wrapped {
+        Cluster: internal::ClusterResponse.info,
+        Evidence: internal::EvidenceResponse.record,
+        EvidenceSummary: internal::EvidenceSummaryResponse.evidence,
+        Upload: internal::UploadResponse.session,
+        Inclusion: internal::InclusionResponse.proof,
+        Consistency: internal::ConsistencyResponse.proof,
+        LedgerMembers: internal::LedgerMembersResponse.members,
+        Inspections: internal::InspectionsResponse.evidence,
+        Details: internal::DetailsResponse.evidence,
+        CaseRecordings: internal::CaseRecordingsResponse.recordings,
+        Alarms: internal::Alarms.alarms,
+        Standings: internal::Standings.standings,
+        CopyFailures: custos_wire::v1::GetCopyFailuresResponse.failures,
+        Links: internal::LinksResponse.links,
+        References: custos_wire::v1::CheckReferencesResponse.unknown,
+    }
+    nested {
+        Proof: internal::ProofResponse,
+        Filing: internal::FilingResponse,
+        Records: internal::RecordsResponse,
+    }
+    others_to {
+        Self::List(page) => Sent::ListEvidence(page.to_proto()),
+        Self::ClusterMap(it) => {
+            Sent::ClusterMap(internal::ClusterMapResponse { map: it.to_proto() })
+        }
+        Self::Permissions(it) => Sent::Permissions(internal::PermissionsResponse {
+            names: it.iter().map(|it| format!("{it:?}")).collect(),
+        }),
+    }
+    others_from {
+        Sent::ListEvidence(it) => Self::List(field("list_evidence", it)?),
+        Sent::ClusterMap(it) => {
+            let map: Option<Box<ClusterMap>> = field("map", it.map)?;
+            map.as_deref().map_or(Ok(()), check_order)?;
+            Self::ClusterMap(map)
+        }
+        Sent::Permissions(it) => Self::Permissions(permissions_of(&it.names)),
     }
 }
 

@@ -57,6 +57,11 @@ impl PrivatePart {
     pub(super) fn of(entry: &NewEntry<'_>, last: Parameters) -> Self {
         let mut actor: proto::Actor = entry.envelope.actor.to_proto();
         actor.name = one_line(&actor.name, ACTOR_NAME_BYTES_MAX);
+        let has_command = matches!(entry.parameters.0[..], [(ParameterKey::Command, _), ..]);
+        debug_assert!(
+            !has_command || entry.event.command().is_none(),
+            "the event adds its command"
+        );
         let first = Parameters::default().with_all(ParameterKey::Command, entry.event.command());
         let all = first.0.iter().chain(&entry.parameters.0).chain(&last.0);
         let mut parameters: Vec<proto::Parameter> = all.map(ProtoField::to_proto).collect();

@@ -207,7 +207,8 @@ fn create(
     let added = context.attribution(source.as_deref().unwrap_or("create_dispatch_rules"));
     for (id, line) in ids.into_iter().zip(new) {
         let key = context.principal.actor.key_id();
-        filing::save_rule(kv, &DispatchRule::new(id, line, added.clone(), key, log_index));
+        let (added, withdrawn) = (added.clone(), None);
+        filing::save_rule(kv, &DispatchRule { id, line, added, key, log_index, withdrawn });
     }
     matching::reconsider(kv, Occasion { envelope: context.envelope, now: context.now }, items);
     Ok(Outcome::RecordsChanged { log_index, record: None })

@@ -267,7 +267,8 @@ impl ProtoField<internal::FindEntries> for FindEntries {
             actor: self.actor.clone(),
             evidence_id: self.evidence_id.to_proto(),
             record: self.record.clone(),
-            action: self.action.map(|it| it.to_string()),
+            action: self.action.map(|it| it.action().to_string()),
+            event: self.action.map(|it| it.to_string()).unwrap_or_default(),
             since_ms: self.since.to_proto(),
             until_ms: self.until.to_proto(),
             before: self.before.to_proto(),
@@ -276,12 +277,11 @@ impl ProtoField<internal::FindEntries> for FindEntries {
     }
 
     fn from_proto(sent: internal::FindEntries) -> Result<Self, FieldError> {
-        let action = sent.action.map(|it| it.parse::<CustodyEvent>()).transpose();
         Ok(Self {
             actor: sent.actor,
             evidence_id: field("evidence_id", sent.evidence_id)?,
             record: sent.record,
-            action: action.map_err(|_| FieldError::new("is unknown").in_field("action"))?,
+            action: CustodyEvent::from_name(&sent.event).or(field("action", sent.action)?),
             since: field("since_ms", sent.since_ms)?,
             until: field("until_ms", sent.until_ms)?,
             before: field("before", sent.before)?,

@@ -58,8 +58,8 @@ fn r5_a_gap_is_always_reported_and_is_archived_only_if_all_members_know_gaps() {
 #[test]
 fn r19_i3_details_have_the_readers_and_the_end_of_their_evidence() {
     let agency = &mut agency(2);
-    let mut details = DescriptorDetails::default();
-    details.others_present = vec!["Chen".to_owned()];
+    let details =
+        DescriptorDetails { others_present: vec!["Chen".to_owned()], ..Default::default() };
     let [evidence, secret] = [1, 2].map(|it| seal(agency, it, parts(1000), Some(details.clone())));
     let before = agency.kv.clone();
     let (others_present, reason) = (vec!["Cheng".to_owned()], "misspelt".to_owned());

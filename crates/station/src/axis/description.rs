@@ -110,8 +110,8 @@ impl Description {
             _ => own.time("StopTime").or(own.time("EndTime")),
         };
         let until = until.filter(|it| from <= Some(*it));
-        let mut details = DescriptorDetails::default();
-        details.position = own.position("Location").or(whole.position("TriggerOnLocation"));
+        let position = own.position("Location").or(whole.position("TriggerOnLocation"));
+        let mut details = DescriptorDetails { position, ..Default::default() };
         let is_segment =
             matches!(kind, ObjectKind::Clip(_)) && !container.name.starts_with(REJECTED);
         let recording = field(origin.recording);

@@ -26,27 +26,9 @@ proto_message!(Report => v1::RecordingReport {
 proto_message!(Ends => v1::RecordingEnds { start_known, end_known });
 proto_message!(Position => v1::Position { latitude_e7, longitude_e7 });
 
-impl ProtoField<v1::CaseRecording> for CaseRecording {
-    fn to_proto(&self) -> v1::CaseRecording {
-        v1::CaseRecording {
-            stage: self.stage.to_proto(),
-            recording: self.recording.clone(),
-            segments: self.segments,
-            ends: Some(self.ends.to_proto()),
-            unconfirmed: self.unconfirmed,
-            outside_case: self.outside_case,
-        }
-    }
-
-    fn from_proto(message: v1::CaseRecording) -> Result<Self, FieldError> {
-        let v1::CaseRecording { stage, recording, segments, ends, unconfirmed, outside_case } =
-            message;
-        let ends = Ends::from_proto(ends.unwrap_or_default())?;
-        let mut read = Self::new(ProtoField::from_proto(stage)?, recording, segments, ends);
-        (read.unconfirmed, read.outside_case) = (unconfirmed, outside_case);
-        Ok(read)
-    }
-}
+proto_message!(CaseRecording => v1::CaseRecording {
+    stage, recording, segments, unconfirmed, outside_case,
+} required { ends });
 
 proto_message!(Checkpoint => v1::Checkpoint { origin, size, root });
 proto_message!(CustodyEntry => v1::CustodyEntry {

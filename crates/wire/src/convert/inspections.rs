@@ -1,12 +1,11 @@
-//! Field lists of the properties of files, and of other types to which later versions can add fields
-//! and values.
+//! Field lists of the properties of files, and of the details of a descriptor.
 
 use custos_core::{
     details::DescriptorDetails,
     media::{FileProperties, Format, Inspection, TimeSource, Zone, ZoneSource},
 };
 
-use crate::{FieldError, ProtoField, v1};
+use crate::{FieldError, ProtoField, proto_message, v1};
 
 /// An unknown name becomes `Other`, so that a client can show evidence in a later format.
 macro_rules! open_enums {
@@ -23,36 +22,18 @@ macro_rules! open_enums {
     )+};
 }
 
-/// As `proto_message!`, for structs that are not exhaustive.
-macro_rules! open_messages {
-    ($($name:ident { $($field:ident),+ })+) => {$(
-        impl ProtoField<v1::$name> for $name {
-            fn to_proto(&self) -> v1::$name {
-                v1::$name { $($field: self.$field.to_proto()),+ }
-            }
-
-            fn from_proto(message: v1::$name) -> Result<Self, FieldError> {
-                let mut value = Self::default();
-                $(value.$field = ProtoField::from_proto(message.$field)
-                    .map_err(|error| error.in_field(stringify!($field)))?;)+
-                Ok(value)
-            }
-        }
-    )+};
-}
 pub(super) use open_enums;
-pub(super) use open_messages;
 
 open_enums!(Format, TimeSource, ZoneSource);
-open_messages! {
-    DescriptorDetails { first_sequence, last_sequence, others_present, position, important }
-    Zone { utc_offset_minutes, source }
-    Inspection { log_index, properties }
-    FileProperties {
-        container, duration_ms, captured_at, time_source, zone, video_codec, width, height,
-        audio_codec, area, incomplete
-    }
-}
+proto_message!(DescriptorDetails => v1::DescriptorDetails {
+    first_sequence, last_sequence, others_present, position, important
+});
+proto_message!(Zone => v1::Zone { utc_offset_minutes, source });
+proto_message!(Inspection => v1::Inspection { log_index, properties });
+proto_message!(FileProperties => v1::FileProperties {
+    container, duration_ms, captured_at, time_source, zone, video_codec, width, height,
+    audio_codec, area, incomplete
+});
 
 const CONTAINERS: [(Format, v1::Container); 4] = [
     (Format::Mp4, v1::Container::Mp4),

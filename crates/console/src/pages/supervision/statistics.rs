@@ -491,7 +491,13 @@ pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
         let groups = rows.iter().map(|it| selection.group(&visit.page, by, it.1, all, &columns));
         rankings.push((by, Vec::from_iter(groups), more));
     }
-    let others = [Figure::Hours, Figure::ReviewRate, Figure::MissingNotices, Figure::RecorderUse];
+    let others = [
+        Figure::Hours,
+        Figure::ReviewRate,
+        Figure::MissingNotices,
+        Figure::RecorderUse,
+        Figure::MissingNotes,
+    ];
     Ok(render(&AssessmentScreen {
         score: score_text(now.total.score(&now.weights)),
         before: Number {
@@ -499,12 +505,7 @@ pub(crate) async fn assessment(visit: Visit) -> Result<Response, Failure> {
             url: selection.url("/assessment", &selection.previous()),
         },
         lines: now.weights.iter().map(|it| (line(it.figure), it.weight)).collect(),
-        counts: others
-            .into_iter()
-            .filter(|it| !columns.contains(it))
-            .chain([Figure::MissingNotes])
-            .map(line)
-            .collect(),
+        counts: others.into_iter().filter(|it| !columns.contains(it)).map(line).collect(),
         rankings,
         has_too_many_officers: by_officer.is_none(),
         columns,
