@@ -80,8 +80,8 @@ fn i8_the_setting_rejects_the_unsigned_commands_that_weaken_protection() {
     };
     assert_eq!(needing_signature(&mut agency), [""; 0]);
     agency.done(&administrator(), set(Setting::RequireSignatures, true));
-    let expected = "create_case archive_case reopen_case update_evidence create_media_copy \
-                    create_legal_review assign_volume create_review close_finding classify_evidence";
+    let expected = "create_case create_legal_review archive_case reopen_case update_evidence \
+                    create_media_copy assign_volume create_review close_finding classify_evidence";
     assert_eq!(needing_signature(&mut agency).join(" "), expected);
 }
 

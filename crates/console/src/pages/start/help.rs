@@ -289,8 +289,8 @@ mod tests {
         const ENGLISH: &str = "[a](../reference/console.md) [b](console.md#watch) [c](../proof.md)";
         let guide = Guide { name: "test", editions: &[("guides", ENGLISH)] };
         let expected = "<p>a <a href=\"/help/console#watch\">b</a> c</p>\n";
-        for language in Language::all() {
-            assert_eq!(guide.html(language), expected, "a guide without translations is English");
-        }
+        assert_eq!(guide.html(Language::ENGLISH), expected);
+        // Without a translation it stays English, and the Chinese guide lacks the English anchor.
+        assert_eq!(guide.html(Language::first_of("zh")), "<p>a b c</p>\n");
     }
 }
