@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, io};
 
 use askama::Template;
-use custos_core::{LogIndex, records::DoubtfulTimes, text::grouped};
+use custos_core::{CustodyEvent, LogIndex, records::DoubtfulTimes, text::grouped};
 use custos_texts::Bilingual;
 use custos_verify::{
     bag::{self, Files},
@@ -30,6 +30,26 @@ pub(super) fn label(name: &str) -> String {
     let [local, _] = Bilingual::languages();
     let translated = ids.iter().find(|id| local.has(id)).map_or("", |id| local.t(id));
     format!("{translated} {}", name.replace('-', " "))
+}
+
+/// Translates the value of a field that has a fixed list of them.
+fn field_value(field: &str, value: &str) -> String {
+    let [local, _] = Bilingual::languages();
+    let is_listed = matches!(field, "kind" | "stage" | "classification" | "document");
+    if is_listed && local.has(&format!("name-{value}")) {
+        label(value)
+    } else {
+        printable::lines(value)
+    }
+}
+
+/// Finds an event that is stored under a more general action.
+fn event_of(action: u64, command: &str) -> Option<CustodyEvent> {
+    let action = CustodyEvent::from_name(&names::action(action))?;
+    CustodyEvent::ALL
+        .iter()
+        .copied()
+        .find(|event| (event.action(), event.command()) == (action, Some(command)))
 }
 
 /// Marks the time of an entry if it is doubtful.
@@ -101,10 +121,12 @@ impl Histories {
         if rows.len() == ROWS_MAX {
             return;
         }
+        let exact =
+            entry.private.as_ref().and_then(|it| event_of(leaf.action, it.parameter("command")?));
         rows.push(Row {
             index: leaf.index,
             time,
-            action: label(&names::event(entry)),
+            action: label(&exact.map_or_else(|| names::event(entry), |event| event.to_string())),
             actor: entry.private.as_ref().map(|it| it.actor.clone()),
             details: printable::lines(&details(entry)),
             is_note: leaf.action == action::NOTED,
@@ -156,7 +178,7 @@ impl<'a> Sheet<'a> {
             time_stamp: item.time_stamp.map(|it| format_time(it.time_ms)),
             uploaded_by: &private.actor,
             described: described
-                .map(|(name, value)| (label(name), printable::lines(value)))
+                .map(|(name, value)| (label(name), field_value(name, value)))
                 .collect(),
             cautions: cautions(item),
             entries: item.history.map_or(0, |it| it.entries),
@@ -239,4 +261,20 @@ pub(super) fn files(
         (certification, Certification { package }.render().expect("a string grows")),
         (cover, Cover { package }.render().expect("a string grows")),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn r22_the_sheet_names_events_and_values_as_the_console_does() {
+        assert_eq!(
+            event_of(action::RELATED, "release_redaction"),
+            Some(CustodyEvent::RedactedCopyReleased)
+        );
+        assert_eq!(event_of(action::NOTED, "release_redaction"), None);
+        assert_eq!(field_value("stage", "investigation"), "调查取证 investigation");
+        assert_eq!(field_value("location", "investigation"), "investigation");
+    }
 }

@@ -52,7 +52,7 @@ sheet-absent-item = 未附证据
 sheet-due = 期限
 sheet-gaps = 案卷缺项
 sheet-automatic-findings = 自动检查发现的问题
-sheet-review-findings = 评查发现且未办结的问题
+sheet-review-findings = 审查发现且未办结的问题
 sheet-case-too-large = 案件过大，未全部检查。
 
 ## Summaries in the local language. The full English text of the verifier or the case report follows each.
